@@ -33,17 +33,28 @@ internal sealed class Measurement(Request request, TextWriter output, TextWriter
 
     private RunResult[] RunSeeds(Target target, CancellationToken stop)
     {
-        var (atOnce, workers) = target.Scenario.Nodes >= LargeNodes ? (1, Math.Min(request.Parallel, ScenarioRun.MaxWorkers)) : (request.Parallel, 1);
+        var (atOnce, workers) =
+            target.Scenario.Nodes >= LargeNodes
+                ? (1, Math.Min(request.Parallel, ScenarioRun.MaxWorkers))
+                : (request.Parallel, 1);
         var runs = new RunResult[request.Seeds.Count];
-        Parallel.For(0, runs.Length, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = stop }, index =>
-        {
-            var seed = request.Seeds.First + (ulong)index;
-            var run = new ScenarioRun(target.Scenario, seed, workers) { Progress = point => _ticker.Reached(target.Variant, seed, point.Seconds) }.Run(stop);
-            // The table needs neither, and thousands of runs are kept.
-            runs[index] = run with { Timeline = [], Convergence = [] };
-            foreach (var problem in run.Violations.Select(breach => breach.ToString()).Concat(run.Failures).Take(3))
-                log.WriteLine(FormattableString.Invariant($"  {target.Variant}, seed {seed}: {problem}"));
-        });
+        Parallel.For(
+            0,
+            runs.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = stop },
+            index =>
+            {
+                var seed = request.Seeds.First + (ulong)index;
+                var run = new ScenarioRun(target.Scenario, seed, workers)
+                {
+                    Progress = point => _ticker.Reached(target.Variant, seed, point.Seconds),
+                }.Run(stop);
+                // The table needs neither, and thousands of runs are kept.
+                runs[index] = run with { Timeline = [], Convergence = [] };
+                foreach (var problem in run.Violations.Select(breach => breach.ToString()).Concat(run.Failures).Take(3))
+                    log.WriteLine(FormattableString.Invariant($"  {target.Variant}, seed {seed}: {problem}"));
+            }
+        );
         return runs;
     }
 }

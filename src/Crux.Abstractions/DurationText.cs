@@ -19,8 +19,14 @@ public static class DurationText
     {
         var trimmed = (text ?? "").Trim();
         // With one colon, "05:00" could be hours or minutes.
-        var read = trimmed.Count(c => c == ':') == 2 ? TimeSpan.TryParseExact(trimmed, "c", CultureInfo.InvariantCulture, out duration) : TryParseUnits(trimmed, out duration);
-        problem = read && duration >= TimeSpan.Zero && duration.TotalDays <= MaxDays ? null : $"'{text}' is no duration: write {InWords}.";
+        var read =
+            trimmed.Count(c => c == ':') == 2
+                ? TimeSpan.TryParseExact(trimmed, "c", CultureInfo.InvariantCulture, out duration)
+                : TryParseUnits(trimmed, out duration);
+        problem =
+            read && duration >= TimeSpan.Zero && duration.TotalDays <= MaxDays
+                ? null
+                : $"'{text}' is no duration: write {InWords}.";
         return problem is null;
     }
 
@@ -31,12 +37,23 @@ public static class DurationText
         while (!rest.IsEmpty)
         {
             var digits = rest.IndexOfAnyExcept(Digits);
-            if (digits <= 0 || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            if (
+                digits <= 0
+                || !double.TryParse(
+                    rest[..digits],
+                    NumberStyles.AllowDecimalPoint,
+                    CultureInfo.InvariantCulture,
+                    out var number
+                )
+            )
                 return false;
             rest = rest[digits..];
             var next = rest.IndexOfAnyInRange('0', '9');
             var unit = next < 0 ? rest : rest[..next];
-            if (LengthOf(unit.Trim().ToString()) is not { } length || duration.TotalDays + (number * length.TotalDays) > MaxDays)
+            if (
+                LengthOf(unit.Trim().ToString()) is not { } length
+                || duration.TotalDays + (number * length.TotalDays) > MaxDays
+            )
                 return false;
             duration += number * length;
             rest = rest[unit.Length..];
@@ -44,13 +61,14 @@ public static class DurationText
         return text.Length > 0;
     }
 
-    private static TimeSpan? LengthOf(string unit) => unit.ToLowerInvariant() switch
-    {
-        "ms" => TimeSpan.FromMilliseconds(1),
-        "s" => TimeSpan.FromSeconds(1),
-        "m" => TimeSpan.FromMinutes(1),
-        "h" => TimeSpan.FromHours(1),
-        "d" => TimeSpan.FromDays(1),
-        _ => null,
-    };
+    private static TimeSpan? LengthOf(string unit) =>
+        unit.ToLowerInvariant() switch
+        {
+            "ms" => TimeSpan.FromMilliseconds(1),
+            "s" => TimeSpan.FromSeconds(1),
+            "m" => TimeSpan.FromMinutes(1),
+            "h" => TimeSpan.FromHours(1),
+            "d" => TimeSpan.FromDays(1),
+            _ => null,
+        };
 }

@@ -5,7 +5,8 @@ namespace Crux;
 public static class HordeNames
 {
     /// <summary>The rule for a horde's name in words.</summary>
-    public const string InWords = "1 to 24 lower-case letters and digits, with single dashes between them, starting with a letter";
+    public const string InWords =
+        "1 to 24 lower-case letters and digits, with single dashes between them, starting with a letter";
 
     /// <summary>The environment variable that names the horde of a process.</summary>
     public const string Variable = "CRUX__HORDE";
@@ -18,15 +19,20 @@ public static class HordeNames
 
     /// <summary>Whether a horde can have this name.</summary>
     public static bool Holds(string? horde) =>
-        horde is { Length: <= MaxLength } and [>= 'a' and <= 'z', ..] and [.., not '-'] && !horde.Contains(Separator, StringComparison.Ordinal)
+        horde is { Length: <= MaxLength } and [>= 'a' and <= 'z', ..] and [.., not '-']
+        && !horde.Contains(Separator, StringComparison.Ordinal)
         && horde.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
 
     /// <summary>The full name.</summary>
     public static string Qualify(string horde, string name) => horde.Length == 0 ? name : horde + Separator + name;
 
     /// <summary>The horde of a full name.</summary>
-    public static string HordeOf(string name) => name.IndexOf(Separator, StringComparison.Ordinal) is > 0 and var end && name[..end] is var horde && Holds(horde) ? horde : "";
+    public static string HordeOf(string name) =>
+        name.IndexOf(Separator, StringComparison.Ordinal) is > 0 and var end && name[..end] is var horde && Holds(horde)
+            ? horde
+            : "";
 
     /// <summary>A full name without its horde.</summary>
-    public static string LocalOf(string name) => HordeOf(name).Length is > 0 and var length ? name[(length + Separator.Length)..] : name;
+    public static string LocalOf(string name) =>
+        HordeOf(name).Length is > 0 and var length ? name[(length + Separator.Length)..] : name;
 }

@@ -25,10 +25,13 @@ public static class BackupKeys
     public const string RestoringStep = "Restoring";
 
     /// <summary>Parts that have a record and no snapshots.</summary>
-    internal const string Verify = "verify", Cleanup = "cleanup";
+    internal const string Verify = "verify",
+        Cleanup = "cleanup";
 
     /// <summary>Whose secret the credentials are. No service can have this name.</summary>
     internal const string App = "crux.backup";
 
-    internal const string Prefix = "crux/backup/", Target = Prefix + "target", Parts = Prefix + "parts/";
+    internal const string Prefix = "crux/backup/",
+        Target = Prefix + "target",
+        Parts = Prefix + "parts/";
 }

@@ -13,9 +13,17 @@ internal sealed partial class BackupReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 7602, Level = LogLevel.Warning, Message = "The backup of {Part} failed. {Reason}")]
     public partial void Failed(string part, string reason);
 
-    [LoggerMessage(EventId = 7603, Level = LogLevel.Information, Message = "{Operator} restores the snapshot {Id} as {Owner}.")]
+    [LoggerMessage(
+        EventId = 7603,
+        Level = LogLevel.Information,
+        Message = "{Operator} restores the snapshot {Id} as {Owner}."
+    )]
     public partial void Restoring(string @operator, string id, string owner);
 
-    [LoggerMessage(EventId = 7604, Level = LogLevel.Warning, Message = "The restore of {Owner} is not finished, and is tried again. {Reason}")]
+    [LoggerMessage(
+        EventId = 7604,
+        Level = LogLevel.Warning,
+        Message = "The restore of {Owner} is not finished, and is tried again. {Reason}"
+    )]
     public partial void Unfinished(string owner, string reason);
 }

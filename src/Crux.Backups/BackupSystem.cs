@@ -51,9 +51,15 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     {
         try
         {
-            var call = new Grpc.Core.CallOptions(deadline: DateTime.UtcNow + StatusLimit, cancellationToken: cancellationToken);
+            var call = new Grpc.Core.CallOptions(
+                deadline: DateTime.UtcNow + StatusLimit,
+                cancellationToken: cancellationToken
+            );
             var troubles = (await JobCalls.ToLeader(_node).GetStateAsync(new() { AtOnce = true }, call)).Troubles;
-            List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, !it.IsHint, it.Text, it.Advice))];
+            List<Finding> findings =
+            [
+                .. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, !it.IsHint, it.Text, it.Advice)),
+            ];
             if (troubles.Count > MaxFindings)
                 findings.Add(new("backup-more", true, "Backups have further troubles.", "See 'crux backup status'."));
             return findings;
@@ -66,8 +72,10 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     }
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services
-        .AddSingleton(_ => new BackupDeskService(_node)).AddSingleton(_ => new BackupPeersService(_node, _targets, _driver, _local));
+    public void AddServices(IServiceCollection services) =>
+        services
+            .AddSingleton(_ => new BackupDeskService(_node))
+            .AddSingleton(_ => new BackupPeersService(_node, _targets, _driver, _local));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<BackupDeskService>();
@@ -76,7 +84,8 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<BackupPeersService>();
 
     /// <inheritdoc/>
-    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(_local.SettleLeftoversAsync(stopping), _driver.RunAsync(stopping));
+    public Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAll(_local.SettleLeftoversAsync(stopping), _driver.RunAsync(stopping));
 
     /// <inheritdoc/>
     public void Dispose()

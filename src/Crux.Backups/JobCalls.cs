@@ -15,27 +15,35 @@ internal static class JobCalls
     /// <summary>Beyond so many unsent reports, the oldest is dropped. The result comes last, so it never is.</summary>
     private const int MaxUnsent = 16;
 
-    public static BackupPeers.BackupPeersClient ToLeader(NodeContext node) => ProctorLink.LeaderOf(node.View.Current) is { } leader
-        ? new(node.Peers.Connect(leader))
-        : throw new BackupException("The flock has no leader, and backups need one. See 'crux leader'.");
+    public static BackupPeers.BackupPeersClient ToLeader(NodeContext node) =>
+        ProctorLink.LeaderOf(node.View.Current) is { } leader
+            ? new(node.Peers.Connect(leader))
+            : throw new BackupException("The flock has no leader, and backups need one. See 'crux leader'.");
 
     /// <summary>Null unless it is a member that answers.</summary>
-    public static Member? FindLive(NodeContext node, NodeId id) => node.View.Current.Find(id) is { Status: MemberStatus.Alive } it ? it : null;
+    public static Member? FindLive(NodeContext node, NodeId id) =>
+        node.View.Current.Find(id) is { Status: MemberStatus.Alive } it ? it : null;
 
     /// <summary>Whether it is a failure of the work, and not of this program.</summary>
-    public static bool IsExpected(Exception problem) => CallFault.IsOfNetwork(problem)
+    public static bool IsExpected(Exception problem) =>
+        CallFault.IsOfNetwork(problem)
         || problem is GroupInfoException or SecretException or InstanceRefusedException or UnauthorizedAccessException;
 
-    public static string Describe(Exception problem) => problem switch
-    {
-        RpcException { StatusCode: StatusCode.FailedPrecondition } refusal => refusal.Status.Detail,
-        RpcException or OperationCanceledException => "The connection to a node that it needs has ended. See 'crux members', and try again.",
-        _ => problem.Message,
-    };
+    public static string Describe(Exception problem) =>
+        problem switch
+        {
+            RpcException { StatusCode: StatusCode.FailedPrecondition } refusal => refusal.Status.Detail,
+            RpcException or OperationCanceledException =>
+                "The connection to a node that it needs has ended. See 'crux members', and try again.",
+            _ => problem.Message,
+        };
 
     /// <summary>Passes the reports on, and returns the last one.</summary>
     public static async Task<JobNews> FollowAsync(
-        AsyncServerStreamingCall<JobNews> call, Action<JobNews> tell, CancellationToken cancellationToken)
+        AsyncServerStreamingCall<JobNews> call,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         using (call)
         {
@@ -52,9 +60,14 @@ internal static class JobCalls
 
     /// <summary>Sends the reports of some work, and then its result. A slow reader does not delay the work.</summary>
     public static async Task ServeAsync(
-        IServerStreamWriter<JobNews> stream, Func<Action<JobNews>, Task<JobNews>> work, CancellationToken cancellationToken)
+        IServerStreamWriter<JobNews> stream,
+        Func<Action<JobNews>, Task<JobNews>> work,
+        CancellationToken cancellationToken
+    )
     {
-        var unsent = Channel.CreateBounded<JobNews>(new BoundedChannelOptions(MaxUnsent) { FullMode = BoundedChannelFullMode.DropOldest });
+        var unsent = Channel.CreateBounded<JobNews>(
+            new BoundedChannelOptions(MaxUnsent) { FullMode = BoundedChannelFullMode.DropOldest }
+        );
         var sending = SendAsync();
         try
         {

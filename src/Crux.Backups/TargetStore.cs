@@ -23,7 +23,10 @@ internal sealed class TargetStore(NodeContext node)
 
     /// <summary>Null if it is of another version, or damaged.</summary>
     public static TargetRecord? Read(InfoEntry? entry) =>
-        entry is not null && Messages.TryParse(TargetRecord.Parser, entry.Value) is { Version: BackupKeys.Version } record ? record : null;
+        entry is not null
+        && Messages.TryParse(TargetRecord.Parser, entry.Value) is { Version: BackupKeys.Version } record
+            ? record
+            : null;
 
     /// <summary>Null unless the root key has signed it.</summary>
     public Target? Check(ByteString document) =>
@@ -69,7 +72,9 @@ internal sealed class TargetStore(NodeContext node)
     public Restic Open(NewTarget wanted)
     {
         if (Check(wanted.Document) is not { } target || !target.SecretsHash.Span.SequenceEqual(HashOf(wanted.Secrets)))
-            throw new BackupException("The root key has not signed this backup target. Run 'crux backup target set' with it.");
+            throw new BackupException(
+                "The root key has not signed this backup target. Run 'crux backup target set' with it."
+            );
         var cache = Path.Combine(node.FlockDirectory, "backup", "cache");
         return new Restic(target, TargetSecrets.Parser.ParseJson(wanted.Secrets), node.Facts.Name, cache);
     }
@@ -109,7 +114,11 @@ internal sealed class TargetStore(NodeContext node)
 
     private async Task CommitAsync(InfoEntry? before, List<InfoWrite> writes, CancellationToken cancellationToken)
     {
-        if (!(await _info.CommitAsync(new([new(BackupKeys.Target, before?.Revision ?? 0)], writes), cancellationToken)).Succeeded)
+        if (
+            !(
+                await _info.CommitAsync(new([new(BackupKeys.Target, before?.Revision ?? 0)], writes), cancellationToken)
+            ).Succeeded
+        )
             throw new BackupException("The target has just been changed, so nothing was written. Try again.");
     }
 

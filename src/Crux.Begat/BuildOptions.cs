@@ -6,7 +6,9 @@ namespace Crux.Begat;
 /// <param name="RunAsync">
 /// Runs a step's recipe in the folder <c>work</c> of the given folder, which holds its inputs, and leaves its outputs there. Returns the exit code, and what it printed.
 /// </param>
-public sealed record BuildOptions(Func<BuildStep, string, CancellationToken, Task<(int ExitCode, string Output)>> RunAsync)
+public sealed record BuildOptions(
+    Func<BuildStep, string, CancellationToken, Task<(int ExitCode, string Output)>> RunAsync
+)
 {
     /// <summary>How many recipes run at once.</summary>
     public int Jobs { get; init; } = Environment.ProcessorCount;

@@ -20,13 +20,21 @@ public sealed class Builder
     private readonly SemaphoreSlim _jobs;
     private readonly CancellationToken _cancel;
     private readonly KeyWriter _keys;
-    private readonly ConcurrentDictionary<string, string> _digests, _tools = new();
+    private readonly ConcurrentDictionary<string, string> _digests,
+        _tools = new();
     private readonly ConcurrentDictionary<BuildStep, StepResult> _results;
     private readonly ConcurrentDictionary<BuildStep, Lazy<Task<bool>>> _obtained = new();
     private volatile bool _hasFailed;
 
     private Builder(
-        BuildGraph graph, Workspace files, LocalCache cache, BuildOptions options, SemaphoreSlim jobs, KeyWriter keys, CancellationToken cancel)
+        BuildGraph graph,
+        Workspace files,
+        LocalCache cache,
+        BuildOptions options,
+        SemaphoreSlim jobs,
+        KeyWriter keys,
+        CancellationToken cancel
+    )
     {
         (_graph, _files, _cache, _options, _jobs, _keys, _cancel) = (graph, files, cache, options, jobs, keys, cancel);
         _digests = new(options.Jobs, 2 * graph.Steps.Count);
@@ -34,7 +42,12 @@ public sealed class Builder
     }
 
     /// <summary>Returns one result for each step. After a failure no further recipe starts.</summary>
-    public static async Task<List<StepResult>> RunAsync(BuildGraph graph, Workspace files, BuildOptions options, CancellationToken cancellationToken)
+    public static async Task<List<StepResult>> RunAsync(
+        BuildGraph graph,
+        Workspace files,
+        BuildOptions options,
+        CancellationToken cancellationToken
+    )
     {
         using var jobs = new SemaphoreSlim(options.Jobs);
         using var keys = new KeyWriter();
@@ -70,7 +83,10 @@ public sealed class Builder
         _cancel.ThrowIfCancellationRequested();
         var wanted = Describe(step);
         var (same, last) = _cache.Find(wanted);
-        if ((same?.Outputs ?? _options.Shared?.Find(wanted.Key)) is not { } outputs || outputs.Length != step.Outputs.Count)
+        if (
+            (same?.Outputs ?? _options.Shared?.Find(wanted.Key)) is not { } outputs
+            || outputs.Length != step.Outputs.Count
+        )
             return await (_obtained[step] = new(() => ExecuteAsync(step, wanted.ExplainAgainst(last)))).Value;
         var (wrong, isMissing) = (new List<string>(), false);
         for (var index = 0; index < outputs.Length; index++)
@@ -102,26 +118,33 @@ public sealed class Builder
         }
         return wrong.Count == 0
             ? End(step, StepState.Current, isMissing ? "it is missing, and its checksum is known" : "nothing changed")
-            : End(step, StepState.Fetched, last?.Key == wanted.Key ? $"{wrong[0]} was deleted or edited" : wanted.ExplainAgainst(last));
+            : End(
+                step,
+                StepState.Fetched,
+                last?.Key == wanted.Key ? $"{wrong[0]} was deleted or edited" : wanted.ExplainAgainst(last)
+            );
     }
 
     // Brings the outputs of an evaluated step into the local cache.
-    private Task<bool> ObtainAsync(BuildStep step) => _obtained.GetOrAdd(step, _ => new(() => GuardAsync(step, async () =>
-    {
-        await Task.Yield();
-        foreach (var name in step.Outputs.Where(name => !_cache.Holds(_digests[name])))
-        {
-            if (await _files.DigestOfAsync(name, _cancel) == _digests[name])
-                await _cache.StoreAsync(_files.PathOf(name), _cancel);
-            else if (_options.IsDryRun && _options.Shared?.Find(Describe(step).Key) is not null)
-                continue;
-            else if (_options is { IsDryRun: false, Shared: { } shared })
-                await shared.FetchAsync(_digests[name], _cache.PathOf(_digests[name]), _cancel);
-            if (!_cache.Holds(_digests[name]))
-                return await ExecuteAsync(step, $"{name} is needed, and is in no cache");
-        }
-        return true;
-    }))).Value;
+    private Task<bool> ObtainAsync(BuildStep step) =>
+        _obtained
+            .GetOrAdd(step, _ => new(() => GuardAsync(step, async () =>
+                    {
+                        await Task.Yield();
+                        foreach (var name in step.Outputs.Where(name => !_cache.Holds(_digests[name])))
+                        {
+                            if (await _files.DigestOfAsync(name, _cancel) == _digests[name])
+                                await _cache.StoreAsync(_files.PathOf(name), _cancel);
+                            else if (_options.IsDryRun && _options.Shared?.Find(Describe(step).Key) is not null)
+                                continue;
+                            else if (_options is { IsDryRun: false, Shared: { } shared })
+                                await shared.FetchAsync(_digests[name], _cache.PathOf(_digests[name]), _cancel);
+                            if (!_cache.Holds(_digests[name]))
+                                return await ExecuteAsync(step, $"{name} is needed, and is in no cache");
+                        }
+                        return true;
+                    })))
+            .Value;
 
     private async Task<bool> ExecuteAsync(BuildStep step, string reason)
     {
@@ -140,9 +163,18 @@ public sealed class Builder
             var work = Path.Combine(folder = _files.CreateScratch(), "work");
             Stage(step, work);
             (exitCode, printed) = await _options.RunAsync(step, folder, _cancel);
-            var absent = step.Outputs.FirstOrDefault(name => name.EndsWith('/') ? !Directory.Exists(Path.Combine(work, name)) : FileStamp.Of(Path.Combine(work, name)) is null);
+            var absent = step.Outputs.FirstOrDefault(name =>
+                name.EndsWith('/')
+                    ? !Directory.Exists(Path.Combine(work, name))
+                    : FileStamp.Of(Path.Combine(work, name)) is null
+            );
             if (exitCode != 0 || absent is not null)
-                return End(step, StepState.Failed, $"the recipe on line {step.Rule.At.Line} {(exitCode != 0 ? $"exited with {exitCode}" : $"did not write {absent} (a folder's name ends with /)")}", printed);
+                return End(
+                    step,
+                    StepState.Failed,
+                    $"the recipe on line {step.Rule.At.Line} {(exitCode != 0 ? $"exited with {exitCode}" : $"did not write {absent} (a folder's name ends with /)")}",
+                    printed
+                );
             foreach (var (index, name) in step.Outputs.Index())
                 _digests[name] = outputs[index] = await _cache.StoreAsync(Path.Combine(work, name), _cancel);
         }
@@ -188,7 +220,9 @@ public sealed class Builder
         var tools = rule.Tools.Count == 0 ? [] : DigestsOfTools(rule);
         lock (_keys)
         {
-            _keys.Add($"begat 1 {(int)RuntimeInformation.OSArchitecture} {rule.HasNetwork} {step.Arguments.Count} {step.Outputs.Count} {inputs.Length}");
+            _keys.Add(
+                $"begat 1 {(int)RuntimeInformation.OSArchitecture} {rule.HasNetwork} {step.Arguments.Count} {step.Outputs.Count} {inputs.Length}"
+            );
             _keys.Add(step.Script);
             _keys.AddAll(step.Arguments);
             _keys.AddAll(step.Outputs);
@@ -204,21 +238,41 @@ public sealed class Builder
     private static string DigestOfSource(string name, Workspace files) =>
         files.DigestOfFile(name) ?? throw new BuildException($"{name} was deleted during the build");
 
-    private string[] DigestsOfTools(Rule rule) => [.. rule.Tools.Select(tool => _tools.GetOrAdd($"{rule.SearchPath}\0{tool}", _ =>
-        _files.DigestOfFile(Sandbox.FindProgram(tool, rule.SearchPath) ?? throw new BuildException($"the tool '{tool}' is not on PATH. Install it"))!))];
+    private string[] DigestsOfTools(Rule rule) =>
+        [
+            .. rule.Tools.Select(tool =>
+                _tools.GetOrAdd($"{rule.SearchPath}\0{tool}", _ =>
+                    _files.DigestOfFile(
+                        Sandbox.FindProgram(tool, rule.SearchPath)
+                            ?? throw new BuildException($"the tool '{tool}' is not on PATH. Install it")
+                    )!
+                )
+            ),
+        ];
 
     // A folder is replaced as a whole, so a mistyped output could delete sources.
     private void DemandOwnFolders(IEnumerable<string> names)
     {
         foreach (var name in names.Where(name => name.EndsWith('/') && !_cache.Owns(name)))
         {
-            if (_files.Exists(name[..^1]) || (Directory.Exists(_files.PathOf(name)) && Directory.EnumerateFileSystemEntries(_files.PathOf(name)).Any()))
-                throw new BuildException($"it would replace {name[..^1]}, which is not a folder that begat has built. Remove it, or choose another name");
+            if (
+                _files.Exists(name[..^1])
+                || (
+                    Directory.Exists(_files.PathOf(name))
+                    && Directory.EnumerateFileSystemEntries(_files.PathOf(name)).Any()
+                )
+            )
+                throw new BuildException(
+                    $"it would replace {name[..^1]}, which is not a folder that begat has built. Remove it, or choose another name"
+                );
         }
     }
 
     private Task ShareAsync(string key, string[] outputs, bool isNew) =>
-        _options.Shared is { } shared && (isNew || (shared.Find(key) is null && Array.TrueForAll(outputs, _cache.Holds))) ? shared.StoreAsync(key, outputs, _cache.PathOf, _cancel) : Task.CompletedTask;
+        _options.Shared is { } shared
+        && (isNew || (shared.Find(key) is null && Array.TrueForAll(outputs, _cache.Holds)))
+            ? shared.StoreAsync(key, outputs, _cache.PathOf, _cancel)
+            : Task.CompletedTask;
 
     private async Task<bool> GuardAsync(BuildStep step, Func<Task<bool>> work)
     {
@@ -226,7 +280,14 @@ public sealed class Builder
         {
             return await work();
         }
-        catch (Exception problem) when (problem is BuildException or IOException or UnauthorizedAccessException or InvalidDataException or Win32Exception)
+        catch (Exception problem)
+            when (problem
+                    is BuildException
+                        or IOException
+                        or UnauthorizedAccessException
+                        or InvalidDataException
+                        or Win32Exception
+            )
         {
             return End(step, StepState.Failed, problem.Message.TrimEnd('.'));
         }

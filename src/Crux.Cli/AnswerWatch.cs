@@ -11,7 +11,10 @@ internal sealed class AnswerWatch(CommandRun run, GlobalOptions options)
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>Ends with Ctrl-C, or with a refusal. A node that does not answer is reported, and asked again.</summary>
-    public async Task<int> RunAsync(Func<CommandRun, CancellationToken, Task> answer, CancellationToken cancellationToken)
+    public async Task<int> RunAsync(
+        Func<CommandRun, CancellationToken, Task> answer,
+        CancellationToken cancellationToken
+    )
     {
         var terminal = run.Terminal;
         var isScreen = !run.IsJson && terminal.Width is not null && terminal.Variable("TERM") is not (null or "dumb");
@@ -19,7 +22,13 @@ internal sealed class AnswerWatch(CommandRun run, GlobalOptions options)
         while (await LookAsync(answer, cancellationToken) is { } text)
         {
             if (text != shown)
-                terminal.Out.Write((isScreen ? ClearScreen : shown is null || run.IsJson ? "" : "\n") + text);
+                terminal.Out.Write(
+                    (
+                        isScreen ? ClearScreen
+                        : shown is null || run.IsJson ? ""
+                        : "\n"
+                    ) + text
+                );
             shown = text;
             await Task.Delay(Period, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -27,7 +36,10 @@ internal sealed class AnswerWatch(CommandRun run, GlobalOptions options)
     }
 
     // The answer is collected first, so that half of one is never shown. Null after Ctrl-C.
-    private async Task<string?> LookAsync(Func<CommandRun, CancellationToken, Task> answer, CancellationToken cancellationToken)
+    private async Task<string?> LookAsync(
+        Func<CommandRun, CancellationToken, Task> answer,
+        CancellationToken cancellationToken
+    )
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         var collected = new CommandRun(run.Terminal with { Out = text, Error = text }, options, run.Parsed);
@@ -36,11 +48,13 @@ internal sealed class AnswerWatch(CommandRun run, GlobalOptions options)
             cancellationToken.ThrowIfCancellationRequested();
             await answer(collected, cancellationToken);
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
         {
             return null;
         }
-        catch (RpcException problem) when (problem.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal)
+        catch (RpcException problem)
+            when (problem.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal)
         {
             text.GetStringBuilder().Clear();
             var (code, message) = run.Explain(problem);

@@ -6,10 +6,61 @@ internal static class NextStep
     /// <summary>The verbs with which advice begins.</summary>
     private static readonly string[] Verbs =
     [
-        "accept", "add", "allow", "apply", "approve", "ask", "change", "check", "choose", "compare", "copy", "correct", "create",
-        "delete", "encode", "end", "free", "give", "install", "invite", "keep", "leave", "look", "lower", "make", "move", "name",
-        "publish", "put", "raise", "remove", "rename", "repeat", "replace", "restart", "revoke", "run", "save", "seal", "see", "send",
-        "set", "shorten", "sign", "split", "start", "stop", "treat", "try", "unset", "update", "upgrade", "use", "wait", "withdraw",
+        "accept",
+        "add",
+        "allow",
+        "apply",
+        "approve",
+        "ask",
+        "change",
+        "check",
+        "choose",
+        "compare",
+        "copy",
+        "correct",
+        "create",
+        "delete",
+        "encode",
+        "end",
+        "free",
+        "give",
+        "install",
+        "invite",
+        "keep",
+        "leave",
+        "look",
+        "lower",
+        "make",
+        "move",
+        "name",
+        "publish",
+        "put",
+        "raise",
+        "remove",
+        "rename",
+        "repeat",
+        "replace",
+        "restart",
+        "revoke",
+        "run",
+        "save",
+        "seal",
+        "see",
+        "send",
+        "set",
+        "shorten",
+        "sign",
+        "split",
+        "start",
+        "stop",
+        "treat",
+        "try",
+        "unset",
+        "update",
+        "upgrade",
+        "use",
+        "wait",
+        "withdraw",
         "write",
     ];
 
@@ -19,10 +70,17 @@ internal static class NextStep
     public static bool IsIn(string message)
     {
         var sentence = message.TrimEnd().Split(". ")[^1];
-        if (sentence.Contains("'crux ", StringComparison.Ordinal) || sentence.Contains(": crux ", StringComparison.Ordinal))
+        if (
+            sentence.Contains("'crux ", StringComparison.Ordinal)
+            || sentence.Contains(": crux ", StringComparison.Ordinal)
+        )
             return true;
         var words = sentence.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return words.Index().Any(word => Verbs.Contains(word.Item.TrimEnd(':', ',')) && (word.Index == 0 || EndsClause(words[word.Index - 1])));
+        return words
+            .Index()
+            .Any(word =>
+                Verbs.Contains(word.Item.TrimEnd(':', ',')) && (word.Index == 0 || EndsClause(words[word.Index - 1]))
+            );
     }
 
     /// <param name="message">What went wrong.</param>
@@ -37,7 +95,8 @@ internal static class NextStep
         {
             ExitCode.Usage => $"See '{help}'.",
             ExitCode.Unreachable => "Check the address or the socket, and run 'crux doctor' on that machine.",
-            ExitCode.Timeout or ExitCode.Interrupted => "See 'crux events' for what was done before you repeat the command.",
+            ExitCode.Timeout or ExitCode.Interrupted =>
+                "See 'crux events' for what was done before you repeat the command.",
             _ => $"See 'crux status' for the state of the flock, and '{help}'.",
         };
         var text = message.TrimEnd();

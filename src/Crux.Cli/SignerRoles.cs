@@ -9,7 +9,13 @@ internal static class SignerRoles
     /// <param name="action">What the signer did, for a message: "published this program".</param>
     /// <param name="findRefusal">Given the command's own key, why <c>--believe</c> would not help it; null if it may.</param>
     public static OperatorRole Prove(
-        OrderScrutiny scrutiny, string keyPath, IReadOnlyList<string> believed, Id128 signer, string action, Func<Id128, string?>? findRefusal = null)
+        OrderScrutiny scrutiny,
+        string keyPath,
+        IReadOnlyList<string> believed,
+        Id128 signer,
+        string action,
+        Func<Id128, string?>? findRefusal = null
+    )
     {
         using var key = OperatorOrders.Read(keyPath);
         var (claimed, ownKey) = (scrutiny.Claimed, OperatorRoster.KeyOf(key.PublicKey));
@@ -21,8 +27,11 @@ internal static class SignerRoles
         var hasMetRoot = !scrutiny.IsRootDisputed && known.Disputes(claimed.Flock, root: "");
         if (!hasMetRoot && claimed.Root != ownKey)
         {
-            var doubt = new Doubt($"another operator {action}, and only this node says that the flock's root key is {claimed.Root}. "
-                + "Compare that with 'crux operator list' on a node that you trust.", claimed.Root);
+            var doubt = new Doubt(
+                $"another operator {action}, and only this node says that the flock's root key is {claimed.Root}. "
+                    + "Compare that with 'crux operator list' on a node that you trust.",
+                claimed.Root
+            );
             // The node's word only chooses between two refusals here. It never lets a command pass.
             if (!doubt.IsAmong(believed) && findRefusal?.Invoke(ownKey) is { } refusal)
                 throw new Failure(ExitCode.Refused, refusal);
@@ -30,17 +39,31 @@ internal static class SignerRoles
         }
         var (shown, seen) = (claimed.RosterOrder?.Sequence ?? 0, known.Find(claimed.Flock, claimed.Root.ToString()));
         if (signer != claimed.Root && shown < seen.RosterSequence)
-            throw new Failure(ExitCode.Refused, "The node shows an older list of operators than this key has seen. Try again in a moment, or ask another node.");
+            throw new Failure(
+                ExitCode.Refused,
+                "The node shows an older list of operators than this key has seen. Try again in a moment, or ask another node."
+            );
         Remember(known, claimed.Flock, seen with { RosterSequence = shown });
-        return signer == claimed.Root ? OperatorRole.Root : claimed.ProveRoster().Find(signer)?.Role ?? OperatorRole.None;
+        return signer == claimed.Root
+            ? OperatorRole.Root
+            : claimed.ProveRoster().Find(signer)?.Role ?? OperatorRole.None;
     }
 
     /// <summary>Judges the records of hordes by proved roles, for a command that signs a change.</summary>
-    public static HordeAuthority Judge(HordeBook book, OrderScrutiny scrutiny, string keyPath, NodeConnection node, string action)
+    public static HordeAuthority Judge(
+        HordeBook book,
+        OrderScrutiny scrutiny,
+        string keyPath,
+        NodeConnection node,
+        string action
+    )
     {
-        return new(book, FlockIdOf(scrutiny.Claimed), signer => Prove(scrutiny, keyPath, node.Believed, signer, action, FindRefusal));
+        return new(book, FlockIdOf(scrutiny.Claimed), signer =>
+            Prove(scrutiny, keyPath, node.Believed, signer, action, FindRefusal)
+        );
 
-        string? FindRefusal(Id128 ownKey) => node.IsDryRun ? null : RefuseViewer(book, scrutiny.Claimed, node.Horde, ownKey);
+        string? FindRefusal(Id128 ownKey) =>
+            node.IsDryRun ? null : RefuseViewer(book, scrutiny.Claimed, node.Horde, ownKey);
     }
 
     private static string FlockIdOf(ClaimedAuthority claimed) => $"{claimed.Reply.Bloc}/{claimed.Reply.Flock}";
@@ -59,7 +82,8 @@ internal static class SignerRoles
             _ => null,
         };
 
-        OperatorRole RoleOf(Id128 key) => key == claimed.Root ? OperatorRole.Root : roster.Find(key)?.Role ?? OperatorRole.None;
+        OperatorRole RoleOf(Id128 key) =>
+            key == claimed.Root ? OperatorRole.Root : roster.Find(key)?.Role ?? OperatorRole.None;
     }
 
     private static void Remember(KnownFlocks known, string flock, KnownFlock seen)

@@ -7,8 +7,9 @@ internal static class TimeoutAdvice
     /// <param name="path">The command, such as <c>node set</c>.</param>
     /// <param name="check">Its <see cref="TaughtCommand.CheckWith"/>.</param>
     /// <param name="givesOrders">Whether it signs an order. A timeout after the order was sent is reported by <see cref="OperatorOrders"/>.</param>
-    public static string For(string path, string? check, bool givesOrders) => check is not null
-        ? $" The change may still take effect: check with '{check}'."
+    public static string For(string path, string? check, bool givesOrders) =>
+        check is not null ? $" The change may still take effect: check with '{check}'."
         : path == "trust rotate" ? " The keys may still be replaced; it is safe to run the command again."
-        : givesOrders ? " No order was sent, so it is safe to run the command again." : "";
+        : givesOrders ? " No order was sent, so it is safe to run the command again."
+        : "";
 }

@@ -25,7 +25,10 @@ public abstract class CruxEnvoy
                 await call.RequestStream.WriteAsync(new EnvoyAnswer { Name = link.Name }, cancellationToken);
                 await ServeAsync(call, cancellationToken);
             }
-            catch (Exception problem) when (!cancellationToken.IsCancellationRequested && !(problem is RpcException refusal && AppLink.IsFinal(refusal)))
+            catch (Exception problem)
+                when (!cancellationToken.IsCancellationRequested
+                    && !(problem is RpcException refusal && AppLink.IsFinal(refusal))
+                )
             {
                 if (last != (last = link.Describe(problem)))
                     await Console.Error.WriteLineAsync($"The envoy is not connected: {last}");
@@ -34,7 +37,8 @@ public abstract class CruxEnvoy
     }
 
     /// <summary>The answer that lets these changes begin. The others are proposed again afterwards.</summary>
-    protected static EnvoyAnswer Approve(params IEnumerable<EnvoyChange> changes) => new() { Approved = { changes.Select(change => change.Index) } };
+    protected static EnvoyAnswer Approve(params IEnumerable<EnvoyChange> changes) =>
+        new() { Approved = { changes.Select(change => change.Index) } };
 
     /// <summary>The answer that lets nothing begin. The operator sees the reason, and the changes are proposed again in a second.</summary>
     protected static EnvoyAnswer Defer(string reason) => new() { Reason = reason };
@@ -48,15 +52,22 @@ public abstract class CruxEnvoy
     /// <summary>Called when <c>app.Went</c> no longer serves.</summary>
     protected virtual Task OnWentAsync(EnvoyEvent app, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private async Task ServeAsync(AsyncDuplexStreamingCall<EnvoyAnswer, EnvoyEvent> call, CancellationToken cancellationToken)
+    private async Task ServeAsync(
+        AsyncDuplexStreamingCall<EnvoyAnswer, EnvoyEvent> call,
+        CancellationToken cancellationToken
+    )
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        for (var next = call.ResponseStream.MoveNext(cancellationToken); await next;)
+        for (var next = call.ResponseStream.MoveNext(cancellationToken); await next; )
         {
             var answer = AnswerAsync(call.ResponseStream.Current, ended.Token);
             // No event comes before the answer, so this ends early only with the stream.
             next = call.ResponseStream.MoveNext(cancellationToken);
-            await (await Task.WhenAny(next, answer) == next ? Task.WhenAll(ended.CancelAsync(), answer) : call.RequestStream.WriteAsync(await answer, cancellationToken));
+            await (
+                await Task.WhenAny(next, answer) == next
+                    ? Task.WhenAll(ended.CancelAsync(), answer)
+                    : call.RequestStream.WriteAsync(await answer, cancellationToken)
+            );
         }
     }
 
@@ -64,12 +75,22 @@ public abstract class CruxEnvoy
     {
         try
         {
-            await (app.Came is not null ? OnCameAsync(app, cancellationToken) : app.Went is not null ? OnWentAsync(app, cancellationToken) : Task.CompletedTask);
-            return new EnvoyAnswer(app.Changes.Count > 0 ? await DecideAsync(app, cancellationToken) : new()) { State = { app.State }, Values = { app.Values } };
+            await (
+                app.Came is not null ? OnCameAsync(app, cancellationToken)
+                : app.Went is not null ? OnWentAsync(app, cancellationToken)
+                : Task.CompletedTask
+            );
+            return new EnvoyAnswer(app.Changes.Count > 0 ? await DecideAsync(app, cancellationToken) : new())
+            {
+                State = { app.State },
+                Values = { app.Values },
+            };
         }
         catch (Exception problem)
         {
-            await Console.Error.WriteLineAsync($"An event of {app.Application} failed, and will be repeated: {problem}");
+            await Console.Error.WriteLineAsync(
+                $"An event of {app.Application} failed, and will be repeated: {problem}"
+            );
             return new EnvoyAnswer { Failed = true, Reason = problem.Message };
         }
     }

@@ -40,34 +40,54 @@ public sealed class CruxGroupInfo : IDisposable
         EntriesOf(await CallAsync(_client.GetAsync, Reading(key), cancellationToken)).FirstOrDefault();
 
     /// <summary>All entries whose key starts with <paramref name="prefix"/>, in ordinal order, at one revision.</summary>
-    public async Task<IReadOnlyList<CruxInfoEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
-        EntriesOf(await CallAsync(_client.ListAsync, Reading(prefix), cancellationToken));
+    public async Task<IReadOnlyList<CruxInfoEntry>> ListAsync(
+        string prefix = "",
+        CancellationToken cancellationToken = default
+    ) => EntriesOf(await CallAsync(_client.ListAsync, Reading(prefix), cancellationToken));
 
     /// <summary>Sets a key, and returns its new revision.</summary>
-    public async Task<long> PutAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        (await CallAsync(_client.PutAsync, Writing(key, value, null), cancellationToken)).Revision;
+    public async Task<long> PutAsync(
+        string key,
+        ReadOnlyMemory<byte> value,
+        CancellationToken cancellationToken = default
+    ) => (await CallAsync(_client.PutAsync, Writing(key, value, null), cancellationToken)).Revision;
 
     /// <summary>Sets a key to a text in UTF-8, and returns its new revision.</summary>
-    public Task<long> PutAsync(string key, string value, CancellationToken cancellationToken = default) => PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
+    public Task<long> PutAsync(string key, string value, CancellationToken cancellationToken = default) =>
+        PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
 
     /// <summary>Sets a key only if it is at <paramref name="revision"/>, and returns whether it was.</summary>
     /// <param name="revision">0 if the key must not exist.</param>
-    public async Task<bool> CompareAndSetAsync(string key, long revision, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        (await CallAsync(_client.PutAsync, Writing(key, value, revision), cancellationToken)).Succeeded;
+    public async Task<bool> CompareAndSetAsync(
+        string key,
+        long revision,
+        ReadOnlyMemory<byte> value,
+        CancellationToken cancellationToken = default
+    ) => (await CallAsync(_client.PutAsync, Writing(key, value, revision), cancellationToken)).Succeeded;
 
     /// <summary>The same with a text in UTF-8.</summary>
-    public Task<bool> CompareAndSetAsync(string key, long revision, string value, CancellationToken cancellationToken = default) =>
-        CompareAndSetAsync(key, revision, Encoding.UTF8.GetBytes(value), cancellationToken);
+    public Task<bool> CompareAndSetAsync(
+        string key,
+        long revision,
+        string value,
+        CancellationToken cancellationToken = default
+    ) => CompareAndSetAsync(key, revision, Encoding.UTF8.GetBytes(value), cancellationToken);
 
     /// <summary>Deletes a key if it exists. Returns false only if <paramref name="revision"/> is given and the key is not at it.</summary>
-    public async Task<bool> DeleteAsync(string key, long? revision = null, CancellationToken cancellationToken = default) =>
-        (await CallAsync(_client.DeleteAsync, Writing(key, default, revision), cancellationToken)).Succeeded;
+    public async Task<bool> DeleteAsync(
+        string key,
+        long? revision = null,
+        CancellationToken cancellationToken = default
+    ) => (await CallAsync(_client.DeleteAsync, Writing(key, default, revision), cancellationToken)).Succeeded;
 
     /// <summary>
     /// A snapshot of the keys under <paramref name="prefix"/>, then every change in order. It waits while the node or the store is away.
     /// Whenever changes may have been missed, another snapshot comes in their place.
     /// </summary>
-    public async IAsyncEnumerable<CruxInfoUpdate> WatchAsync(string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<CruxInfoUpdate> WatchAsync(
+        string prefix = "",
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         for (; ; await AppLink.PauseAsync(cancellationToken))
         {
@@ -80,15 +100,26 @@ public sealed class CruxGroupInfo : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
-    private static List<CruxInfoEntry> EntriesOf(Pairs pairs) => [.. pairs.Entries.Select(pair => new CruxInfoEntry(pair.Key, pair.Value.Memory, pair.Revision))];
+    private static List<CruxInfoEntry> EntriesOf(Pairs pairs) =>
+        [.. pairs.Entries.Select(pair => new CruxInfoEntry(pair.Key, pair.Value.Memory, pair.Revision))];
 
     private ReadRequest Reading(string key) => new() { Name = _link.Name, Key = key };
 
     private WriteRequest Writing(string key, ReadOnlyMemory<byte> value, long? revision)
     {
         if (value.Length > MaxValueBytes)
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"The value of '{key}' has {value.Length} bytes, and the limit is {MaxValueBytes >> 10} KiB."));
-        var request = new WriteRequest { Name = _link.Name, Key = key, Value = ByteString.CopyFrom(value.Span) };
+            throw new RpcException(
+                new Status(
+                    StatusCode.InvalidArgument,
+                    $"The value of '{key}' has {value.Length} bytes, and the limit is {MaxValueBytes >> 10} KiB."
+                )
+            );
+        var request = new WriteRequest
+        {
+            Name = _link.Name,
+            Key = key,
+            Value = ByteString.CopyFrom(value.Span),
+        };
         if (revision is not null)
             request.IfRevision = revision.Value;
         return request;
@@ -102,23 +133,36 @@ public sealed class CruxGroupInfo : IDisposable
         }
         catch (RpcException problem)
         {
-            return AppLink.IsFinal(problem) ? throw new RpcException(new Status(problem.StatusCode, _link.Describe(problem))) : null;
+            return AppLink.IsFinal(problem)
+                ? throw new RpcException(new Status(problem.StatusCode, _link.Describe(problem)))
+                : null;
         }
     }
 
-    private async Task<TReply> CallAsync<TRequest, TReply>(Func<TRequest, CallOptions, AsyncUnaryCall<TReply>> start, TRequest request, CancellationToken cancellationToken)
+    private async Task<TReply> CallAsync<TRequest, TReply>(
+        Func<TRequest, CallOptions, AsyncUnaryCall<TReply>> start,
+        TRequest request,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            using var call = start(request, new CallOptions(deadline: DateTime.UtcNow + CallLimit, cancellationToken: cancellationToken));
+            using var call = start(
+                request,
+                new CallOptions(deadline: DateTime.UtcNow + CallLimit, cancellationToken: cancellationToken)
+            );
             return await call;
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             var code = problem switch
             {
                 RpcException { Status.DebugException: null } answer => answer.StatusCode,
-                RpcException { Status.DebugException: HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } } => StatusCode.Unavailable,
+                RpcException
+                {
+                    Status.DebugException: HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+                } => StatusCode.Unavailable,
                 _ => request is WriteRequest ? StatusCode.Unknown : StatusCode.Unavailable,
             };
             throw new RpcException(new Status(code, _link.Describe(problem)));

@@ -14,7 +14,11 @@ public static class CruxManifestConfiguration
     /// </summary>
     /// <param name="app">The application's api name, such as <c>shop4</c>. Default: the name that Crux started the process under (<c>Crux:ClientName</c>), or else the program's.</param>
     /// <exception cref="InvalidOperationException">The manifest can't be read when the configuration is loaded. The message says why.</exception>
-    public static IConfigurationBuilder AddCruxManifest(this IConfigurationBuilder builder, string? app = null, Action<CruxManifestOptions>? configure = null)
+    public static IConfigurationBuilder AddCruxManifest(
+        this IConfigurationBuilder builder,
+        string? app = null,
+        Action<CruxManifestOptions>? configure = null
+    )
     {
         ArgumentNullException.ThrowIfNull(builder);
         var options = new CruxManifestOptions();
@@ -28,7 +32,10 @@ public static class CruxManifestConfiguration
             sources.FindLastIndex(source => source is CommandLineConfigurationSource),
             sources.Count,
         ];
-        builder.Sources.Insert(above.Where(index => index >= 0).Min(), new ManifestSource(AppLink.Of(builder as IConfiguration, app, options.Socket), options));
+        builder.Sources.Insert(
+            above.Where(index => index >= 0).Min(),
+            new ManifestSource(AppLink.Of(builder as IConfiguration, app, options.Socket), options)
+        );
         return builder;
     }
 }

@@ -13,5 +13,6 @@ public sealed class CruxManifestOptions
     public bool Optional { get; set; }
 
     /// <summary>Is told why a running application does not get newer values. Default: a line on standard error.</summary>
-    public Action<string> OnProblem { get; set; } = problem => Console.Error.WriteLine($"warn: Crux manifest: {problem}");
+    public Action<string> OnProblem { get; set; } =
+        problem => Console.Error.WriteLine($"warn: Crux manifest: {problem}");
 }

@@ -5,7 +5,8 @@ namespace Crux.Compose;
 public sealed record ComposeOptions(IReadOnlyList<string> Files)
 {
     /// <summary>The names that Compose looks for, in its order.</summary>
-    public static IReadOnlyList<string> DefaultNames { get; } = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+    public static IReadOnlyList<string> DefaultNames { get; } =
+    ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
     /// <summary>Whether a single file with a default name is followed by its override file, if that exists.</summary>
     public bool AddsOverride { get; init; } = true;

@@ -6,7 +6,13 @@ namespace Crux.Compose;
 /// <summary>A project as Compose understands it: merged, with its variables filled in, and in the long forms.</summary>
 public sealed class ComposeProject
 {
-    internal ComposeProject(string name, string file, Node root, MessageLog log, IReadOnlyCollection<string> secretValues)
+    internal ComposeProject(
+        string name,
+        string file,
+        Node root,
+        MessageLog log,
+        IReadOnlyCollection<string> secretValues
+    )
     {
         Name = name;
         File = file;
@@ -45,7 +51,8 @@ public sealed class ComposeProject
     internal IReadOnlyDictionary<string, Node> MissingFiles { get; init; } = new Dictionary<string, Node>();
 
     /// <summary>Reads a project. Never throws for bad files.</summary>
-    public static ComposeProject Load(ComposeOptions options, IProjectFiles files) => new ProjectLoader(options, files).Load();
+    public static ComposeProject Load(ComposeOptions options, IProjectFiles files) =>
+        new ProjectLoader(options, files).Load();
 
     /// <summary>The whole tree, secrets included. Each value is a string.</summary>
     public JsonNode ToJson() => Root.ToJson()!;

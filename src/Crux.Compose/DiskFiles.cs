@@ -8,9 +8,13 @@ public sealed class DiskFiles : IProjectFiles
     {
         try
         {
-            var link = new FileInfo(path).LinkTarget is null ? null : File.ResolveLinkTarget(path, returnFinalTarget: true);
+            var link = new FileInfo(path).LinkTarget is null
+                ? null
+                : File.ResolveLinkTarget(path, returnFinalTarget: true);
             var file = new FileInfo(link?.FullName ?? path);
-            return Directory.Exists(path) ? new(true, link is not null, 0) : file.Exists ? new(false, link is not null, file.Length) : null;
+            return Directory.Exists(path) ? new(true, link is not null, 0)
+                : file.Exists ? new(false, link is not null, file.Length)
+                : null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -23,18 +27,19 @@ public sealed class DiskFiles : IProjectFiles
         Reading<IReadOnlyList<string>>(() => [.. Directory.EnumerateFileSystemEntries(folder).Take(atMost)]);
 
     /// <inheritdoc/>
-    public byte[] Read(string path, int atMost) => Reading(() =>
-    {
-        var entry = Find(path) ?? throw new IOException("There is no such file.");
-        if (entry.IsFolder)
-            throw new IOException("It is a folder.");
-        // A pipe has no size either, and opening it would wait for ever.
-        if (entry.SizeBytes == 0)
-            return [];
-        using var file = File.OpenRead(path);
-        var bytes = new byte[Math.Min(entry.SizeBytes, atMost)];
-        return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
-    });
+    public byte[] Read(string path, int atMost) =>
+        Reading(() =>
+        {
+            var entry = Find(path) ?? throw new IOException("There is no such file.");
+            if (entry.IsFolder)
+                throw new IOException("It is a folder.");
+            // A pipe has no size either, and opening it would wait for ever.
+            if (entry.SizeBytes == 0)
+                return [];
+            using var file = File.OpenRead(path);
+            var bytes = new byte[Math.Min(entry.SizeBytes, atMost)];
+            return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
+        });
 
     private static T Reading<T>(Func<T> read)
     {

@@ -6,7 +6,9 @@ namespace Crux.Compose;
 public static class DotEnv
 {
     /// <summary>The assignments in the file's order, and what is wrong. A variable is one of an earlier line, or else empty.</summary>
-    public static (IReadOnlyList<(string Key, string Value, int Line)> Values, IReadOnlyList<Message> Messages) Read(string text)
+    public static (IReadOnlyList<(string Key, string Value, int Line)> Values, IReadOnlyList<Message> Messages) Read(
+        string text
+    )
     {
         var log = new MessageLog();
         var entries = new EnvReader(text, "", _ => null, log, new Budget()) { IsSettings = true }.Read();

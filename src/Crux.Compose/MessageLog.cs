@@ -4,7 +4,8 @@ namespace Crux.Compose;
 internal sealed class MessageLog
 {
     /// <summary>Further messages of one kind are left out.</summary>
-    private const int MaxOfAKind = 500, MaxTextLength = 600;
+    private const int MaxOfAKind = 500,
+        MaxTextLength = 600;
 
     private readonly List<Message> _messages = [];
     private readonly int[] _counts = new int[Enum.GetValues<MessageKind>().Length];
@@ -14,7 +15,8 @@ internal sealed class MessageLog
     public bool HasErrors => _counts[(int)MessageKind.Error] > 0;
 
     /// <summary>The text in one line, with nothing that a terminal would act on.</summary>
-    public static string Printable(string text) => string.Concat(text.Take(MaxTextLength).Select(c => char.IsControl(c) ? ' ' : c));
+    public static string Printable(string text) =>
+        string.Concat(text.Take(MaxTextLength).Select(c => char.IsControl(c) ? ' ' : c));
 
     public void Add(MessageKind kind, Place place, string service, string topic, string text)
     {

@@ -17,7 +17,9 @@ public sealed record MissingVariable(Place Place, string Service, string Api, st
         {
             var api = Names.OfService(project.Name, name);
             var variables = (service["environment"]?.Fields ?? []).Select(it => (it.Key, it.Value));
-            var words = new[] { service["command"], service["entrypoint"] }.OfType<Node>().SelectMany(node => node.Descend());
+            var words = new[] { service["command"], service["entrypoint"] }
+                .OfType<Node>()
+                .SelectMany(node => node.Descend());
             foreach (var (key, value) in variables.Concat(words.Select(word => (ProcessTranslator.Script, word))))
             {
                 if (value.UnsetVariable is { } variable)

@@ -22,7 +22,8 @@ public sealed class OuterVariables
         var line = appliedList.Split('\n').FirstOrDefault(line => line.StartsWith(Heading, StringComparison.Ordinal));
         foreach (var name in _unset.Keys.Intersect(line?[Heading.Length..].Split(' ') ?? []).Except(_given))
         {
-            var text = $"{name} is not set, but had a value when the project was last applied. "
+            var text =
+                $"{name} is not set, but had a value when the project was last applied. "
                 + "Bring .env along. If the change is meant, set the variable to nothing.";
             yield return new(MessageKind.Error, _unset[name], "", "variable would be lost", text);
         }

@@ -7,7 +7,10 @@ namespace Crux.Compose;
 /// <param name="Volumes">The flock's volumes.</param>
 /// <param name="Mounts">The flock's writable mounts.</param>
 public sealed record StoredData(
-    KhanList? Applied, IReadOnlyList<(string Service, string Name)> Volumes, IReadOnlyList<(string Service, string Path)> Mounts)
+    KhanList? Applied,
+    IReadOnlyList<(string Service, string Name)> Volumes,
+    IReadOnlyList<(string Service, string Path)> Mounts
+)
 {
     /// <summary>Whether the operator allows other storage than that.</summary>
     public bool MaySwitch { get; init; }

@@ -20,16 +20,20 @@ public static class ProtocolVersion
 
     /// <summary>The version of a release such as <c>0.3.0+fulcrum_2</c>; null if that names none.</summary>
     public static uint? Of(string release) =>
-        Version.TryParse(release.Split('+', '-', ' ')[0], out var numbers) ? ((uint)numbers.Major * PerMajor) + (uint)numbers.Minor : null;
+        Version.TryParse(release.Split('+', '-', ' ')[0], out var numbers)
+            ? ((uint)numbers.Major * PerMajor) + (uint)numbers.Minor
+            : null;
 
     /// <summary>The refusal of a program whose version is below <paramref name="needed"/>; null if it is not.</summary>
     /// <param name="program">The subject of the sentence.</param>
     /// <param name="version">Null if it is not known.</param>
     /// <param name="needed">The version that the work needs.</param>
-    public static string? FindRefusal(string program, uint? version, uint needed = Oldest) => version < needed
-        ? $"{program} is too old: this needs release {needed / PerMajor}.{needed % PerMajor} or later. Upgrade it; see docs/guides/upgrading.md."
-        : null;
+    public static string? FindRefusal(string program, uint? version, uint needed = Oldest) =>
+        version < needed
+            ? $"{program} is too old: this needs release {needed / PerMajor}.{needed % PerMajor} or later. Upgrade it; see docs/guides/upgrading.md."
+            : null;
 
     /// <summary>Why this node neither calls nor answers a member; null if it does.</summary>
-    public static string? FindRefusal(Member member) => FindRefusal($"The fulcrum {member.Version} on {member.Name}", Of(member.Version));
+    public static string? FindRefusal(Member member) =>
+        FindRefusal($"The fulcrum {member.Version} on {member.Name}", Of(member.Version));
 }

@@ -51,14 +51,19 @@ public sealed class Manifest
     /// <summary>Signs a manifest.</summary>
     /// <exception cref="ArgumentException">It breaks <see cref="ManifestRules"/>.</exception>
     public static Manifest Sign(P256NodeSigner signer, string flockId, ManifestBody body) =>
-        TryRead(SignedDocument.Sign(signer, Kind, flockId, body.ToByteArray()), out var manifest) ? manifest : throw new ArgumentException(ManifestRules.FindProblem(body), nameof(body));
+        TryRead(SignedDocument.Sign(signer, Kind, flockId, body.ToByteArray()), out var manifest)
+            ? manifest
+            : throw new ArgumentException(ManifestRules.FindProblem(body), nameof(body));
 
     /// <summary>Reads a well-formed manifest, without checking its signature.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> raw, [NotNullWhen(true)] out Manifest? manifest)
     {
-        manifest = SignedDocument.TryRead(raw, out var document) && ManifestBody.Parser.TryParse(document.Body.Span) is { } body && ManifestRules.FindProblem(body) is null
-            ? new Manifest(raw, document, body)
-            : null;
+        manifest =
+            SignedDocument.TryRead(raw, out var document)
+            && ManifestBody.Parser.TryParse(document.Body.Span) is { } body
+            && ManifestRules.FindProblem(body) is null
+                ? new Manifest(raw, document, body)
+                : null;
         return manifest is not null;
     }
 
@@ -67,7 +72,8 @@ public sealed class Manifest
         app == App ? _document.FindProblem(Kind, flockId, roleOf) : "it was signed for another application";
 
     /// <summary>Whether a node gets the secrets even if no list places the application there.</summary>
-    public bool Allows(NodeId node) => _body.AllowedNodes.Contains(ManifestRules.AllNodes) || _body.AllowedNodes.Contains(node.ToString());
+    public bool Allows(NodeId node) =>
+        _body.AllowedNodes.Contains(ManifestRules.AllNodes) || _body.AllowedNodes.Contains(node.ToString());
 
     /// <summary>Whether the service of this full name may read the secrets.</summary>
     public bool IsSharedWith(string service) => service == App || _body.AllowedServices.Contains(service);

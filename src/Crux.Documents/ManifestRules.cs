@@ -30,8 +30,11 @@ public static class ManifestRules
     public const string AllNodes = "*";
 
     /// <summary>Compares keys as .NET's configuration does: without case, and with <c>__</c> equal to <c>:</c>.</summary>
-    public static IEqualityComparer<string> KeyComparer { get; } = EqualityComparer<string>.Create(
-        (left, right) => PathOf(left!).Equals(PathOf(right!), StringComparison.OrdinalIgnoreCase), key => PathOf(key).GetHashCode(StringComparison.OrdinalIgnoreCase));
+    public static IEqualityComparer<string> KeyComparer { get; } =
+        EqualityComparer<string>.Create(
+            (left, right) => PathOf(left!).Equals(PathOf(right!), StringComparison.OrdinalIgnoreCase),
+            key => PathOf(key).GetHashCode(StringComparison.OrdinalIgnoreCase)
+        );
 
     /// <summary>A key as a path of .NET's configuration.</summary>
     public static string PathOf(string key) => key.Replace("__", ":", StringComparison.Ordinal);
@@ -45,7 +48,9 @@ public static class ManifestRules
             return "a key can't contain '=' or control characters, or start or end with a space";
         if (Encoding.UTF8.GetByteCount(value) > MaxValueBytes)
             return $"the value of '{key}' is larger than {MaxValueBytes >> 10} KiB; store large data with 'crux files put'";
-        return value.Contains('\0', StringComparison.Ordinal) ? $"the value of '{key}' contains a NUL character; encode binary data in base64" : null;
+        return value.Contains('\0', StringComparison.Ordinal)
+            ? $"the value of '{key}' contains a NUL character; encode binary data in base64"
+            : null;
     }
 
     /// <summary>What is wrong with a manifest; null if nothing is.</summary>
@@ -55,12 +60,19 @@ public static class ManifestRules
             return $"it needs a version, and a name of {NameRules.InWords}";
         if (body.Values.Count > MaxValues || body.Secrets.Count > MaxSecrets || body.CalculateSize() > MaxBytes)
             return $"a manifest has at most {MaxValues} values, {MaxSecrets} secrets and {MaxBytes >> 10} KiB";
-        if (body.AllowedServices.Count > MaxAllowedServices
-            || body.AllowedServices.Any(service => !NameRules.Holds(service) || HordeNames.HordeOf(service) != HordeNames.HordeOf(body.App)))
+        if (
+            body.AllowedServices.Count > MaxAllowedServices
+            || body.AllowedServices.Any(service =>
+                !NameRules.Holds(service) || HordeNames.HordeOf(service) != HordeNames.HordeOf(body.App)
+            )
+        )
             return $"secrets can be shared with at most {MaxAllowedServices} services, which must be in the same horde";
         var seen = new HashSet<string>(KeyComparer);
-        return body.Values.Concat(body.Secrets)
-            .Select(pair => FindProblem(pair.Key, pair.Value) ?? (seen.Add(pair.Key) ? null : $"it has the key '{pair.Key}' twice"))
+        return body
+            .Values.Concat(body.Secrets)
+            .Select(pair =>
+                FindProblem(pair.Key, pair.Value) ?? (seen.Add(pair.Key) ? null : $"it has the key '{pair.Key}' twice")
+            )
             .FirstOrDefault(problem => problem is not null);
     }
 }

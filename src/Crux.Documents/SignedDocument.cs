@@ -55,7 +55,10 @@ public sealed class SignedDocument
     /// <summary>Splits a document into its parts, without checking the signature.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> raw, [NotNullWhen(true)] out SignedDocument? document)
     {
-        document = raw.Length >= HeadBytes && raw.Span[0] == Version && raw.Length >= HeadBytes + raw.Span[1] + SignatureBytes ? new SignedDocument(raw) : null;
+        document =
+            raw.Length >= HeadBytes && raw.Span[0] == Version && raw.Length >= HeadBytes + raw.Span[1] + SignatureBytes
+                ? new SignedDocument(raw)
+                : null;
         return document is not null;
     }
 
@@ -74,5 +77,6 @@ public sealed class SignedDocument
         };
     }
 
-    private static byte[] Message(string kind, string flockId, ReadOnlySpan<byte> body) => [.. Encoding.UTF8.GetBytes($"crux document v1\0{kind}\0{flockId}\0"), .. body];
+    private static byte[] Message(string kind, string flockId, ReadOnlySpan<byte> body) =>
+        [.. Encoding.UTF8.GetBytes($"crux document v1\0{kind}\0{flockId}\0"), .. body];
 }

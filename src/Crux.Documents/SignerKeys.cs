@@ -14,7 +14,11 @@ internal static class SignerKeys
     private static readonly List<(byte[] Encoded, ECDsa Key)> Keys = [];
 
     /// <summary>Whether the signature holds; null if the key is no P-256 key.</summary>
-    public static bool? Verify(ReadOnlySpan<byte> subjectPublicKeyInfo, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
+    public static bool? Verify(
+        ReadOnlySpan<byte> subjectPublicKeyInfo,
+        ReadOnlySpan<byte> message,
+        ReadOnlySpan<byte> signature
+    )
     {
         var hash = SHA256.HashData(message);
         var encoded = subjectPublicKeyInfo.ToArray();

@@ -13,9 +13,8 @@ public sealed class Acceptor : IDisposable
 
     /// <summary>Listens.</summary>
     /// <exception cref="SocketException">The address is in use, or needs privileges.</exception>
-    public Acceptor(IPEndPoint address) : this(Listen(address))
-    {
-    }
+    public Acceptor(IPEndPoint address)
+        : this(Listen(address)) { }
 
     public Acceptor(Socket listener) => _socket = listener;
 

@@ -20,19 +20,36 @@ public sealed class CallerIdentity(NodeLink node) : IDisposable
     private static readonly TimeSpan DaemonLimit = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<(string Caller, ByteString Destination), Enrolled> _last = [];
-    private readonly Lazy<GrpcChannel> _channel = new(() => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-    {
-        HttpClient = new HttpClient(
-            new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, token) => ConnectAsync(node.Facts.State.Socket, token) }),
-        DisposeHttpClient = true,
-    }));
+    private readonly Lazy<GrpcChannel> _channel = new(() =>
+        GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions
+            {
+                HttpClient = new HttpClient(
+                    new SocketsHttpHandler
+                    {
+                        UseProxy = false,
+                        ConnectCallback = (_, token) => ConnectAsync(node.Facts.State.Socket, token),
+                    }
+                ),
+                DisposeHttpClient = true,
+            }
+        )
+    );
 
     /// <summary>Does the handshake, and returns the service's statement.</summary>
-    public async Task<IdentityStatement> AuthenticateAsync(SslStream tls, string caller, RouteEntry entry, CancellationToken cancellationToken)
+    public async Task<IdentityStatement> AuthenticateAsync(
+        SslStream tls,
+        string caller,
+        RouteEntry entry,
+        CancellationToken cancellationToken
+    )
     {
         using var certificate = await CertificateAsync(caller, entry, cancellationToken);
         IdentityStatement? statement = null;
-        var options = PinnedCertificate.ClientOptions(certificate, shown => (statement = Verify(shown, entry)) is not null);
+        var options = PinnedCertificate.ClientOptions(certificate, shown =>
+            (statement = Verify(shown, entry)) is not null
+        );
         await tls.AuthenticateAsClientAsync(options, cancellationToken);
         return statement!;
     }
@@ -55,7 +72,9 @@ public sealed class CallerIdentity(NodeLink node) : IDisposable
         var signed = SignedStatement.Parser.ParseFrom(PinnedCertificate.StatementOf(shown) ?? []);
         var statement = IdentityStatement.Parser.ParseFrom(signed.Statement);
         var horde = statement.Group == entry.Group ? "" : statement.Group;
-        var isMeant = NodeId.FromPublicKey(statement.NodeKey.Span).ToString() == entry.Node && statement.Destination.IsEmpty
+        var isMeant =
+            NodeId.FromPublicKey(statement.NodeKey.Span).ToString() == entry.Node
+            && statement.Destination.IsEmpty
             && statement.Also.Prepend(statement.Service).Any(name => entry.Instance == HordeNames.Qualify(horde, name))
             && statement.PublicKey.Span.SequenceEqual(shown.PublicKey.ExportSubjectPublicKeyInfo());
         if (!isMeant)
@@ -81,7 +100,11 @@ public sealed class CallerIdentity(NodeLink node) : IDisposable
         }
     }
 
-    private async Task<X509Certificate2> CertificateAsync(string caller, RouteEntry entry, CancellationToken cancellationToken)
+    private async Task<X509Certificate2> CertificateAsync(
+        string caller,
+        RouteEntry entry,
+        CancellationToken cancellationToken
+    )
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         _last.TryGetValue((caller, entry.KeyHash), out var enrolled);
@@ -95,12 +118,21 @@ public sealed class CallerIdentity(NodeLink node) : IDisposable
         {
             var deadline = enrolled is null ? default(DateTime?) : DateTime.UtcNow + DaemonLimit;
             var client = new Reeve.ReeveClient(_channel.Value);
-            var reply = await client.EnrollAsync(request, [new(HordeNames.Header, HordeNames.HordeOf(caller))], deadline, cancellationToken);
+            var reply = await client.EnrollAsync(
+                request,
+                [new(HordeNames.Header, HordeNames.HordeOf(caller))],
+                deadline,
+                cancellationToken
+            );
             if (_last.Count >= MaxKept)
                 _last.Clear();
-            enrolled = _last[(caller, entry.KeyHash)] = new(key.ExportParameters(includePrivateParameters: true), reply.Statement.ToByteArray());
+            enrolled = _last[(caller, entry.KeyHash)] = new(
+                key.ExportParameters(includePrivateParameters: true),
+                reply.Statement.ToByteArray()
+            );
         }
-        catch (RpcException problem) when (problem.StatusCode is StatusCode.PermissionDenied or StatusCode.FailedPrecondition)
+        catch (RpcException problem)
+            when (problem.StatusCode is StatusCode.PermissionDenied or StatusCode.FailedPrecondition)
         {
             // A caller that was refused must not get through once the daemon is away.
             _last.TryRemove((caller, entry.KeyHash), out _);

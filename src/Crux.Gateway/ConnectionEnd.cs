@@ -15,7 +15,14 @@ public abstract class ConnectionEnd : IDisposable
     internal event Action? Ended;
 
     /// <summary>Whether a connection failed in one of the ways that a network allows.</summary>
-    public static bool IsBreak(Exception problem) => problem is IOException or SocketException or AuthenticationException or RpcException or OperationCanceledException or InvalidOperationException;
+    public static bool IsBreak(Exception problem) =>
+        problem
+            is IOException
+                or SocketException
+                or AuthenticationException
+                or RpcException
+                or OperationCanceledException
+                or InvalidOperationException;
 
     /// <summary>Copies both ways until both have ended. If one breaks, both sides are reset and the result is false.</summary>
     public async Task<bool> JoinAsync(ConnectionEnd other, CancellationToken cancellationToken)
@@ -42,9 +49,7 @@ public abstract class ConnectionEnd : IDisposable
     }
 
     /// <summary>Ends both directions so that the peer sees an error.</summary>
-    public virtual void Reset()
-    {
-    }
+    public virtual void Reset() { }
 
     /// <inheritdoc/>
     public void Dispose()
@@ -56,15 +61,15 @@ public abstract class ConnectionEnd : IDisposable
     }
 
     /// <summary>For a caller that makes its own use of the bytes. See <see cref="ReadAsync"/>.</summary>
-    public ValueTask<int> TakeAsync(Memory<byte> buffer, CancellationToken cancellationToken) => ReadAsync(buffer, cancellationToken);
+    public ValueTask<int> TakeAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
+        ReadAsync(buffer, cancellationToken);
 
     /// <summary>See <see cref="WriteAsync"/>.</summary>
-    public ValueTask GiveAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) => WriteAsync(data, cancellationToken);
+    public ValueTask GiveAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
+        WriteAsync(data, cancellationToken);
 
     /// <summary>Frees what it holds.</summary>
-    protected virtual void Close()
-    {
-    }
+    protected virtual void Close() { }
 
     /// <summary>Returns 0 at the end. With an empty buffer it waits until there is something to read.</summary>
     protected abstract ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken);
@@ -74,7 +79,7 @@ public abstract class ConnectionEnd : IDisposable
 
     private async Task CopyToAsync(ConnectionEnd to, CancellationToken cancellationToken)
     {
-        for (var count = -1; count != 0;)
+        for (var count = -1; count != 0; )
         {
             await ReadAsync(Memory<byte>.Empty, cancellationToken);
             var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);

@@ -7,7 +7,13 @@ namespace Crux.Gateway;
 
 /// <summary>Connects callers to this node's plain programs, if the trust rules allow it and the instance declares the port.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, OpenConnections open, DrainDriver drains, SpareSockets spares)
+public sealed class ConnectionGate(
+    NodeLink node,
+    LauncherWatch launcher,
+    OpenConnections open,
+    DrainDriver drains,
+    SpareSockets spares
+)
 {
     private const string Gone = "It has stopped, or is stopping.";
 
@@ -16,25 +22,41 @@ public sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, OpenCo
     /// <param name="from">The node that vouches for the caller.</param>
     /// <param name="host">That node's address.</param>
     /// <exception cref="IOException">The rules forbid it, or the instance is not here.</exception>
-    public async Task<SocketEnd> OpenAsync(string from, NetAddress host, TunnelRequest request, CancellationToken cancellationToken)
+    public async Task<SocketEnd> OpenAsync(
+        string from,
+        NetAddress host,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        var isValidCaller = NameRules.Holds(request.Caller) && !request.Caller.StartsWith(RuleSet.ReservedPrefix, StringComparison.Ordinal);
+        var isValidCaller =
+            NameRules.Holds(request.Caller)
+            && !request.Caller.StartsWith(RuleSet.ReservedPrefix, StringComparison.Ordinal);
         if (request.Version != TunnelKey.Version || !isValidCaller)
             throw new IOException("The request has another version, or names no valid caller.");
-        if (launcher.FindRunning(request.Entry) is not { } view || InstanceName.Parse(view.Spec.Instance).ToString() != request.Instance)
+        if (
+            launcher.FindRunning(request.Entry) is not { } view
+            || InstanceName.Parse(view.Spec.Instance).ToString() != request.Instance
+        )
             throw new InstanceGoneException(Gone);
         var judged = node.Facts;
         var verdict = ConnectionRules.Judge(judged, from, request.Caller, request.Instance, request.Confined);
         node.Count(verdict);
         if (verdict.Problem.Length > 0)
             throw new IOException(verdict.Problem);
-        var port = FindNamedPort(view, request) ?? PortMap.Reached(view.Spec, view.State.Ports, request.Port)
-            ?? throw new IOException(request.Port == 0 ? "It has no 'port' line for TCP." : $"It has no 'port' line for TCP port {request.Port}.");
+        var port = FindNamedPort(view, request)
+            ?? PortMap.Reached(view.Spec, view.State.Ports, request.Port)
+            ?? throw new IOException(
+                request.Port == 0
+                    ? "It has no 'port' line for TCP."
+                    : $"It has no 'port' line for TCP port {request.Port}."
+            );
         return open.Watch(await ConnectAsync(view, request.Entry, port, cancellationToken), from, host, IsAllowed);
 
         bool IsAllowed(GatewayFacts facts) =>
             (ReferenceEquals(facts.Rules, judged.Rules) && ReferenceEquals(facts.State.Peers, judged.State.Peers))
-            || ConnectionRules.Judge(facts, from, request.Caller, request.Instance, request.Confined).Problem.Length == 0;
+            || ConnectionRules.Judge(facts, from, request.Caller, request.Instance, request.Confined).Problem.Length
+                == 0;
     }
 
     // Null if the request goes by number, or to the first port.
@@ -45,10 +67,17 @@ public sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, OpenCo
             if (view.Spec.Ports.FirstOrDefault(port => port.Name == name && !port.Udp) is { } port)
                 return PortMap.Inside(view.Spec, view.State.Ports, port);
         }
-        return request.PortNames.Count == 0 || request.PortNames.Contains("") ? null : throw new IOException("It lacks the route's port.");
+        return request.PortNames.Count == 0 || request.PortNames.Contains("")
+            ? null
+            : throw new IOException("It lacks the route's port.");
     }
 
-    private async Task<SocketEnd> ConnectAsync(InstanceView view, string entry, int port, CancellationToken cancellationToken)
+    private async Task<SocketEnd> ConnectAsync(
+        InstanceView view,
+        string entry,
+        int port,
+        CancellationToken cancellationToken
+    )
     {
         var use = drains.Begin(view.Spec.Id);
         try
@@ -67,7 +96,17 @@ public sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, OpenCo
         }
     }
 
-    private async Task<Socket> ReachAsync(InstanceView view, int port, CancellationToken cancellationToken) => view.State.Network is { } network
-        ? await InsideSockets.ConnectAsync(await spares.TakeAsync(view, cancellationToken), network, port, cancellationToken)
-        : await (_ports ??= new(node.Facts.Address.ToIPAddress())).ConnectAsync(view.State, port, cancellationToken);
+    private async Task<Socket> ReachAsync(InstanceView view, int port, CancellationToken cancellationToken) =>
+        view.State.Network is { } network
+            ? await InsideSockets.ConnectAsync(
+                await spares.TakeAsync(view, cancellationToken),
+                network,
+                port,
+                cancellationToken
+            )
+            : await (_ports ??= new(node.Facts.Address.ToIPAddress())).ConnectAsync(
+                view.State,
+                port,
+                cancellationToken
+            );
 }

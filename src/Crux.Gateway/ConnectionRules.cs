@@ -15,20 +15,39 @@ public static class ConnectionRules
     /// <summary>The verdict on a connection to a plain program of this node.</summary>
     /// <param name="from">The node that vouches for the caller.</param>
     /// <param name="isConfined">As in the caller's spec.</param>
-    public static SeenConnections Judge(GatewayFacts facts, string from, string callerName, string targetName, bool isConfined)
+    public static SeenConnections Judge(
+        GatewayFacts facts,
+        string from,
+        string callerName,
+        string targetName,
+        bool isConfined
+    )
     {
         var group = facts.State.Group;
-        var (caller, target, rules) = (PartyOf(callerName, group), PartyOf(targetName, group), facts.Rules ?? RuleSet.Empty);
+        var (caller, target, rules) = (
+            PartyOf(callerName, group),
+            PartyOf(targetName, group),
+            facts.Rules ?? RuleSet.Empty
+        );
         var (mode, about) = HordeRules.About(rules, target, target.Group == group ? null : facts.PeersOf(target.Group));
         var verdict = new RuleTable(mode, about).For(caller.Group, caller.Name).JudgePage(Method);
-        var problem = facts.Rules is null ? "Its node has not received the trust rules yet."
-            : rules.Bans.Any(IsAgainstEither) ? $"An operator has revoked {NameOf(caller)} or {NameOf(target)} on its node. See 'crux trust rules'."
+        var problem =
+            facts.Rules is null ? "Its node has not received the trust rules yet."
+            : rules.Bans.Any(IsAgainstEither)
+                ? $"An operator has revoked {NameOf(caller)} or {NameOf(target)} on its node. See 'crux trust rules'."
             : isConfined && FindMissingRule(facts, callerName, targetName) is { } missing ? missing
             : verdict.IsPermitted ? ""
             : $"The trust rules don't let {NameOf(caller)} connect to {NameOf(target)}. "
                 + $"See 'crux trust why {NameOf(caller)} {NameOf(target)} {Method[1..]}'.";
         var isDenied = verdict.Ground == TrustGround.Denied;
-        return new() { Caller = callerName, Target = targetName, News = verdict.IsNews, Denied = isDenied, Problem = problem };
+        return new()
+        {
+            Caller = callerName,
+            Target = targetName,
+            News = verdict.IsNews,
+            Denied = isDenied,
+            Problem = problem,
+        };
 
         string NameOf(TrustParty party) => party.Group == group ? party.Name : party.ToString();
 
@@ -36,7 +55,8 @@ public static class ConnectionRules
         {
             var coversTarget = ban.To.Length == 0 || ban.To == target.Name || ban.To == TrustParty.ApiOf(target.Name);
             var isAgainstCaller = ban.Service == caller.Name && coversTarget && ban.Node.ToString() == from;
-            var isAgainstTarget = ban.Service == target.Name && ban.To.Length == 0 && ban.Node.ToString() == facts.State.Node;
+            var isAgainstTarget =
+                ban.Service == target.Name && ban.To.Length == 0 && ban.Node.ToString() == facts.State.Node;
             return ban.IsForGood && (isAgainstCaller || isAgainstTarget);
         }
     }
@@ -54,7 +74,11 @@ public static class ConnectionRules
     }
 
     /// <summary>Whether an operator has revoked the key that a service with its own TLS has shown.</summary>
-    public static bool IsRevoked(GatewayFacts facts, string node, Protos.IdentityStatement statement) => (facts.Rules?.Bans ?? []).Any(ban =>
-        ban.To.Length == 0 && statement.Also.Prepend(statement.Service).Contains(ban.Service) && ban.Node.ToString() == node
-        && (ban.IsForGood || statement.Acknowledged < ban.Since));
+    public static bool IsRevoked(GatewayFacts facts, string node, Protos.IdentityStatement statement) =>
+        (facts.Rules?.Bans ?? []).Any(ban =>
+            ban.To.Length == 0
+            && statement.Also.Prepend(statement.Service).Contains(ban.Service)
+            && ban.Node.ToString() == node
+            && (ban.IsForGood || statement.Acknowledged < ban.Since)
+        );
 }

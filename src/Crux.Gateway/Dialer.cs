@@ -8,7 +8,13 @@ namespace Crux.Gateway;
 
 /// <summary>Opens a connection to the best instance of a service, and tries the next if that fails.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunnels, CallerIdentity identity, OpenConnections open)
+public sealed class Dialer(
+    NodeLink node,
+    ConnectionGate gate,
+    TunnelClient tunnels,
+    CallerIdentity identity,
+    OpenConnections open
+)
 {
     /// <summary>With more, all are forgotten and tried again.</summary>
     private const int MaxGone = 4_096;
@@ -21,10 +27,22 @@ public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunn
     /// <param name="isConfined">As in the caller's spec.</param>
     /// <exception cref="IOException">No instance can be reached; the message says why.</exception>
     public async Task<(ConnectionEnd End, RouteEntry Entry)> OpenAsync(
-        string caller, Route route, int port, bool isConfined, CancellationToken cancellationToken)
+        string caller,
+        Route route,
+        int port,
+        bool isConfined,
+        CancellationToken cancellationToken
+    )
     {
         string? first = null;
-        foreach (var entry in Routes.InOrderOfTrying(route, entry => _gone.ContainsKey((entry.Node, entry.Id)), Random.Shared, Libc.BootMs))
+        foreach (
+            var entry in Routes.InOrderOfTrying(
+                route,
+                entry => _gone.ContainsKey((entry.Node, entry.Id)),
+                Random.Shared,
+                Libc.BootMs
+            )
+        )
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(AttemptLimit);
@@ -32,9 +50,11 @@ public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunn
             {
                 return (await OpenAsync(caller, entry, port, portNames: [], isConfined, limit.Token), entry);
             }
-            catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
             {
-                var reason = limit.IsCancellationRequested ? "It did not answer in time."
+                var reason = limit.IsCancellationRequested
+                    ? "It did not answer in time."
                     : (problem as RpcException)?.Status.Detail ?? problem.Message;
                 if (entry.VanishedBootMs == 0)
                     first ??= $"{entry.Instance} on {entry.NodeName}: {reason}";
@@ -47,12 +67,17 @@ public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunn
     }
 
     /// <summary>Whether a connection leads to the listener of the Crux library, which speaks HTTP/2 only.</summary>
-    public static bool IsDirect(RouteEntry entry, IReadOnlyList<string> portNames) => !entry.KeyHash.IsEmpty && portNames is [] or ["", ..];
+    public static bool IsDirect(RouteEntry entry, IReadOnlyList<string> portNames) =>
+        !entry.KeyHash.IsEmpty && portNames is [] or ["", ..];
 
     /// <summary>Opens a connection to one instance. It may fail with any exception of <see cref="ConnectionEnd.IsBreak"/>.</summary>
     /// <param name="portNames">As in <see cref="TunnelRequest.PortNames"/>.</param>
-    public Task<ConnectionEnd> OpenAsync(string caller, RouteEntry entry, IReadOnlyList<string> portNames, CancellationToken cancellationToken) =>
-        OpenAsync(caller, entry, port: 0, portNames, isConfined: false, cancellationToken);
+    public Task<ConnectionEnd> OpenAsync(
+        string caller,
+        RouteEntry entry,
+        IReadOnlyList<string> portNames,
+        CancellationToken cancellationToken
+    ) => OpenAsync(caller, entry, port: 0, portNames, isConfined: false, cancellationToken);
 
     private void NoteGone(RouteEntry entry)
     {
@@ -62,7 +87,13 @@ public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunn
     }
 
     private async Task<ConnectionEnd> OpenAsync(
-        string caller, RouteEntry entry, int port, IReadOnlyList<string> portNames, bool isConfined, CancellationToken cancellationToken)
+        string caller,
+        RouteEntry entry,
+        int port,
+        IReadOnlyList<string> portNames,
+        bool isConfined,
+        CancellationToken cancellationToken
+    )
     {
         var facts = node.Facts;
         if (!facts.IsTrusted(entry.Node, Libc.BootMs))
@@ -86,17 +117,26 @@ public sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunn
     }
 
     // A service with the Crux library has its own TLS and its own rules.
-    private async Task<SocketEnd> OpenDirectAsync(string caller, RouteEntry entry, bool isConfined, CancellationToken cancellationToken)
+    private async Task<SocketEnd> OpenDirectAsync(
+        string caller,
+        RouteEntry entry,
+        bool isConfined,
+        CancellationToken cancellationToken
+    )
     {
         if (FindMissingRule(node.Facts) is { } missing)
             throw new IOException(missing);
         _ = NetAddress.TryParse(entry.Address, out var address);
         IdentityStatement? statement = null;
         var end = await Outbound.ConnectAsync(node.Facts.Address, address, GreetAsync, cancellationToken);
-        return open.Watch(end, entry.Node, address, facts => !ConnectionRules.IsRevoked(facts, entry.Node, statement!) && FindMissingRule(facts) is null);
+        return open.Watch(end, entry.Node, address, facts =>
+            !ConnectionRules.IsRevoked(facts, entry.Node, statement!) && FindMissingRule(facts) is null
+        );
 
-        string? FindMissingRule(GatewayFacts facts) => isConfined ? ConnectionRules.FindMissingRule(facts, caller, entry.Instance) : null;
+        string? FindMissingRule(GatewayFacts facts) =>
+            isConfined ? ConnectionRules.FindMissingRule(facts, caller, entry.Instance) : null;
 
-        async Task GreetAsync(SslStream tls) => statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken);
+        async Task GreetAsync(SslStream tls) =>
+            statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken);
     }
 }

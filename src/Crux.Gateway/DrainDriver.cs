@@ -7,7 +7,8 @@ namespace Crux.Gateway;
 /// <remarks>Thread-safe.</remarks>
 public sealed class DrainDriver(LauncherWatch launcher)
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(20), IdleAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(20),
+        IdleAfter = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Use, bool> _uses = [];
 
@@ -23,11 +24,14 @@ public sealed class DrainDriver(LauncherWatch launcher)
     {
         await foreach (var snapshot in launcher.WatchAsync(stopping))
         {
-            var draining = snapshot.Instances.Where(view => view.State is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 })
+            var draining = snapshot
+                .Instances.Where(view => view.State is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 })
                 .ToDictionary(view => view.Spec.Id, view => view.Spec);
             while (draining.Count > 0 && ReferenceEquals(snapshot, launcher.Current))
             {
-                var busy = _uses.Select(it => it.Key).Where(use => draining.TryGetValue(use.Id, out var spec) && Delays(use, spec));
+                var busy = _uses
+                    .Select(it => it.Key)
+                    .Where(use => draining.TryGetValue(use.Id, out var spec) && Delays(use, spec));
                 foreach (var id in draining.Keys.Except(busy.Select(use => use.Id)).ToList())
                 {
                     await launcher.ReportDrainedAsync(id, stopping);
@@ -42,9 +46,13 @@ public sealed class DrainDriver(LauncherWatch launcher)
     private static bool Delays(Use use, InstanceSpec spec)
     {
         // Nothing serves until such an instance has stopped, so its callers' pools must not prolong that.
-        var stopsFirst = spec.Exclusive || spec.StopFirst || spec.Volumes.Count > 0
+        var stopsFirst =
+            spec.Exclusive
+            || spec.StopFirst
+            || spec.Volumes.Count > 0
             || spec.Ports.Any(port => (spec.PrivateNetwork ? port.Published : port.Number) > 0);
-        return use.End is not { } end || !(end.HasPeerEnded || (stopsFirst && !spec.HasDrainWithinMs && end.IsIdleFor(IdleAfter)));
+        return use.End is not { } end
+            || !(end.HasPeerEnded || (stopsFirst && !spec.HasDrainWithinMs && end.IsIdleFor(IdleAfter)));
     }
 
     /// <summary>One connection to an instance.</summary>

@@ -7,9 +7,13 @@ namespace Crux.Gateway;
 public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null) : ConnectionEnd
 {
     private readonly Lock _gate = new();
-    private readonly byte[] _readHead = new byte[sizeof(int)], _writeHead = new byte[sizeof(int)];
+    private readonly byte[] _readHead = new byte[sizeof(int)],
+        _writeHead = new byte[sizeof(int)];
     private int _unread;
-    private bool _hasReadEnd, _hasWrittenEnd, _isReset, _isClosed;
+    private bool _hasReadEnd,
+        _hasWrittenEnd,
+        _isReset,
+        _isClosed;
 
     public override void Reset()
     {
@@ -42,7 +46,7 @@ public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null
         if (_unread == 0 && !_hasReadEnd)
         {
             await carrier.ReceiveAsync(Memory<byte>.Empty, cancellationToken);
-            for (var got = 0; got < _readHead.Length;)
+            for (var got = 0; got < _readHead.Length; )
                 got += await ReceiveSomeAsync(_readHead.AsMemory(got), cancellationToken);
             _unread = BinaryPrimitives.ReadInt32LittleEndian(_readHead);
             _hasReadEnd = _unread >= 0 ? _unread == 0 : throw new IOException("A part has a negative length.");
@@ -62,5 +66,7 @@ public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null
     }
 
     private async ValueTask<int> ReceiveSomeAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
-        await carrier.ReceiveAsync(buffer, cancellationToken) is > 0 and var count ? count : throw new IOException("The connection was reset.");
+        await carrier.ReceiveAsync(buffer, cancellationToken) is > 0 and var count
+            ? count
+            : throw new IOException("The connection was reset.");
 }

@@ -11,7 +11,8 @@ public sealed class GatewayFacts
 
     private readonly Dictionary<(string Horde, string Service), Route> _routes;
     private readonly Dictionary<ByteString, TunnelCaller> _callers;
-    private readonly HashSet<string> _hosts, _members;
+    private readonly HashSet<string> _hosts,
+        _members;
 
     /// <param name="state">A whole one, as <see cref="State"/> gives it.</param>
     public GatewayFacts(GatewayState state, GatewayFacts? before = null)
@@ -20,10 +21,12 @@ public sealed class GatewayFacts
         _routes = state.Routes.ToDictionary(route => (route.Horde, route.Service));
         _callers = state.Callers.DistinctBy(caller => caller.Pin).ToDictionary(caller => caller.Pin);
         _hosts = [.. state.Callers.Select(caller => caller.Host)];
-        _members = before is not null && ReferenceEquals(state.Membership, before.State.Membership)
-            ? before._members
-            : [.. state.Membership?.Members ?? []];
-        Rules = ReferenceEquals(state.Rules, before?.State.Rules) ? before?.Rules
+        _members =
+            before is not null && ReferenceEquals(state.Membership, before.State.Membership)
+                ? before._members
+                : [.. state.Membership?.Members ?? []];
+        Rules =
+            ReferenceEquals(state.Rules, before?.State.Rules) ? before?.Rules
             : state.Rules is not null && RuleSetCodec.TryRead(state.Rules.Set.Span, out var set) ? set
             : null;
         Address = NetAddress.TryParse(state.Address, out var address) ? address : default;
@@ -40,7 +43,8 @@ public sealed class GatewayFacts
     /// <summary>Null while the node knows that there are rules, and has none of them.</summary>
     public RuleSet? Rules { get; }
 
-    public Route? FindRoute(string caller, string service) => _routes.GetValueOrDefault((HordeNames.HordeOf(caller), service));
+    public Route? FindRoute(string caller, string service) =>
+        _routes.GetValueOrDefault((HordeNames.HordeOf(caller), service));
 
     public TunnelCaller? FindCaller(ByteString pin) => _callers.GetValueOrDefault(pin);
 
@@ -53,13 +57,17 @@ public sealed class GatewayFacts
     public bool IsTrusted(string node, long nowMs) => IsMember(node) || IsStillTrusted(State.Membership, node, nowMs);
 
     public IEnumerable<PeerAccess> PeersOf(string horde) =>
-        (State.Peers?.Rules ?? []).Where(rule => rule.Horde == horde).Select(rule => new PeerAccess(rule.Group, rule.Exports, rule.Foreign));
+        (State.Peers?.Rules ?? [])
+            .Where(rule => rule.Horde == horde)
+            .Select(rule => new PeerAccess(rule.Group, rule.Exports, rule.Foreign));
 
     public GatewayFacts After(GatewayState update, long nowMs)
     {
         var membership = update.Membership is null ? State.Membership : Merge(update.Membership, nowMs);
         var members = update.Membership?.Members.ToHashSet() ?? _members;
-        var callers = update.Callers.Concat(State.Callers).DistinctBy(caller => caller.Node)
+        var callers = update
+            .Callers.Concat(State.Callers)
+            .DistinctBy(caller => caller.Node)
             .Where(caller => members.Contains(caller.Node) || IsStillTrusted(membership, caller.Node, nowMs));
         var state = new GatewayState
         {
@@ -68,7 +76,12 @@ public sealed class GatewayFacts
             Address = update.Address,
             Group = update.Group,
             Socket = update.Socket,
-            Routes = { update.Routes.Select(route => Routes.Merge(_routes.GetValueOrDefault((route.Horde, route.Service)), route, nowMs)) },
+            Routes =
+            {
+                update.Routes.Select(route =>
+                    Routes.Merge(_routes.GetValueOrDefault((route.Horde, route.Service)), route, nowMs)
+                ),
+            },
             HostUses = { update.HostUses },
             Callers = { callers },
             Rules = update.Rules ?? State.Rules,
@@ -80,14 +93,20 @@ public sealed class GatewayFacts
     }
 
     private static bool IsStillTrusted(Membership? membership, string node, long nowMs) =>
-        membership is not null && !membership.ShutOut.Contains(node)
-        && (membership.Partial || (membership.MissingBootMs.TryGetValue(node, out var since) && nowMs - since < MissingMs));
+        membership is not null
+        && !membership.ShutOut.Contains(node)
+        && (
+            membership.Partial
+            || (membership.MissingBootMs.TryGetValue(node, out var since) && nowMs - since < MissingMs)
+        );
 
     private Membership Merge(Membership update, long nowMs)
     {
         var merged = update.Clone();
         var members = update.Members.ToHashSet();
-        var missing = _members.Select(node => KeyValuePair.Create(node, nowMs)).Concat(State.Membership?.MissingBootMs ?? []);
+        var missing = _members
+            .Select(node => KeyValuePair.Create(node, nowMs))
+            .Concat(State.Membership?.MissingBootMs ?? []);
         foreach (var (node, since) in missing.Where(it => !members.Contains(it.Key) && nowMs - it.Value < MissingMs))
             merged.MissingBootMs[node] = since;
         return merged;

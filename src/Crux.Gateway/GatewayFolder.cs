@@ -13,7 +13,8 @@ public sealed class GatewayFolder(string path)
     /// <summary>A longer message ends the connection. The trust rules alone may take 8 MiB.</summary>
     public const int MaxMessageBytes = 32 << 20;
 
-    public const string NodeSocket = "node.sock", GatewaySocket = "gateway.sock";
+    public const string NodeSocket = "node.sock",
+        GatewaySocket = "gateway.sock";
 
     public string Root => path;
 

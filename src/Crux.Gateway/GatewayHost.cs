@@ -9,9 +9,11 @@ namespace Crux.Gateway;
 /// <summary>The process that carries a node's connections of <c>uses</c>, <c>crux connect</c> and routes: <c>fulcrum gateway</c>.</summary>
 public sealed class GatewayHost : IDisposable
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1), EndPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1),
+        EndPeriod = TimeSpan.FromMilliseconds(100);
 
-    private readonly CancellationTokenSource _stopping, _retiring;
+    private readonly CancellationTokenSource _stopping,
+        _retiring;
 
     // Held while the listeners change, and during a handover.
     private readonly SemaphoreSlim _changing = new(1);
@@ -30,7 +32,13 @@ public sealed class GatewayHost : IDisposable
     private readonly ListenerDriver _listeners;
     private readonly IngressPorts _ingress;
 
-    private GatewayHost(string launcherFolder, GatewayFolder folder, Predecessor predecessor, HttpSide.Starter http, CancellationToken stopping)
+    private GatewayHost(
+        string launcherFolder,
+        GatewayFolder folder,
+        Predecessor predecessor,
+        HttpSide.Starter http,
+        CancellationToken stopping
+    )
     {
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         _retiring = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -52,14 +60,27 @@ public sealed class GatewayHost : IDisposable
         _node.TakeIngressReport = () => _ingress.Side?.TakeReport();
         var resolver = new Resolver();
         var server = new TunnelServer(_node, _certificate, gate, _retiring.Token, _stopping.Token);
-        _listeners = new(_table, launcherFolder, folder, new UsePorts(_node, _dialer, resolver, _stopping.Token), resolver, server, _ingress);
+        _listeners = new(
+            _table,
+            launcherFolder,
+            folder,
+            new UsePorts(_node, _dialer, resolver, _stopping.Token),
+            resolver,
+            server,
+            _ingress
+        );
     }
 
     /// <summary>Runs a gateway. It returns when it has been replaced or is no longer wanted, and its last connection has ended.</summary>
     /// <param name="folder">The folder that the node has prepared for it.</param>
     /// <param name="stopping">Resets all connections.</param>
     /// <exception cref="IOException">The folder can't be used, or the running gateway does not hand over.</exception>
-    public static async Task RunAsync(string launcherFolder, string folder, HttpSide.Starter http, CancellationToken stopping)
+    public static async Task RunAsync(
+        string launcherFolder,
+        string folder,
+        HttpSide.Starter http,
+        CancellationToken stopping
+    )
     {
         using var predecessor = await Predecessor.AskAsync(new(folder), stopping);
         using var host = new GatewayHost(launcherFolder, new(folder), predecessor, http, stopping);
@@ -80,8 +101,13 @@ public sealed class GatewayHost : IDisposable
         var stopping = _stopping.Token;
         Task[] loops =
         [
-            _node.RunAsync(stopping), _launcher.RunAsync(stopping), _open.RunAsync(stopping), _drains.RunAsync(stopping),
-            SignalAsync(_node.WatchAsync(stopping)), SignalAsync(_launcher.WatchAsync(stopping)), ServeAsync(predecessor),
+            _node.RunAsync(stopping),
+            _launcher.RunAsync(stopping),
+            _open.RunAsync(stopping),
+            _drains.RunAsync(stopping),
+            SignalAsync(_node.WatchAsync(stopping)),
+            SignalAsync(_launcher.WatchAsync(stopping)),
+            ServeAsync(predecessor),
         ];
         var first = await Task.WhenAny(loops);
         await _stopping.CancelAsync();
@@ -130,10 +156,19 @@ public sealed class GatewayHost : IDisposable
             var facts = _node.Facts;
             if (!facts.IsKnown || _retiring.IsCancellationRequested)
                 return false;
-            var inside = _launcher.Current.Instances
-                .Where(view => view is { Spec.Beside: null or { OwnNetwork: true }, State: { Network: not null, Phase: not InstancePhase.Stopped } }).ToList();
+            var inside = _launcher
+                .Current.Instances.Where(view =>
+                    view
+                        is {
+                            Spec.Beside: null or { OwnNetwork: true },
+                            State: { Network: not null, Phase: not InstancePhase.Stopped }
+                        }
+                )
+                .ToList();
             _node.Report(facts, await _listeners.UpdateAsync(facts, inside, ServeLocalAsync));
-            var uses = inside.SelectMany(view => view.Spec.Uses.Select(use => (UsePorts.CallerOf(view.Spec), use.Service)));
+            var uses = inside.SelectMany(view =>
+                view.Spec.Uses.Select(use => (UsePorts.CallerOf(view.Spec), use.Service))
+            );
             var others = facts.State.HostUses.Concat(facts.State.Ingress?.Uses ?? []);
             _preparer.Prepare(facts, uses.Concat(others.Select(use => (use.Caller, use.Service))));
             _spares.KeepOnly(inside.Select(view => view.State.Network));
@@ -161,7 +196,11 @@ public sealed class GatewayHost : IDisposable
         await _changing.WaitAsync(_retiring.Token);
         try
         {
-            await Predecessor.HandOverAsync(successor, new() { State = _node.Facts.State, Peers = { _tunnels.Peers } }, _table);
+            await Predecessor.HandOverAsync(
+                successor,
+                new() { State = _node.Facts.State, Peers = { _tunnels.Peers } },
+                _table
+            );
             await _retiring.CancelAsync();
         }
         finally
@@ -184,7 +223,10 @@ public sealed class GatewayHost : IDisposable
             return;
         }
         using var target = reached.End;
-        await daemon.WriteAsync(Wire.Frame(new ConnectReply { Name = $"{reached.Entry.Instance} on {reached.Entry.NodeName}" }), _stopping.Token);
+        await daemon.WriteAsync(
+            Wire.Frame(new ConnectReply { Name = $"{reached.Entry.Instance} on {reached.Entry.NodeName}" }),
+            _stopping.Token
+        );
         using var source = new FramedEnd(new SocketEnd(daemon.Socket));
         await source.JoinAsync(target, _stopping.Token);
     }

@@ -8,7 +8,12 @@ namespace Crux.Gateway;
 public abstract class HttpSide : IAsyncDisposable
 {
     /// <param name="retiring">Asks clients to take their next request to a new connection, which the successor gets.</param>
-    public delegate Task<HttpSide> Starter(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring);
+    public delegate Task<HttpSide> Starter(
+        NodeLink node,
+        Dialer dialer,
+        GatewayFolder folder,
+        CancellationToken retiring
+    );
 
     /// <summary>Whether one of its ports can't be opened.</summary>
     public bool LacksPort { get; set; }

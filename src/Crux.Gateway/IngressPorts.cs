@@ -23,7 +23,10 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
         var side = Side ??= await start();
         // Nodes on loopback share a machine, and each has only its own address.
         var own = facts.Address.ToIPAddress();
-        var host = IPAddress.IsLoopback(own) ? own : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
+        var host =
+            IPAddress.IsLoopback(own) ? own
+            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any
+            : IPAddress.Any;
         var names = new List<string>();
         foreach (var (port, isTls) in ((int, bool)[])[(ingress.HttpPort, false), (ingress.HttpsPort, true)])
         {
@@ -31,7 +34,9 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
             await table.EnsureAsync(
                 names[^1],
                 () => OpenAsync(new IPEndPoint(host, port), listening),
-                (sockets, token) => table.AcceptAsync(sockets[0], MaxConnections, socket => side.ServeAsync(socket, isTls), token));
+                (sockets, token) =>
+                    table.AcceptAsync(sockets[0], MaxConnections, socket => side.ServeAsync(socket, isTls), token)
+            );
         }
         listening.IngressPorts.AddRange([ingress.HttpPort, ingress.HttpsPort]);
         side.LacksPort = listening.IngressProblems.Count > 0;

@@ -18,7 +18,8 @@ public sealed class LauncherWatch(string folder)
     /// <summary>Its revision is 0 until the launcher has answered.</summary>
     public Snapshot Current => _snapshot.Current;
 
-    public IAsyncEnumerable<Snapshot> WatchAsync(CancellationToken cancellationToken) => _snapshot.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<Snapshot> WatchAsync(CancellationToken cancellationToken) =>
+        _snapshot.WatchAsync(cancellationToken);
 
     /// <summary>The instance whose running process has this id in the registry; null if there is none, or it is stopping.</summary>
     public InstanceView? FindRunning(string entry) => _byEntry.GetValueOrDefault(entry);
@@ -33,8 +34,10 @@ public sealed class LauncherWatch(string folder)
                 await using var call = await LauncherCall.OpenAsync(folder, new Request { Watch = true }, stopping);
                 while ((await call.ReceiveAsync(stopping)).Snapshot is { } snapshot)
                 {
-                    _byEntry = snapshot.Instances.Where(view => view.State is { Phase: InstancePhase.Starting, Pid: not 0 })
-                        .DistinctBy(view => RegistryId.EntryOf(view.State)).ToDictionary(view => RegistryId.EntryOf(view.State));
+                    _byEntry = snapshot
+                        .Instances.Where(view => view.State is { Phase: InstancePhase.Starting, Pid: not 0 })
+                        .DistinctBy(view => RegistryId.EntryOf(view.State))
+                        .ToDictionary(view => RegistryId.EntryOf(view.State));
                     _snapshot.Publish(snapshot);
                 }
             }
@@ -51,7 +54,11 @@ public sealed class LauncherWatch(string folder)
     {
         try
         {
-            await using var call = await LauncherCall.OpenAsync(folder, new Request { Drained = id }, cancellationToken);
+            await using var call = await LauncherCall.OpenAsync(
+                folder,
+                new Request { Drained = id },
+                cancellationToken
+            );
             await call.ReceiveAsync(cancellationToken);
         }
         catch (InstanceRefusedException)

@@ -14,13 +14,18 @@ internal sealed class ListenerTable(Dictionary<string, Socket[]> inherited)
     /// <summary>The accepted connections that have not ended.</summary>
     public int OpenConnections => Volatile.Read(ref _open);
 
-    public IEnumerable<(string Name, Socket[] Sockets)> All => _groups.Select(group => (group.Key, group.Value.Sockets));
+    public IEnumerable<(string Name, Socket[] Sockets)> All =>
+        _groups.Select(group => (group.Key, group.Value.Sockets));
 
     public Socket[]? Find(string name) => _groups.GetValueOrDefault(name).Sockets;
 
     /// <summary>Serves a group unless it does already. Returns false if its sockets can't be opened now.</summary>
     /// <param name="serve">Runs until it is cancelled.</param>
-    public async Task<bool> EnsureAsync(string name, Func<Task<Socket[]>> open, Func<Socket[], CancellationToken, Task> serve)
+    public async Task<bool> EnsureAsync(
+        string name,
+        Func<Task<Socket[]>> open,
+        Func<Socket[], CancellationToken, Task> serve
+    )
     {
         if (_groups.ContainsKey(name))
             return true;
@@ -38,8 +43,17 @@ internal sealed class ListenerTable(Dictionary<string, Socket[]> inherited)
     }
 
     /// <summary>Accepts until it is cancelled. The connections go on after that.</summary>
-    public Task AcceptAsync(Socket listener, int maxOpen, Func<Socket, Task> serve, CancellationToken cancellationToken) =>
-        new Acceptor(listener) { Counted = change => Interlocked.Add(ref _open, change) }.RunAsync(maxOpen, serve, cancellationToken);
+    public Task AcceptAsync(
+        Socket listener,
+        int maxOpen,
+        Func<Socket, Task> serve,
+        CancellationToken cancellationToken
+    ) =>
+        new Acceptor(listener) { Counted = change => Interlocked.Add(ref _open, change) }.RunAsync(
+            maxOpen,
+            serve,
+            cancellationToken
+        );
 
     /// <summary>Closes all groups but these.</summary>
     public async Task KeepOnlyAsync(IEnumerable<string> names)

@@ -15,7 +15,8 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
 
     private const string Away = "This node's daemon is not running.";
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100), CountPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100),
+        CountPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
     private readonly Latest<GatewayFacts> _facts = new(first);
@@ -32,7 +33,8 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
     /// <summary>Called only while a daemon listens. Set it before <see cref="RunAsync"/>.</summary>
     public Func<Google.Protobuf.ByteString?> TakeIngressReport { get; set; } = () => null;
 
-    public IAsyncEnumerable<GatewayFacts> WatchAsync(CancellationToken cancellationToken) => _facts.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<GatewayFacts> WatchAsync(CancellationToken cancellationToken) =>
+        _facts.WatchAsync(cancellationToken);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -48,12 +50,13 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
     }
 
     /// <summary>Tells the daemon what listens after <paramref name="facts"/>, unless it has said more since.</summary>
-    public void Report(GatewayFacts facts, OpenListeners listening) => Change(() =>
-    {
-        // The serial of an earlier daemon means nothing to this one.
-        if (ReferenceEquals(facts, _heard))
-            _report.Listening = listening;
-    });
+    public void Report(GatewayFacts facts, OpenListeners listening) =>
+        Change(() =>
+        {
+            // The serial of an earlier daemon means nothing to this one.
+            if (ReferenceEquals(facts, _heard))
+                _report.Listening = listening;
+        });
 
     public void Refused(string address, string problem)
     {
@@ -115,8 +118,10 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
 
     private async Task ReadAsync(NetworkStream stream, CancellationToken cancellationToken)
     {
-        while (await Wire.ReadAsync(ToGateway.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken)
-            is { Version: GatewayFolder.Version } message)
+        while (
+            await Wire.ReadAsync(ToGateway.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken)
+                is { Version: GatewayFolder.Version } message
+        )
         {
             var facts = message.State is null ? null : Facts.After(message.State, Libc.BootMs);
             lock (_gate)

@@ -10,14 +10,16 @@ public sealed class OpenConnections(NodeLink node)
 {
     private const int MaxProbes = 2;
 
-    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1), ProbeLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1),
+        ProbeLimit = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<ConnectionEnd, Watched> _open = [];
 
     /// <summary>Watches <paramref name="end"/> until it is disposed.</summary>
     /// <param name="peer">The node at the other side, which may be this one.</param>
     /// <param name="host">That node's address.</param>
-    public T Watch<T>(T end, string peer, NetAddress host, Func<GatewayFacts, bool>? isAllowed = null) where T : ConnectionEnd
+    public T Watch<T>(T end, string peer, NetAddress host, Func<GatewayFacts, bool>? isAllowed = null)
+        where T : ConnectionEnd
     {
         var watched = _open[end] = new Watched(peer, host.WithPort(node.Facts.Address.Port), isAllowed);
         end.Ended += () => _open.TryRemove(end, out _);
@@ -27,7 +29,8 @@ public sealed class OpenConnections(NodeLink node)
         return end;
     }
 
-    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(FollowRulesAsync(stopping), ProbeMissingAsync(stopping));
+    public Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAll(FollowRulesAsync(stopping), ProbeMissingAsync(stopping));
 
     // A machine whose daemon is not running still refuses the connection.
     private static async Task<bool> AnswersAsync(NetAddress address, CancellationToken stopping)
@@ -42,7 +45,8 @@ public sealed class OpenConnections(NodeLink node)
                 await socket.ConnectAsync(address.ToEndPoint(), limit.Token);
                 return true;
             }
-            catch (SocketException problem) when (problem.SocketErrorCode is SocketError.ConnectionRefused or SocketError.TooManyOpenSockets)
+            catch (SocketException problem)
+                when (problem.SocketErrorCode is SocketError.ConnectionRefused or SocketError.TooManyOpenSockets)
             {
                 return true;
             }
@@ -60,7 +64,11 @@ public sealed class OpenConnections(NodeLink node)
         await foreach (var facts in node.WatchAsync(stopping))
         {
             var state = facts.State;
-            if (!Equals(state.Rules, reviewed.Rules) || !Equals(state.Peers, reviewed.Peers) || !Equals(state.Membership, reviewed.Membership))
+            if (
+                !Equals(state.Rules, reviewed.Rules)
+                || !Equals(state.Peers, reviewed.Peers)
+                || !Equals(state.Membership, reviewed.Membership)
+            )
                 Reset(watched => !watched.MayStay(facts));
             reviewed = state;
         }
@@ -73,11 +81,13 @@ public sealed class OpenConnections(NodeLink node)
             await Task.Delay(ProbePeriod, stopping);
             var facts = node.Facts;
             var missing = _open.Select(it => it.Value).Where(it => !facts.IsMember(it.Peer)).DistinctBy(it => it.Peer);
-            await Task.WhenAll(missing.Select(async one =>
-            {
-                if (!facts.IsTrusted(one.Peer, Libc.BootMs) || !await AnswersAsync(one.Host, stopping))
-                    Reset(watched => watched.Peer == one.Peer);
-            }));
+            await Task.WhenAll(
+                missing.Select(async one =>
+                {
+                    if (!facts.IsTrusted(one.Peer, Libc.BootMs) || !await AnswersAsync(one.Host, stopping))
+                        Reset(watched => watched.Peer == one.Peer);
+                })
+            );
         }
     }
 
@@ -89,6 +99,7 @@ public sealed class OpenConnections(NodeLink node)
 
     private sealed record Watched(string Peer, NetAddress Host, Func<GatewayFacts, bool>? IsAllowed)
     {
-        public bool MayStay(GatewayFacts facts) => facts.IsTrusted(Peer, Libc.BootMs) && IsAllowed?.Invoke(facts) != false;
+        public bool MayStay(GatewayFacts facts) =>
+            facts.IsTrusted(Peer, Libc.BootMs) && IsAllowed?.Invoke(facts) != false;
     }
 }

@@ -13,7 +13,11 @@ internal static class Outbound
     /// <param name="greet">Does the handshake.</param>
     /// <exception cref="IOException">With an inner <see cref="OperationCanceledException"/> if the machine does not answer.</exception>
     public static async Task<SocketEnd> ConnectAsync(
-        NetAddress own, NetAddress address, Func<SslStream, Task> greet, CancellationToken cancellationToken)
+        NetAddress own,
+        NetAddress address,
+        Func<SslStream, Task> greet,
+        CancellationToken cancellationToken
+    )
     {
         var end = new SocketEnd(new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp));
         try
@@ -37,7 +41,9 @@ internal static class Outbound
         var connecting = socket.ConnectAsync(address.ToEndPoint(), cancellationToken).AsTask();
         try
         {
-            await connecting.WaitAsync(ReachLimit, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await connecting
+                .WaitAsync(ReachLimit, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // In a burst this process may be late, although the kernel has long had the answer.
             if (!connecting.IsCompleted && !socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
                 throw new OperationCanceledException($"it did not answer within {ReachLimit.TotalSeconds:0} s");
@@ -45,7 +51,10 @@ internal static class Outbound
         }
         catch (Exception problem) when (problem is SocketException or OperationCanceledException)
         {
-            throw new IOException($"TCP {address} can't be reached: {problem.Message.TrimEnd('.')}. Check that machine and its firewall.", problem);
+            throw new IOException(
+                $"TCP {address} can't be reached: {problem.Message.TrimEnd('.')}. Check that machine and its firewall.",
+                problem
+            );
         }
     }
 }

@@ -20,17 +20,31 @@ internal sealed class Predecessor : IDisposable
     /// <exception cref="IOException">One runs and does not hand over. It keeps its sockets.</exception>
     public static async Task<Predecessor> AskAsync(GatewayFolder folder, CancellationToken cancellationToken)
     {
-        var predecessor = new Predecessor { _stream = await folder.TryConnectAsync(GatewayFolder.GatewaySocket, cancellationToken) };
+        var predecessor = new Predecessor
+        {
+            _stream = await folder.TryConnectAsync(GatewayFolder.GatewaySocket, cancellationToken),
+        };
         if (predecessor._stream is not { } stream)
             return predecessor;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Limit);
         try
         {
-            await stream.WriteAsync(Wire.Frame(new LocalCall { Version = GatewayFolder.Version, TakeOver = true }), limit.Token);
-            predecessor.Handover = await Wire.ReadAsync(Handover.Parser, stream, GatewayFolder.MaxMessageBytes, limit.Token);
+            await stream.WriteAsync(
+                Wire.Frame(new LocalCall { Version = GatewayFolder.Version, TakeOver = true }),
+                limit.Token
+            );
+            predecessor.Handover = await Wire.ReadAsync(
+                Handover.Parser,
+                stream,
+                GatewayFolder.MaxMessageBytes,
+                limit.Token
+            );
             foreach (var name in predecessor.Handover.Listeners)
-                predecessor.Sockets[name] = [.. Descriptors.Receive(stream.Socket).Select(handle => new Socket(handle))];
+                predecessor.Sockets[name] =
+                [
+                    .. Descriptors.Receive(stream.Socket).Select(handle => new Socket(handle)),
+                ];
             return predecessor;
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))

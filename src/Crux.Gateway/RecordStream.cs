@@ -6,9 +6,11 @@ namespace Crux.Gateway;
 /// <summary>The socket under TLS. <c>SslStream</c> makes one system call for each record of 16 KiB, and this makes one for many.</summary>
 internal sealed class RecordStream(Socket socket) : NetworkStream(socket, ownsSocket: false)
 {
-    private const int BatchBytes = 2 * ConnectionEnd.BufferBytes, MaxRecordBytes = 17 << 10;
+    private const int BatchBytes = 2 * ConnectionEnd.BufferBytes,
+        MaxRecordBytes = 17 << 10;
 
-    private byte[]? _received, _batch;
+    private byte[]? _received,
+        _batch;
     private Memory<byte> _unread;
     private int _batched;
 

@@ -14,7 +14,12 @@ public sealed class Resolver
     /// <summary>Of one instance. A further query is dropped.</summary>
     private const int MaxOpenQueries = 128;
 
-    private const int MaxDatagramBytes = 4_096, MaxServers = 3, Port = 53, RereadMs = 1_000, ServerFailure = 2, Refused = 5;
+    private const int MaxDatagramBytes = 4_096,
+        MaxServers = 3,
+        Port = 53,
+        RereadMs = 1_000,
+        ServerFailure = 2,
+        Refused = 5;
 
     private static readonly TimeSpan ServerLimit = TimeSpan.FromSeconds(2);
 
@@ -27,10 +32,21 @@ public sealed class Resolver
         {
             if (Libc.BootMs < Volatile.Read(ref _readAtMs))
                 return _servers;
-            var named = NameFiles.ReadLines(NameFiles.Resolver).Select(NetworkLayout.WordsOf)
-                .Select(words => words is ["nameserver", var text, ..] && IPAddress.TryParse(text, out var address) ? address : null);
+            var named = NameFiles
+                .ReadLines(NameFiles.Resolver)
+                .Select(NetworkLayout.WordsOf)
+                .Select(words =>
+                    words is ["nameserver", var text, ..] && IPAddress.TryParse(text, out var address) ? address : null
+                );
             // The C library has the same default.
-            _servers = [.. named.OfType<IPAddress>().DefaultIfEmpty(IPAddress.Loopback).Take(MaxServers).Select(it => new IPEndPoint(it, Port))];
+            _servers =
+            [
+                .. named
+                    .OfType<IPAddress>()
+                    .DefaultIfEmpty(IPAddress.Loopback)
+                    .Take(MaxServers)
+                    .Select(it => new IPEndPoint(it, Port)),
+            ];
             Volatile.Write(ref _readAtMs, Libc.BootMs + RereadMs);
             return _servers;
         }
@@ -78,7 +94,10 @@ public sealed class Resolver
         }
     }
 
-    private static async Task<(byte[] Query, EndPoint? Client)> ReceiveAsync(Socket socket, CancellationToken cancellationToken)
+    private static async Task<(byte[] Query, EndPoint? Client)> ReceiveAsync(
+        Socket socket,
+        CancellationToken cancellationToken
+    )
     {
         var buffer = ArrayPool<byte>.Shared.Rent(MaxDatagramBytes);
         try
@@ -86,7 +105,8 @@ public sealed class Resolver
             var received = await socket.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), cancellationToken);
             return (buffer[..received.ReceivedBytes], received.RemoteEndPoint);
         }
-        catch (SocketException problem) when (problem.SocketErrorCode is SocketError.MessageSize or SocketError.ConnectionRefused)
+        catch (SocketException problem)
+            when (problem.SocketErrorCode is SocketError.MessageSize or SocketError.ConnectionRefused)
         {
             return ([], null);
         }

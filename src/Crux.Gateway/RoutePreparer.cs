@@ -4,7 +4,8 @@ namespace Crux.Gateway;
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class RoutePreparer(TunnelBook tunnels, CallerIdentity identity, CancellationToken stopping)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30),
+        RetryDelay = TimeSpan.FromSeconds(5);
 
     // By node, entry, key and caller. The result is whether it has succeeded.
     private Dictionary<(string, string, Google.Protobuf.ByteString, string), Task<bool>> _attempts = [];
@@ -22,7 +23,9 @@ internal sealed class RoutePreparer(TunnelBook tunnels, CallerIdentity identity,
                 if ((entry.KeyHash.IsEmpty && entry.Node == facts.State.Node) || _attempts.ContainsKey(key))
                     continue;
                 var attempt = before.GetValueOrDefault(key);
-                _attempts[key] = attempt is null or { IsCompletedSuccessfully: true, Result: false } ? TryAsync(caller, entry) : attempt;
+                _attempts[key] = attempt is null or { IsCompletedSuccessfully: true, Result: false }
+                    ? TryAsync(caller, entry)
+                    : attempt;
             }
         }
     }
@@ -34,7 +37,11 @@ internal sealed class RoutePreparer(TunnelBook tunnels, CallerIdentity identity,
         try
         {
             await Task.Yield();
-            await (entry.KeyHash.IsEmpty ? tunnels.IntroduceAsync(entry.Node, limit.Token) : identity.PrepareAsync(caller, entry, limit.Token));
+            await (
+                entry.KeyHash.IsEmpty
+                    ? tunnels.IntroduceAsync(entry.Node, limit.Token)
+                    : identity.PrepareAsync(caller, entry, limit.Token)
+            );
             return true;
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))

@@ -18,7 +18,10 @@ public static class Routes
     /// <summary>For the daemon: the route for what reeve answers.</summary>
     public static Route Of(string horde, string service, ReeveAnswer answer, NodeId self)
     {
-        var offered = answer.Ranked.Offered.OrderBy(offer => (offer.Tier, Rank(offer.Entry, self))).Select(EntryOf).ToList();
+        var offered = answer
+            .Ranked.Offered.OrderBy(offer => (offer.Tier, Rank(offer.Entry, self)))
+            .Select(EntryOf)
+            .ToList();
         var trials = offered.FindAll(entry => entry.Share > 0);
         // Those that this node knows stand for all on trial.
         foreach (var entry in trials.Take(MaxEntries).Where(_ => trials.Count > MaxEntries))
@@ -39,19 +42,32 @@ public static class Routes
         if (before is null || update.Unchanged)
             return before ?? update;
         var registered = update.Entries.Select(entry => entry.Id).Concat(update.LeftOut).ToHashSet();
-        var known = before.Entries.Select(entry => new RouteEntry(entry) { VanishedBootMs = nowMs }).Concat(before.Vanished);
-        return new Route(update) { Vanished = { known.Where(entry => !registered.Contains(entry.Id)).Take(MaxEntries) } };
+        var known = before
+            .Entries.Select(entry => new RouteEntry(entry) { VanishedBootMs = nowMs })
+            .Concat(before.Vanished);
+        return new Route(update)
+        {
+            Vanished = { known.Where(entry => !registered.Contains(entry.Id)).Take(MaxEntries) },
+        };
     }
 
     /// <summary>An instance on trial comes first as often as its share says, and equals come in random order.</summary>
     /// <param name="isGone">Whether an entry's own node has said that it has stopped.</param>
-    public static IEnumerable<RouteEntry> InOrderOfTrying(Route route, Predicate<RouteEntry> isGone, Random random, long nowMs)
+    public static IEnumerable<RouteEntry> InOrderOfTrying(
+        Route route,
+        Predicate<RouteEntry> isGone,
+        Random random,
+        long nowMs
+    )
     {
         var draw = random.NextDouble();
         var chosen = route.Entries.FirstOrDefault(entry => entry.Share > 0 && (draw -= entry.Share) < 0);
-        var offered = route.Entries.OrderBy(entry => (isGone(entry), !ReferenceEquals(entry, chosen), entry.Tier, random.Next()));
+        var offered = route.Entries.OrderBy(entry =>
+            (isGone(entry), !ReferenceEquals(entry, chosen), entry.Tier, random.Next())
+        );
         // A daemon that has no registry knows nothing of these, however long that lasts.
-        var vanished = route.Vanished.Where(entry => !isGone(entry) && (!route.Complete || nowMs - entry.VanishedBootMs < VanishedMs))
+        var vanished = route
+            .Vanished.Where(entry => !isGone(entry) && (!route.Complete || nowMs - entry.VanishedBootMs < VanishedMs))
             .OrderBy(entry => (-entry.VanishedBootMs, entry.Tier, random.Next()));
         return offered.Take(MaxAttempts).Concat(vanished.Take(MaxAttempts));
     }
@@ -78,5 +94,6 @@ public static class Routes
         };
     }
 
-    private static ByteString BytesOf(KeyHash hash) => hash.IsNone ? ByteString.Empty : ByteString.CopyFrom(hash.ToArray());
+    private static ByteString BytesOf(KeyHash hash) =>
+        hash.IsNone ? ByteString.Empty : ByteString.CopyFrom(hash.ToArray());
 }

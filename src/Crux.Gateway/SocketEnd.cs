@@ -24,7 +24,8 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     public override void Reset() => socket.Close(timeout: 0);
 
     /// <summary>Whether the other side has sent last, and nothing has moved since.</summary>
-    internal bool IsIdleFor(TimeSpan time) => !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
+    internal bool IsIdleFor(TimeSpan time) =>
+        !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
 
     /// <summary>Puts TLS on the connected socket. The caller does the handshake.</summary>
     internal SslStream Encrypt()
@@ -40,15 +41,19 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     {
         if (_tls is null)
             return await socket.ReceiveAsync(buffer, cancellationToken);
-        int total = 0, count;
-        do
-            total += count = await _tls.ReadAsync(buffer[total..], cancellationToken);
+        int total = 0,
+            count;
+        do total += count = await _tls.ReadAsync(buffer[total..], cancellationToken);
         while (count > 0 && total < buffer.Length && _records!.HasRecord);
         return total;
     }
 
     /// <summary>Sends both, under TLS with one system call.</summary>
-    internal async ValueTask SendAsync(ReadOnlyMemory<byte> head, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    internal async ValueTask SendAsync(
+        ReadOnlyMemory<byte> head,
+        ReadOnlyMemory<byte> data,
+        CancellationToken cancellationToken
+    )
     {
         if (_tls is null)
         {

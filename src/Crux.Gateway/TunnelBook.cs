@@ -21,16 +21,22 @@ public sealed class TunnelBook(NodeLink node, X509Certificate2 certificate)
 
     public Known? Find(string id) => _known.GetValueOrDefault(id);
 
-    public Known Add(TunnelPeer peer) => _known.AddOrUpdate(peer.Node, _ => new(peer, certificate), (_, old) =>
-    {
-        if (old.Peer.Equals(peer))
-            return old;
-        old.CloseIdle(long.MaxValue);
-        return new(peer, certificate);
-    });
+    public Known Add(TunnelPeer peer) =>
+        _known.AddOrUpdate(
+            peer.Node,
+            _ => new(peer, certificate),
+            (_, old) =>
+            {
+                if (old.Peer.Equals(peer))
+                    return old;
+                old.CloseIdle(long.MaxValue);
+                return new(peer, certificate);
+            }
+        );
 
     /// <exception cref="IOException">One of the two daemons is away. What was known stays.</exception>
-    public async Task<Known> IntroduceAsync(string id, CancellationToken cancellationToken) => Add(await node.IntroduceAsync(id, cancellationToken));
+    public async Task<Known> IntroduceAsync(string id, CancellationToken cancellationToken) =>
+        Add(await node.IntroduceAsync(id, cancellationToken));
 
     /// <summary>Closes the tunnels that have been idle too long, and forgets the nodes that have left.</summary>
     public void Sweep()

@@ -7,11 +7,19 @@ namespace Crux.Gateway;
 public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections open)
 {
     /// <exception cref="IOException">The node can't be reached, or refuses.</exception>
-    public async Task<ConnectionEnd> OpenAsync(RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
+    public async Task<ConnectionEnd> OpenAsync(
+        RouteEntry entry,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var (peer, tunnel, reply) = await RequestAsync(entry, request, cancellationToken);
         if (reply.Problem.Length == 0)
-            return open.Watch<ConnectionEnd>(reply.Reusable ? new FramedEnd(tunnel, peer.KeepIdle) : tunnel, entry.Node, peer.Address);
+            return open.Watch<ConnectionEnd>(
+                reply.Reusable ? new FramedEnd(tunnel, peer.KeepIdle) : tunnel,
+                entry.Node,
+                peer.Address
+            );
         if (reply.Reusable)
             peer.KeepIdle(tunnel);
         else
@@ -19,7 +27,11 @@ public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections
         throw reply.Gone ? new InstanceGoneException(reply.Problem) : new IOException(reply.Problem);
     }
 
-    private static async Task<TunnelReply> AskAsync(SocketEnd tunnel, TunnelRequest request, CancellationToken cancellationToken)
+    private static async Task<TunnelReply> AskAsync(
+        SocketEnd tunnel,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -34,7 +46,11 @@ public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections
     }
 
     // Null if the tunnel has broken while it was idle. No byte of the connection has been sent, so it is safe to try again.
-    private static async Task<TunnelReply?> TryAskIdleAsync(SocketEnd tunnel, TunnelRequest request, CancellationToken cancellationToken)
+    private static async Task<TunnelReply?> TryAskIdleAsync(
+        SocketEnd tunnel,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Outbound.ReachLimit);
@@ -49,22 +65,35 @@ public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections
     }
 
     private async Task<(TunnelBook.Known, SocketEnd, TunnelReply)> RequestAsync(
-        RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
+        RouteEntry entry,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             if (book.Find(entry.Node) is { } known)
                 return await RequestAsync(known, entry, request, cancellationToken);
         }
-        catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && problem.InnerException is not OperationCanceledException)
+        catch (Exception problem)
+            when (ConnectionEnd.IsBreak(problem) && problem.InnerException is not OperationCanceledException)
         {
             // Its gateway may be restarting, or have a new key, or have forgotten this node's.
         }
-        return await RequestAsync(await book.IntroduceAsync(entry.Node, cancellationToken), entry, request, cancellationToken);
+        return await RequestAsync(
+            await book.IntroduceAsync(entry.Node, cancellationToken),
+            entry,
+            request,
+            cancellationToken
+        );
     }
 
     private async Task<(TunnelBook.Known, SocketEnd, TunnelReply)> RequestAsync(
-        TunnelBook.Known peer, RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
+        TunnelBook.Known peer,
+        RouteEntry entry,
+        TunnelRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (peer.TakeIdle() is { } idle)
         {
@@ -73,7 +102,11 @@ public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections
             peer.CloseIdle(long.MaxValue);
         }
         var tunnel = await Outbound.ConnectAsync(
-            node.Facts.Address, peer.Address, tls => tls.AuthenticateAsClientAsync(peer.Options, cancellationToken), cancellationToken);
+            node.Facts.Address,
+            peer.Address,
+            tls => tls.AuthenticateAsClientAsync(peer.Options, cancellationToken),
+            cancellationToken
+        );
         return (peer, tunnel, await AskAsync(tunnel, request, cancellationToken));
     }
 }

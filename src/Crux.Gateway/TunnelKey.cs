@@ -39,5 +39,6 @@ public static class TunnelKey
         return PinnedCertificate.Create(key, "crux tunnel");
     }
 
-    public static ByteString PinOf(X509Certificate2 certificate) => UnsafeByteOperations.UnsafeWrap(PinnedCertificate.PinOf(certificate));
+    public static ByteString PinOf(X509Certificate2 certificate) =>
+        UnsafeByteOperations.UnsafeWrap(PinnedCertificate.PinOf(certificate));
 }

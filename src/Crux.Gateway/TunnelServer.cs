@@ -12,16 +12,24 @@ namespace Crux.Gateway;
 /// <remarks>Thread-safe.</remarks>
 /// <param name="retiring">Ends the tunnels that carry no connection.</param>
 internal sealed class TunnelServer(
-    NodeLink node, X509Certificate2 certificate, ConnectionGate gate, CancellationToken retiring, CancellationToken stopping)
+    NodeLink node,
+    X509Certificate2 certificate,
+    ConnectionGate gate,
+    CancellationToken retiring,
+    CancellationToken stopping
+)
 {
     /// <summary>A further tunnel is reset: to this node, or from one address.</summary>
-    public const int MaxTunnels = 8_192, MaxFromOneHost = MaxTunnels / 2;
+    public const int MaxTunnels = 8_192,
+        MaxFromOneHost = MaxTunnels / 2;
 
-    private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10), IdleLimit = 2 * TunnelBook.IdleLimit;
+    private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10),
+        IdleLimit = 2 * TunnelBook.IdleLimit;
 
     private readonly ConcurrentDictionary<NetAddress, int> _openByHost = [];
-    private readonly Lazy<SslServerAuthenticationOptions> _options =
-        new(() => PinnedCertificate.ServerOptions(certificate, shown => node.Facts.FindCaller(TunnelKey.PinOf(shown)) is not null));
+    private readonly Lazy<SslServerAuthenticationOptions> _options = new(() =>
+        PinnedCertificate.ServerOptions(certificate, shown => node.Facts.FindCaller(TunnelKey.PinOf(shown)) is not null)
+    );
 
     /// <summary>Listens on the port after the flock's, or on a free one.</summary>
     public static Socket Listen(NetAddress address)
@@ -52,7 +60,11 @@ internal sealed class TunnelServer(
         }
     }
 
-    private static async Task<TunnelRequest> ReadRequestAsync(SslStream tls, TimeSpan time, CancellationToken cancellationToken)
+    private static async Task<TunnelRequest> ReadRequestAsync(
+        SslStream tls,
+        TimeSpan time,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(time);
@@ -67,15 +79,26 @@ internal sealed class TunnelServer(
         var tls = tunnel.Encrypt();
         using (var limit = new CancellationTokenSource(HandshakeLimit))
             await tls.AuthenticateAsServerAsync(_options.Value, limit.Token);
-        if (tls.RemoteCertificate is not X509Certificate2 shown || node.Facts.FindCaller(TunnelKey.PinOf(shown)) is not { } caller)
+        if (
+            tls.RemoteCertificate is not X509Certificate2 shown
+            || node.Facts.FindCaller(TunnelKey.PinOf(shown)) is not { } caller
+        )
             return;
         var request = await ReadRequestAsync(tls, HandshakeLimit, stopping);
-        while (node.Facts.IsTrusted(caller.Node, Libc.BootMs) && await CarryAsync(tunnel, tls, caller.Node, host, request))
+        while (
+            node.Facts.IsTrusted(caller.Node, Libc.BootMs) && await CarryAsync(tunnel, tls, caller.Node, host, request)
+        )
             request = await ReadRequestAsync(tls, IdleLimit, retiring);
     }
 
     // Returns whether the tunnel can carry another connection.
-    private async Task<bool> CarryAsync(SocketEnd tunnel, SslStream tls, string from, NetAddress host, TunnelRequest request)
+    private async Task<bool> CarryAsync(
+        SocketEnd tunnel,
+        SslStream tls,
+        string from,
+        NetAddress host,
+        TunnelRequest request
+    )
     {
         var reply = new TunnelReply { Reusable = request.Reusable };
         using var program = await TryOpenAsync(from, host, request, reply);

@@ -19,22 +19,30 @@ public sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, Ca
 
     /// <summary>On the machine's network, instances share a port. The uid of a connection decides where it leads.</summary>
     public Task ServeHostAsync(string address, Socket socket) => ReportingAsync(address, () =>
-    {
-        var user = ReservedUsers.OwnerOf(LoopbackUser.Of(socket) ?? throw new IOException("The caller closed it before it could be identified."));
-        var use = node.Facts.State.HostUses.FirstOrDefault(use => use.User == user && use.Address == address)
-            ?? throw new IOException($"User {user} is not an instance that declares this port. Use 'crux connect'.");
-        return CarryAsync(socket, use.Caller, use.Service, port: 0, use.Confined);
-    });
+        {
+            var user = ReservedUsers.OwnerOf(
+                LoopbackUser.Of(socket) ?? throw new IOException("The caller closed it before it could be identified.")
+            );
+            var use = node.Facts.State.HostUses.FirstOrDefault(use => use.User == user && use.Address == address)
+                ?? throw new IOException(
+                    $"User {user} is not an instance that declares this port. Use 'crux connect'."
+                );
+            return CarryAsync(socket, use.Caller, use.Service, port: 0, use.Confined);
+        });
 
     /// <summary>In a private network, the listener tells the caller, and the address that it has called tells the service.</summary>
     public Task ServePrivateAsync(InstanceSpec spec, Socket socket)
     {
         var destination = RawSockets.DestinationOf(socket);
         if (NetworkLayout.UseAt(spec, destination) is not { } use)
-            return destination.ToString() == ResolverAddress ? resolver.ForwardAsync(socket, stopping) : Task.CompletedTask;
+            return destination.ToString() == ResolverAddress
+                ? resolver.ForwardAsync(socket, stopping)
+                : Task.CompletedTask;
         var hasName = use.Name.Length > 0;
         var address = hasName ? $"{use.Name}:{destination.Port}" : use.Address;
-        return ReportingAsync(address, () => CarryAsync(socket, CallerOf(spec), use.Service, hasName ? destination.Port : 0, spec.Confined));
+        return ReportingAsync(address, () =>
+            CarryAsync(socket, CallerOf(spec), use.Service, hasName ? destination.Port : 0, spec.Confined)
+        );
     }
 
     private async Task ReportingAsync(string address, Func<Task> serve)
@@ -61,6 +69,9 @@ public sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, Ca
     private async Task<Route> WaitForRouteAsync(string caller, string service)
     {
         using var limit = new CancellationTokenSource(RouteLimit);
-        return await node.WatchAsync(limit.Token).Select(facts => facts.FindRoute(caller, service)).OfType<Route>().FirstAsync(limit.Token);
+        return await node.WatchAsync(limit.Token)
+            .Select(facts => facts.FindRoute(caller, service))
+            .OfType<Route>()
+            .FirstAsync(limit.Token);
     }
 }

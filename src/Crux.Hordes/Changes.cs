@@ -6,10 +6,15 @@ namespace Crux.Hordes;
 /// <summary>Follows several streams at once.</summary>
 internal static class Changes
 {
-    public static Func<CancellationToken, IAsyncEnumerable<object>> Of(Func<CancellationToken, IAsyncEnumerable<object>> source) => source;
+    public static Func<CancellationToken, IAsyncEnumerable<object>> Of(
+        Func<CancellationToken, IAsyncEnumerable<object>> source
+    ) => source;
 
     /// <summary>Yields after any of them has, and ends as the first of them does. A slow reader skips changes.</summary>
-    public static async IAsyncEnumerable<bool> WatchAsync(IEnumerable<Func<CancellationToken, IAsyncEnumerable<object>>> sources, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<bool> WatchAsync(
+        IEnumerable<Func<CancellationToken, IAsyncEnumerable<object>>> sources,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var changes = Channel.CreateBounded<bool>(1);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -11,13 +11,16 @@ namespace Crux.Hordes;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class HordeMirror
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500), WaitLimit = TimeSpan.FromSeconds(3), SyncLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500),
+        WaitLimit = TimeSpan.FromSeconds(3),
+        SyncLimit = TimeSpan.FromSeconds(20);
 
     private readonly NodeContext _node;
     private readonly IGroupInfo _info;
     private readonly string _path;
     private readonly Lock _gate = new();
-    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously), _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously),
+        _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Latest<HordeAuthority> _current;
     private long _revision = -1;
 
@@ -40,13 +43,16 @@ internal sealed class HordeMirror
 
     public void Start() => _needed.TrySetResult();
 
-    public IAsyncEnumerable<HordeAuthority> WatchAsync(CancellationToken cancellationToken) => _current.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<HordeAuthority> WatchAsync(CancellationToken cancellationToken) =>
+        _current.WatchAsync(cancellationToken);
 
     /// <summary>Returns when there is a copy, or after a few seconds.</summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
         Start();
-        await Loaded.WaitAsync(WaitLimit, _node.Clock.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Loaded
+            .WaitAsync(WaitLimit, _node.Clock.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Returns a copy that has every change made so far.</summary>
@@ -64,7 +70,10 @@ internal sealed class HordeMirror
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GroupInfoException(InfoFault.Unavailable, "The hordes can't be read, because group info does not answer. See 'crux info status'.");
+            throw new GroupInfoException(
+                InfoFault.Unavailable,
+                "The hordes can't be read, because group info does not answer. See 'crux info status'."
+            );
         }
     }
 
@@ -82,9 +91,19 @@ internal sealed class HordeMirror
             try
             {
                 var listing = await _info.ListAsync(HordeKeys.Prefix, stopping);
-                Take(listing.Entries.Aggregate(HordeBook.Empty, (book, entry) => book.With(entry.Key, entry.Value.ToArray(), entry.Revision)), listing.Revision);
+                Take(
+                    listing.Entries.Aggregate(HordeBook.Empty, (book, entry) =>
+                        book.With(entry.Key, entry.Value.ToArray(), entry.Revision)
+                    ),
+                    listing.Revision
+                );
                 await foreach (var batch in _info.WatchAsync(HordeKeys.Prefix, listing.Revision, stopping))
-                    Take(batch.Writes.Aggregate(Book, (book, write) => book.With(write.Key, write.Value, batch.Revision)), batch.Revision);
+                    Take(
+                        batch.Writes.Aggregate(Book, (book, write) =>
+                            book.With(write.Key, write.Value, batch.Revision)
+                        ),
+                        batch.Revision
+                    );
             }
             catch (GroupInfoException)
             {
@@ -99,7 +118,11 @@ internal sealed class HordeMirror
         await foreach (var book in WatchAsync(stopping).Select(it => it.Book).Where(book => book != stored))
         {
             stored = book;
-            UseFile(book.IsEmpty ? () => File.Delete(_path) : () => DurableFile.Replace(_path, new HordeListing { Entries = { book.Entries } }.ToByteArray()));
+            UseFile(
+                book.IsEmpty
+                    ? () => File.Delete(_path)
+                    : () => DurableFile.Replace(_path, new HordeListing { Entries = { book.Entries } }.ToByteArray())
+            );
         }
     }
 
@@ -115,7 +138,10 @@ internal sealed class HordeMirror
     {
         lock (_gate)
         {
-            var (hadPeers, next) = (Book.Peers.Count > 0, new HordeAuthority(book ?? Book, _node.Facts.FlockId, _node.Operators.RoleOf));
+            var (hadPeers, next) = (
+                Book.Peers.Count > 0,
+                new HordeAuthority(book ?? Book, _node.Facts.FlockId, _node.Operators.RoleOf)
+            );
             if (hadPeers || next.Book.Peers.Count > 0)
                 _node.Rules.ShowPeers(next.ListAccess());
             _current.Publish(next);

@@ -9,6 +9,11 @@ public static class IngressGateway
     /// <summary>Runs a gateway. It returns when it has been replaced or is no longer wanted, and its last connection has ended.</summary>
     /// <param name="folder">The folder that the node has prepared for it.</param>
     /// <exception cref="IOException">The folder can't be used, or the running gateway does not hand over.</exception>
-    public static Task RunAsync(string launcherFolder, string folder, CancellationToken stopping) => GatewayHost.RunAsync(
-        launcherFolder, folder, (node, dialer, own, retiring) => IngressServer.StartAsync(node, dialer, own, retiring), stopping);
+    public static Task RunAsync(string launcherFolder, string folder, CancellationToken stopping) =>
+        GatewayHost.RunAsync(
+            launcherFolder,
+            folder,
+            (node, dialer, own, retiring) => IngressServer.StartAsync(node, dialer, own, retiring),
+            stopping
+        );
 }

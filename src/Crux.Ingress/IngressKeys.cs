@@ -20,5 +20,6 @@ internal static class IngressKeys
     /// <summary>Followed by a host name; the value is an <see cref="OrderRecord"/>.</summary>
     public const string Orders = Prefix + "orders/";
 
-    public const string Authority = Prefix + "authority", Account = Prefix + "account";
+    public const string Authority = Prefix + "authority",
+        Account = Prefix + "account";
 }

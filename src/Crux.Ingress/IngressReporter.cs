@@ -10,6 +10,10 @@ internal sealed partial class IngressReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 7501, Level = LogLevel.Information, Message = "{Host} has a new certificate.")]
     public partial void Issued(string host);
 
-    [LoggerMessage(EventId = 7502, Level = LogLevel.Warning, Message = "No certificate was issued for {Host}. {Reason}")]
+    [LoggerMessage(
+        EventId = 7502,
+        Level = LogLevel.Warning,
+        Message = "No certificate was issued for {Host}. {Reason}"
+    )]
     public partial void OrderFailed(string host, string reason);
 }

@@ -43,7 +43,11 @@ public sealed class IngressSystem : INodeSystem, IDisposable
             var report = IngressReport.Parser.ParseFrom(bytes);
             totals.Add(report, _tables.Table, node.Clock.Now());
             foreach (var route in report.Routes.Where(route => route.Route.Length > 0))
-                node.RequestsRouted?.Invoke(Serving.RouteCounter.ServiceOf(route.Route), route.Statuses.Sum(), route.Statuses[^1]);
+                node.RequestsRouted?.Invoke(
+                    Serving.RouteCounter.ServiceOf(route.Route),
+                    route.Statuses.Sum(),
+                    route.Statuses[^1]
+                );
         };
         node.Get<DeanSystem>().Ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
         (node.Operators.Hordes as HordeSystem)?.Scopes.Include(IngressScopes.AddTo);
@@ -52,7 +56,9 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         var (manifests, proctor) = (node.Get<ManifestSystem>(), node.Get<ProctorSystem>());
         var runs = manifests.RunsApplication;
         manifests.RunsApplication = (host, app) =>
-            app == IngressKeys.App ? proctor.FindDriver()?.Deans.Snapshot.IngressNodes?.Contains(host) == true : runs(host, app);
+            app == IngressKeys.App
+                ? proctor.FindDriver()?.Deans.Snapshot.IngressNodes?.Contains(host) == true
+                : runs(host, app);
     }
 
     /// <inheritdoc/>
@@ -62,15 +68,20 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     public async Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken)
     {
         var troubles = (await _flock.GetAsync(new() { OnlyTroubles = true }, StatusLimit, cancellationToken)).Troubles;
-        List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice))];
+        List<Finding> findings =
+        [
+            .. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice)),
+        ];
         if (troubles.Count > MaxFindings)
             findings.Add(new("ingress-more", true, "The ingress has further troubles.", "See 'crux ingress'."));
         return findings;
     }
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services
-        .AddSingleton(_ => new IngressDeskService(_node, _flock)).AddSingleton(_ => new IngressPeersService(_node, _own));
+    public void AddServices(IServiceCollection services) =>
+        services
+            .AddSingleton(_ => new IngressDeskService(_node, _flock))
+            .AddSingleton(_ => new IngressPeersService(_node, _own));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<IngressDeskService>();

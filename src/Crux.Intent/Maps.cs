@@ -8,8 +8,10 @@ namespace Crux.Intent;
 public static class Maps
 {
     public static ImmutableSortedDictionary<string, T> ByName<T>()
-        where T : class => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
+        where T : class =>
+        ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
 
     public static ImmutableSortedDictionary<NodeId, T> ByNode<T>()
-        where T : class => ImmutableSortedDictionary.Create<NodeId, T>(Comparer<NodeId>.Default, ReferenceEqualityComparer.Instance);
+        where T : class =>
+        ImmutableSortedDictionary.Create<NodeId, T>(Comparer<NodeId>.Default, ReferenceEqualityComparer.Instance);
 }

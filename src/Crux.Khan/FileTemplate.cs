@@ -20,7 +20,12 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
     /// <summary>Parses a template for one statement. Never throws for bad text.</summary>
     public static FileTemplate Read(string text, Service owner)
     {
-        var (parts, services, errors, literal) = (new List<(string Text, bool IsVariable)>(), new SortedSet<string>(StringComparer.Ordinal), new List<KhanError>(), new StringBuilder());
+        var (parts, services, errors, literal) = (
+            new List<(string Text, bool IsVariable)>(),
+            new SortedSet<string>(StringComparer.Ordinal),
+            new List<KhanError>(),
+            new StringBuilder()
+        );
         foreach (var (index, line) in text.Split('\n').Index().TakeWhile(_ => errors.Count < KhanList.MaxErrors))
         {
             try
@@ -33,7 +38,11 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
                 errors.Add(new(error.At.Line, error.At.Column, error.At.Text.Length, error.Message, error.Suggestion));
             }
         }
-        return new(new([.. parts.Append((Text: literal.ToString(), false)).Where(part => part.Text.Length > 0)]), [.. services], errors);
+        return new(
+            new([.. parts.Append((Text: literal.ToString(), false)).Where(part => part.Text.Length > 0)]),
+            [.. services],
+            errors
+        );
 
         void ReadLine(string line, int number)
         {
@@ -48,7 +57,11 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
                     continue;
                 }
                 if ((at = line.IndexOf('}', start) + 1) == 0)
-                    throw new SyntaxException(new(TokenKind.Word, "${", number, start + 1), "This variable has no closing brace.", $"End it with }}. {Escape}");
+                    throw new SyntaxException(
+                        new(TokenKind.Word, "${", number, start + 1),
+                        "This variable has no closing brace.",
+                        $"End it with }}. {Escape}"
+                    );
                 var place = new Token(TokenKind.Word, line[start..at], number, start + 1);
                 if (Check(place, owner, ref repeated) is { } service)
                     services.Add(service);
@@ -63,11 +76,19 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
     private static string? Check(Token place, Service owner, ref string? repeated)
     {
         var (name, words) = (place.Text[2..^1], place.Text[2..^1].Split('.'));
-        if (words is ["each" or "all", _] or ["each", _, "host" or "port"] && Selector.TryParse(words[1], out _, out _) && NameRules.Holds(words[1]))
+        if (
+            words is ["each" or "all", _] or ["each", _, "host" or "port"]
+            && Selector.TryParse(words[1], out _, out _)
+            && NameRules.Holds(words[1])
+        )
         {
             return words[0] == "all" || (repeated ??= words[1]) == words[1]
                 ? words[1]
-                : throw new SyntaxException(place, $"This line is already repeated for each instance of {repeated}.", $"Put {words[1]} on a line of its own.");
+                : throw new SyntaxException(
+                    place,
+                    $"This line is already repeated for each instance of {repeated}.",
+                    $"Put {words[1]} on a line of its own."
+                );
         }
         string[] known =
         [
@@ -81,9 +102,13 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
         }
         else if (!known.Contains(name))
         {
-            throw new SyntaxException(place, $"'{owner.Name}' has no variable {place.Quoted}.", Spelling.Closest(name, known) is { } meant
-                ? $"Did you mean '${{{meant}}}'?"
-                : $"It has {string.Join(", ", known)}, manifest.KEY, secret.KEY, each.API and all.API. {Escape}");
+            throw new SyntaxException(
+                place,
+                $"'{owner.Name}' has no variable {place.Quoted}.",
+                Spelling.Closest(name, known) is { } meant
+                    ? $"Did you mean '${{{meant}}}'?"
+                    : $"It has {string.Join(", ", known)}, manifest.KEY, secret.KEY, each.API and all.API. {Escape}"
+            );
         }
         return null;
     }

@@ -12,8 +12,11 @@ public static class KhanEditor
     {
         var lines = KhanText.Normalize(text).Split('\n');
         var line = lines[service.Line - 1];
-        var tokens = Lexer.Split(line).SkipWhile(token => token.Column < service.Column)
-            .TakeWhile(token => token.Kind is not (TokenKind.Comment or TokenKind.End) && !token.Is("{")).ToList();
+        var tokens = Lexer
+            .Split(line)
+            .SkipWhile(token => token.Column < service.Column)
+            .TakeWhile(token => token.Kind is not (TokenKind.Comment or TokenKind.End) && !token.Is("{"))
+            .ToList();
         var name = (service.Instance?.ToString() ?? service.Name).Length + service.Column - 1;
         // From the right, so that the columns of the others stay true.
         foreach (var (first, last) in FindCountClauses(tokens).Reverse())
@@ -60,9 +63,10 @@ public static class KhanEditor
     }
 
     // After these comes a name, which may look like a count: 'after x1', 'apart x'.
-    private static bool StartsClause(Token before) => before.Kind == TokenKind.Symbol
-        ? before.Is(")") || before.Is("%") || before.Is("]")
-        : !((string[])["where", "apart", "prefer", "near", "after", "of", "and", "or", "not", "in"]).Any(before.Is);
+    private static bool StartsClause(Token before) =>
+        before.Kind == TokenKind.Symbol
+            ? before.Is(")") || before.Is("%") || before.Is("]")
+            : !((string[])["where", "apart", "prefer", "near", "after", "of", "and", "or", "not", "in"]).Any(before.Is);
 
     private static int ClosingOf(List<Token> tokens, int open)
     {
@@ -70,7 +74,10 @@ public static class KhanEditor
         while (depth > 0 && at + 1 < tokens.Count)
         {
             at++;
-            depth += tokens[at].Is("(") ? 1 : tokens[at].Is(")") ? -1 : 0;
+            depth +=
+                tokens[at].Is("(") ? 1
+                : tokens[at].Is(")") ? -1
+                : 0;
         }
         return at;
     }

@@ -10,7 +10,8 @@ namespace Crux.Khan;
 /// <param name="Suggestion">What to write instead.</param>
 public sealed record KhanError(int Line, int Column, int Length, string Message, string Suggestion)
 {
-    private const int MaxShownBefore = 80, MaxShown = 140;
+    private const int MaxShownBefore = 80,
+        MaxShown = 140;
 
     /// <summary>The path and the text of the template that it is in; null if it is in the list.</summary>
     public (string Path, string Text)? Template { get; init; }

@@ -21,7 +21,11 @@ public static class KhanFormatter
             if (!isTrailing)
                 commentColumn = 0;
             else if (commentColumn == 0)
-                commentColumn = lines.Skip(index).TakeWhile(line => line.Code.Trim().Length > 0 && line.Comment.Length > 0).Max(line => line.Code.Length) + 1;
+                commentColumn =
+                    lines
+                        .Skip(index)
+                        .TakeWhile(line => line.Code.Trim().Length > 0 && line.Comment.Length > 0)
+                        .Max(line => line.Code.Length) + 1;
             output.Append((code.PadRight(commentColumn) + comment).TrimEnd()).Append('\n');
         }
         return output.ToString();
@@ -33,7 +37,8 @@ public static class KhanFormatter
         var line = new StringBuilder();
         for (var i = 0; i < tokens.Count; i++)
         {
-            var isSign = i >= 2 && tokens[i - 1].Is("-") && tokens[i - 2].Kind == TokenKind.Symbol && !tokens[i - 2].Is(")");
+            var isSign =
+                i >= 2 && tokens[i - 1].Is("-") && tokens[i - 2].Kind == TokenKind.Symbol && !tokens[i - 2].Is(")");
             if (i > 0 && !isSign && NeedsSpace(tokens[i - 1], tokens[i]))
                 line.Append(' ');
             line.Append(tokens[i].Text);
@@ -42,21 +47,35 @@ public static class KhanFormatter
     }
 
     private static bool NeedsSpace(Token left, Token right) =>
-        !left.Is("(") && !left.Is("[") && !right.Is(")") && !right.Is("]") && !right.Is(",") && !right.Is("%")
+        !left.Is("(")
+        && !left.Is("[")
+        && !right.Is(")")
+        && !right.Is("]")
+        && !right.Is(",")
+        && !right.Is("%")
         && !(right.Is("(") && (left.Is("x") || left.Is("label") || left.Is("nodes") || left.Is("size")));
 
     private static List<(string Code, string Comment)> ReadLines(List<Token> tokens)
     {
         var lines = new List<(string Code, string Comment)>();
         var (depth, lastLine) = (0, 0);
-        foreach (var line in tokens.Where(token => token.Kind is not (TokenKind.LineEnd or TokenKind.End)).GroupBy(token => token.Line))
+        foreach (
+            var line in tokens
+                .Where(token => token.Kind is not (TokenKind.LineEnd or TokenKind.End))
+                .GroupBy(token => token.Line)
+        )
         {
             if (lines.Count > 0 && line.Key > lastLine + 1)
                 lines.Add(("", ""));
             lastLine = line.Key;
             var code = line.Where(token => token.Kind != TokenKind.Comment).ToList();
             var isIndented = depth > 0 && !(code.Count > 0 && code[0].Is("}"));
-            lines.Add(((isIndented ? Indent : "") + Join(code), line.Last() is { Kind: TokenKind.Comment } comment ? comment.Text : ""));
+            lines.Add(
+                (
+                    (isIndented ? Indent : "") + Join(code),
+                    line.Last() is { Kind: TokenKind.Comment } comment ? comment.Text : ""
+                )
+            );
             depth += code.Count(token => token.Is("{")) - code.Count(token => token.Is("}"));
         }
         return lines;

@@ -32,7 +32,18 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     public static KhanList Read(string text, string horde = "", IEnumerable<string>? confined = null)
     {
         if (text.Length > KhanText.MaxBytes)
-            return new([], [new KhanError(1, 1, 1, $"The list is larger than {KhanText.MaxBytes / 1024} KiB.", "Split it into several lists.")]);
+            return new(
+                [],
+                [
+                    new KhanError(
+                        1,
+                        1,
+                        1,
+                        $"The list is larger than {KhanText.MaxBytes / 1024} KiB.",
+                        "Split it into several lists."
+                    ),
+                ]
+            );
         var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text))) { Horde = horde };
         var names = new NamedSets();
         var statements = new StatementParser(tokens, names) { Confined = [.. confined ?? []] };

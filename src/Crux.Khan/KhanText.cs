@@ -10,7 +10,11 @@ public static class KhanText
     public const int MaxBytes = 256 * 1024;
 
     /// <summary>Decodes UTF-8, or UTF-16 with a byte order mark, and normalizes the line ends.</summary>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out string? text, [NotNullWhen(false)] out string? problem)
+    public static bool TryDecode(
+        ReadOnlySpan<byte> bytes,
+        [NotNullWhen(true)] out string? text,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         (text, problem) = (null, null);
         if (bytes.Length > MaxBytes)
@@ -30,19 +34,31 @@ public static class KhanText
         }
         catch (DecoderFallbackException invalid)
         {
-            problem = $"line {bytes[..Math.Clamp(invalid.Index, 0, bytes.Length)].Count((byte)'\n') + 1} is not UTF-8. Save the file as UTF-8.";
+            problem =
+                $"line {bytes[..Math.Clamp(invalid.Index, 0, bytes.Length)].Count((byte)'\n') + 1} is not UTF-8. Save the file as UTF-8.";
             return false;
         }
         if (text.Contains('\0', StringComparison.Ordinal))
-            problem = "it contains NUL bytes, so it is a binary file or UTF-16 without a byte order mark. Save the list as UTF-8.";
+            problem =
+                "it contains NUL bytes, so it is a binary file or UTF-16 without a byte order mark. Save the list as UTF-8.";
         return problem is null;
     }
 
     /// <summary>A string literal that stands for exactly <paramref name="text"/>.</summary>
-    public static string Quote(string text) => '"' + new StringBuilder(text)
-        .Replace("\\", "\\\\").Replace("\"", "\\\"").Replace("\n", "\\n").Replace("\r", "\\r").Replace("\t", "\\t").Replace("${", "$${").ToString() + '"';
+    public static string Quote(string text) =>
+        '"'
+        + new StringBuilder(text)
+            .Replace("\\", "\\\\")
+            .Replace("\"", "\\\"")
+            .Replace("\n", "\\n")
+            .Replace("\r", "\\r")
+            .Replace("\t", "\\t")
+            .Replace("${", "$${")
+            .ToString()
+        + '"';
 
-    public static string Normalize(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+    public static string Normalize(string text) =>
+        text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
     /// <summary>The same length, with nothing that a terminal would act on.</summary>
     internal static string Printable(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));

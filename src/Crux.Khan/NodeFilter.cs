@@ -17,16 +17,27 @@ public sealed class NodeFilter
     internal NodeSet Set => _set;
 
     /// <summary>Parses a set. Never throws for bad text.</summary>
-    public static bool TryRead(string text, [NotNullWhen(true)] out NodeFilter? filter, [NotNullWhen(false)] out string? problem)
+    public static bool TryRead(
+        string text,
+        [NotNullWhen(true)] out NodeFilter? filter,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         (filter, problem) = (null, $"A set has at most {MaxLength} characters.");
         if (text.Length > MaxLength)
             return false;
         try
         {
-            var tokens = new TokenReader(Lexer.Split(text).FindAll(token => token.Kind != TokenKind.LineEnd).ConvertAll(token => token with { Line = 1 }));
+            var tokens = new TokenReader(
+                Lexer
+                    .Split(text)
+                    .FindAll(token => token.Kind != TokenKind.LineEnd)
+                    .ConvertAll(token => token with { Line = 1 })
+            );
             var set = new ExpressionParser(tokens, new NamedSets()).Set();
-            problem = tokens.IsDone ? FindProblem(set) : throw tokens.Unexpected("'and', 'or' or the end", "label(edge) and zone == \"a\"", "and", "or");
+            problem = tokens.IsDone
+                ? FindProblem(set)
+                : throw tokens.Unexpected("'and', 'or' or the end", "label(edge) and zone == \"a\"", "and", "or");
             filter = problem is null ? new(set) : null;
         }
         catch (SyntaxException error)
@@ -49,21 +60,30 @@ public sealed class NodeFilter
         Dictionary<string, bool>? named = null;
         return Holds(set);
 
-        bool Holds(NodeSet part) => part switch
-        {
-            NodeSet.Label label => valueOf(label.Key) is not null,
-            NodeSet.Comparison comparison => SetEvaluator.Holds(comparison, valueOf(comparison.Key == "node" ? "name" : comparison.Key)),
-            NodeSet.Complement complement => !Holds(complement.Inner),
-            NodeSet.Union => part.Parts.Any(Holds),
-            NodeSet.Named { Name: var name } => (named ??= []).TryGetValue(name, out var known) ? known : named[name] = part.Parts.All(Holds),
-            _ => part.Parts.All(Holds),
-        };
+        bool Holds(NodeSet part) =>
+            part switch
+            {
+                NodeSet.Label label => valueOf(label.Key) is not null,
+                NodeSet.Comparison comparison => SetEvaluator.Holds(
+                    comparison,
+                    valueOf(comparison.Key == "node" ? "name" : comparison.Key)
+                ),
+                NodeSet.Complement complement => !Holds(complement.Inner),
+                NodeSet.Union => part.Parts.Any(Holds),
+                NodeSet.Named { Name: var name } => (named ??= []).TryGetValue(name, out var known)
+                    ? known
+                    : named[name] = part.Parts.All(Holds),
+                _ => part.Parts.All(Holds),
+            };
     }
 
-    private static string? FindProblem(NodeSet set) => set switch
-    {
-        NodeSet.Named { Name: var name } => $"No set is called '{name}'. Write label({name}) for the nodes with that attribute, or name == \"{name}\" for one node.",
-        NodeSet.NodesOf or NodeSet.Comparison { ManifestKey: not null } => "This set can't depend on a service or a manifest. Compare attributes with fixed values.",
-        _ => set.Parts.Select(FindProblem).FirstOrDefault(problem => problem is not null),
-    };
+    private static string? FindProblem(NodeSet set) =>
+        set switch
+        {
+            NodeSet.Named { Name: var name } =>
+                $"No set is called '{name}'. Write label({name}) for the nodes with that attribute, or name == \"{name}\" for one node.",
+            NodeSet.NodesOf or NodeSet.Comparison { ManifestKey: not null } =>
+                "This set can't depend on a service or a manifest. Compare attributes with fixed values.",
+            _ => set.Parts.Select(FindProblem).FirstOrDefault(problem => problem is not null),
+        };
 }

@@ -7,8 +7,14 @@ public sealed unsafe class BootAlarm : IDisposable
 {
     private const int Absolute = 1;
 
-    private readonly SafeFileHandle _timer = Libc.Own(Libc.TimerCreate(Libc.BootClock, Libc.CloseOnExec | Libc.NonBlocking), "create a timer");
-    private readonly SafeFileHandle _event = Libc.Own(Libc.EventFd(0, Libc.CloseOnExec | Libc.NonBlocking), "create an eventfd");
+    private readonly SafeFileHandle _timer = Libc.Own(
+        Libc.TimerCreate(Libc.BootClock, Libc.CloseOnExec | Libc.NonBlocking),
+        "create a timer"
+    );
+    private readonly SafeFileHandle _event = Libc.Own(
+        Libc.EventFd(0, Libc.CloseOnExec | Libc.NonBlocking),
+        "create an eventfd"
+    );
 
     /// <summary>Ends the current or the next wait. Thread-safe.</summary>
     public void Wake() => Libc.Write(_event, BitConverter.GetBytes(1L), sizeof(long));

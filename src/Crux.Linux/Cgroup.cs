@@ -9,7 +9,8 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
     /// <summary>Processes and threads of one instance; beyond that, fork fails.</summary>
     public const int MaxTasks = 8_192;
 
-    private const long PeriodMicroseconds = 100_000, MinQuotaMicroseconds = 1_000;
+    private const long PeriodMicroseconds = 100_000,
+        MinQuotaMicroseconds = 1_000;
 
     public IReadOnlyList<string> Directories => directories;
 
@@ -36,7 +37,9 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
         foreach (var directory in directories)
             Directory.CreateDirectory(directory);
         if (maxTasks > 0 && !Lines("pids.max").Any())
-            throw new IOException("'processes' needs the cgroup controller pids, which this launcher can't use. Run it as root.");
+            throw new IOException(
+                "'processes' needs the cgroup controller pids, which this launcher can't use. Run it as root."
+            );
         Set("pids.max", $"{(maxTasks > 0 ? maxTasks : MaxTasks)}");
         if (cpuMillis > 0)
         {
@@ -60,8 +63,12 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
         return new(
             Count("memory.events", "oom_kill ") + Count("memory.oom_control", "oom_kill "),
             // Kill sets the limit to 0, and what that refuses is not the instance's trouble.
-            refused > 0 && Lines("pids.max").Contains("0") ? 0 : refused,
-            Lines("cpu.stat").Sum(line => ValueOf(line, "throttled_usec ") + (ValueOf(line, "throttled_time ") / 1000)));
+            refused > 0
+            && Lines("pids.max").Contains("0")
+                ? 0
+                : refused,
+            Lines("cpu.stat").Sum(line => ValueOf(line, "throttled_usec ") + (ValueOf(line, "throttled_time ") / 1000))
+        );
     }
 
     public void Add(int pid)
@@ -71,7 +78,13 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
     }
 
     // A process of another pid namespace shows as 0.
-    public List<int> Members() => [.. Lines("cgroup.procs").Select(line => int.Parse(line, CultureInfo.InvariantCulture)).Where(pid => pid > 0).Distinct()];
+    public List<int> Members() =>
+        [
+            .. Lines("cgroup.procs")
+                .Select(line => int.Parse(line, CultureInfo.InvariantCulture))
+                .Where(pid => pid > 0)
+                .Distinct(),
+        ];
 
     /// <summary>Sends SIGKILL to all its processes, and stops them from forking. Returns whether there were any.</summary>
     public bool Kill()
@@ -101,7 +114,10 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
     }
 
     private static long ValueOf(string line, string key) =>
-        line.StartsWith(key, StringComparison.Ordinal) && long.TryParse(line.AsSpan(key.Length), CultureInfo.InvariantCulture, out var value) ? value : 0;
+        line.StartsWith(key, StringComparison.Ordinal)
+        && long.TryParse(line.AsSpan(key.Length), CultureInfo.InvariantCulture, out var value)
+            ? value
+            : 0;
 
     private long Count(string name, string key) => Lines(name).Sum(line => ValueOf(line, key));
 
@@ -111,15 +127,19 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
             Write(path, value);
     }
 
-    private IEnumerable<string> Lines(string name) => directories.Select(directory => Path.Combine(directory, name)).Where(File.Exists).SelectMany(path =>
-    {
-        try
-        {
-            return File.ReadAllLines(path);
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    });
+    private IEnumerable<string> Lines(string name) =>
+        directories
+            .Select(directory => Path.Combine(directory, name))
+            .Where(File.Exists)
+            .SelectMany(path =>
+            {
+                try
+                {
+                    return File.ReadAllLines(path);
+                }
+                catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+                {
+                    return [];
+                }
+            });
 }

@@ -15,10 +15,15 @@ public sealed class CgroupTree(IReadOnlyList<string> parents, bool limits, strin
     {
         var mounts = File.ReadAllLines("/proc/self/mountinfo");
         var own = File.Exists("/proc/self/cgroup") ? File.ReadAllLines("/proc/self/cgroup") : [];
-        var legacy = Controllers.Select(controller => LegacyDirectory(controller, mounts, own)).Select(path => path is not null && IsWritable(path) ? path : null).ToList();
+        var legacy = Controllers
+            .Select(controller => LegacyDirectory(controller, mounts, own))
+            .Select(path => path is not null && IsWritable(path) ? path : null)
+            .ToList();
         if (legacy.Any(path => path is not null))
             return new([.. legacy.OfType<string>().Distinct()], legacy[0] is not null && legacy[1] is not null);
-        var tops = Mounts(mounts).Where(mount => mount.Type == "cgroup2").Select(mount => UnifiedCgroups.ChooseTop(mount.Root, mount.Point, own));
+        var tops = Mounts(mounts)
+            .Where(mount => mount.Type == "cgroup2")
+            .Select(mount => UnifiedCgroups.ChooseTop(mount.Root, mount.Point, own));
         if (tops.FirstOrDefault(IsWritable) is not { } top)
             return new([], limits: false);
         var (enabled, parent) = (UnifiedCgroups.Enable(top, Controllers), Path.Combine(top, "crux"));
@@ -28,8 +33,12 @@ public sealed class CgroupTree(IReadOnlyList<string> parents, bool limits, strin
     /// <summary>This process's directory in the v1 hierarchy of <paramref name="controller"/>; null if there is none.</summary>
     internal static string? LegacyDirectory(string controller, string[] mountInfo, string[] ownCgroups)
     {
-        var own = ownCgroups.Select(line => line.Split(':', 3)).FirstOrDefault(fields => fields.Length == 3 && fields[1].Split(',').Contains(controller))?[2];
-        var mount = Mounts(mountInfo).LastOrDefault(mount => mount.Type == "cgroup" && mount.Options.Split(',').Contains(controller));
+        var own = ownCgroups
+            .Select(line => line.Split(':', 3))
+            .FirstOrDefault(fields => fields.Length == 3 && fields[1].Split(',').Contains(controller))
+            ?[2];
+        var mount = Mounts(mountInfo)
+            .LastOrDefault(mount => mount.Type == "cgroup" && mount.Options.Split(',').Contains(controller));
         if (own is null || mount.Point is null)
             return null;
         var relative = Path.GetRelativePath(mount.Root, own);

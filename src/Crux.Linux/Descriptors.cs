@@ -9,8 +9,12 @@ public static unsafe partial class Descriptors
     /// <summary>In one message.</summary>
     public const int Max = 64;
 
-    private const int HeadBytes = 16, SocketLevel = 1, Rights = 1;
-    private const int NoSignal = 0x4000, CloseOnExec = 0x4000_0000, ControlTruncated = 8;
+    private const int HeadBytes = 16,
+        SocketLevel = 1,
+        Rights = 1;
+    private const int NoSignal = 0x4000,
+        CloseOnExec = 0x4000_0000,
+        ControlTruncated = 8;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
@@ -48,10 +52,13 @@ public static unsafe partial class Descriptors
         {
             // struct msghdr.
             var message = stackalloc nint[] { 0, 0, (nint)vector, 1, (nint)data, controlBytes, 0 };
-            var count = mode == SelectMode.SelectRead
-                ? ReceiveMessage(channel.SafeHandle, message, CloseOnExec)
-                : SendMessage(channel.SafeHandle, message, NoSignal);
-            return Libc.Demand((int)count, "pass sockets") == 1 ? (int)message[6] : throw new IOException("The other process has gone.");
+            var count =
+                mode == SelectMode.SelectRead
+                    ? ReceiveMessage(channel.SafeHandle, message, CloseOnExec)
+                    : SendMessage(channel.SafeHandle, message, NoSignal);
+            return Libc.Demand((int)count, "pass sockets") == 1
+                ? (int)message[6]
+                : throw new IOException("The other process has gone.");
         }
     }
 

@@ -6,8 +6,13 @@ namespace Crux.Linux;
 /// <summary>Makes device files.</summary>
 public static unsafe partial class DeviceFile
 {
-    private const uint KindMask = 0xF000, Character = 0x2000, Block = 0x6000;
-    private const int EmptyPath = 0x1000, WantKind = 1, ModeField = 7, MajorField = 32;
+    private const uint KindMask = 0xF000,
+        Character = 0x2000,
+        Block = 0x6000;
+    private const int EmptyPath = 0x1000,
+        WantKind = 1,
+        ModeField = 7,
+        MajorField = 32;
 
     // The C library has no function for it before glibc 2.33.
     private static readonly int MakeNodeAt = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 33 : 259;
@@ -22,7 +27,16 @@ public static unsafe partial class DeviceFile
             return false;
         var device = (minor & 0xFF) | (major << 8) | ((minor & ~0xFFu) << 12);
         fixed (byte* name = System.Text.Encoding.UTF8.GetBytes(path + '\0'))
-            Libc.Demand(Libc.Syscall(MakeNodeAt, Libc.CurrentDirectory, (nint)name, (nint)(kind | Libc.OwnerReadWrite), (nint)device), "make a device file");
+            Libc.Demand(
+                Libc.Syscall(
+                    MakeNodeAt,
+                    Libc.CurrentDirectory,
+                    (nint)name,
+                    (nint)(kind | Libc.OwnerReadWrite),
+                    (nint)device
+                ),
+                "make a device file"
+            );
         return true;
     }
 

@@ -8,9 +8,12 @@ public sealed class ExitKeeper(ProcessHandle process) : IDisposable
 {
     private const int SigStop = 19;
 
-    private static readonly TimeSpan ForkLimit = TimeSpan.FromSeconds(30), ExitLimit = TimeSpan.FromSeconds(1), Pause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ForkLimit = TimeSpan.FromSeconds(30),
+        ExitLimit = TimeSpan.FromSeconds(1),
+        Pause = TimeSpan.FromMilliseconds(1);
 
-    private static readonly TimeSpan QuickExit = TimeSpan.FromMilliseconds(50), FlushLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan QuickExit = TimeSpan.FromMilliseconds(50),
+        FlushLimit = TimeSpan.FromMinutes(10);
 
     private int _isDisposed;
 
@@ -20,7 +23,8 @@ public sealed class ExitKeeper(ProcessHandle process) : IDisposable
     public ProcessHandle Process => process;
 
     /// <summary>Null if it is gone.</summary>
-    public static ExitKeeper? Adopt(int pid, ulong startTicks) => ProcessHandle.Adopt(pid, startTicks) is { } found ? new(found) : null;
+    public static ExitKeeper? Adopt(int pid, ulong startTicks) =>
+        ProcessHandle.Adopt(pid, startTicks) is { } found ? new(found) : null;
 
     /// <summary>Waits for its child, and returns the child's pid. The child must not exit before <see cref="Suspend"/>.</summary>
     /// <exception cref="IOException">It has started none.</exception>
@@ -31,8 +35,7 @@ public sealed class ExitKeeper(ProcessHandle process) : IDisposable
         {
             if (Children() is [var child])
                 return child;
-        }
-        while (!process.WaitForExit(Pause) && Libc.BootMs < deadline);
+        } while (!process.WaitForExit(Pause) && Libc.BootMs < deadline);
         throw new IOException("setsid did not start the process. It needs util-linux 2.31 or later.");
     }
 
@@ -72,7 +75,12 @@ public sealed class ExitKeeper(ProcessHandle process) : IDisposable
     {
         var list = $"/proc/{process.Pid}/task/{process.Pid}/children";
         return File.Exists(list)
-            ? [.. File.ReadAllText(list).Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pid => int.Parse(pid, CultureInfo.InvariantCulture))]
+            ?
+            [
+                .. File.ReadAllText(list)
+                    .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(pid => int.Parse(pid, CultureInfo.InvariantCulture)),
+            ]
             : ProcessStat.Find((_, stat) => stat.Parent == process.Pid);
     }
 }

@@ -4,7 +4,10 @@ namespace Crux.Linux;
 /// <param name="TypeAndMode">As in <c>st_mode</c>.</param>
 public readonly record struct FileStatus(ushort TypeAndMode, uint User, uint Group, long SizeBytes, DateTime Modified)
 {
-    private const int TypeMask = 0xF000, DirectoryType = 0x4000, RegularType = 0x8000, LinkType = 0xA000;
+    private const int TypeMask = 0xF000,
+        DirectoryType = 0x4000,
+        RegularType = 0x8000,
+        LinkType = 0xA000;
 
     public bool IsDirectory => (TypeAndMode & TypeMask) == DirectoryType;
 

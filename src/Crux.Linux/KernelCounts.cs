@@ -6,10 +6,16 @@ namespace Crux.Linux;
 public readonly record struct KernelCounts(long OomKills, long RefusedForks, long ThrottledMicroseconds)
 {
     public KernelCounts Plus(KernelCounts other) =>
-        new(OomKills + other.OomKills, RefusedForks + other.RefusedForks, ThrottledMicroseconds + other.ThrottledMicroseconds);
+        new(
+            OomKills + other.OomKills,
+            RefusedForks + other.RefusedForks,
+            ThrottledMicroseconds + other.ThrottledMicroseconds
+        );
 
-    public KernelCounts AtLeast(KernelCounts other) => new(
-        Math.Max(OomKills, other.OomKills),
-        Math.Max(RefusedForks, other.RefusedForks),
-        Math.Max(ThrottledMicroseconds, other.ThrottledMicroseconds));
+    public KernelCounts AtLeast(KernelCounts other) =>
+        new(
+            Math.Max(OomKills, other.OomKills),
+            Math.Max(RefusedForks, other.RefusedForks),
+            Math.Max(ThrottledMicroseconds, other.ThrottledMicroseconds)
+        );
 }

@@ -6,11 +6,24 @@ namespace Crux.Linux;
 /// <summary>The calls of the C library that .NET does not offer. The constants hold on x86-64 and arm64.</summary>
 public static unsafe partial class Libc
 {
-    public const int SigKill = 9, SigTerm = 15, SigCont = 18;
-    public const int ReadOnly = 0, WriteOnly = 1, ReadWrite = 2, Create = 0x40, NonBlocking = 0x800, CloseOnExec = 0x80000, PathOnly = 0x200000;
-    public const int LockShared = 1, LockExclusive = 2, LockNoWait = 4, Unlock = 8;
-    public const int Interrupted = 4, TryAgain = 11;
-    public const int BootClock = 7, CurrentDirectory = -100;
+    public const int SigKill = 9,
+        SigTerm = 15,
+        SigCont = 18;
+    public const int ReadOnly = 0,
+        WriteOnly = 1,
+        ReadWrite = 2,
+        Create = 0x40,
+        NonBlocking = 0x800,
+        CloseOnExec = 0x80000,
+        PathOnly = 0x200000;
+    public const int LockShared = 1,
+        LockExclusive = 2,
+        LockNoWait = 4,
+        Unlock = 8;
+    public const int Interrupted = 4,
+        TryAgain = 11;
+    public const int BootClock = 7,
+        CurrentDirectory = -100;
     public const uint OwnerReadWrite = 0x180;
 
     private const string Library = "libc";
@@ -29,11 +42,13 @@ public static unsafe partial class Libc
     }
 
     /// <summary>Returns <paramref name="result"/>, or throws for a negative one.</summary>
-    public static int Demand(int result, string action) => result >= 0 ? result : throw new IOException($"Can't {action}: {Marshal.GetLastPInvokeErrorMessage()}.");
+    public static int Demand(int result, string action) =>
+        result >= 0 ? result : throw new IOException($"Can't {action}: {Marshal.GetLastPInvokeErrorMessage()}.");
 
     public static SafeFileHandle Own(int result, string action) => new(Demand(result, action), ownsHandle: true);
 
-    public static SafeFileHandle Open(string path, int flags) => Own(OpenFile(path, flags | CloseOnExec, OwnerReadWrite), $"open {path}");
+    public static SafeFileHandle Open(string path, int flags) =>
+        Own(OpenFile(path, flags | CloseOnExec, OwnerReadWrite), $"open {path}");
 
     public static int Number(this SafeHandle handle) => (int)handle.DangerousGetHandle();
 
@@ -45,7 +60,8 @@ public static unsafe partial class Libc
 
     public static (uint User, uint Group) OwnersOf(string path)
     {
-        const int WantOwners = 8 | 16, OwnerField = 5;
+        const int WantOwners = 8 | 16,
+            OwnerField = 5;
         var status = stackalloc uint[64];
         Demand(Statx(CurrentDirectory, path, 0, WantOwners, status), $"inspect {path}");
         return (status[OwnerField], status[OwnerField + 1]);
@@ -62,7 +78,8 @@ public static unsafe partial class Libc
     /// <summary>The inodes of the file system that holds <paramref name="path"/>. Both are 0 if it has no limit, or can't be inspected.</summary>
     public static (ulong Total, ulong Free) InodesOf(string path)
     {
-        const int TotalField = 5, FreeField = 7;
+        const int TotalField = 5,
+            FreeField = 7;
         var status = stackalloc ulong[32];
         return StatFileSystem(path, status) == 0 ? (status[TotalField], status[FreeField]) : default;
     }
@@ -70,7 +87,8 @@ public static unsafe partial class Libc
     /// <summary>Whether the mount that holds <paramref name="path"/> refuses writes.</summary>
     public static bool IsReadOnly(string path)
     {
-        const int FlagsField = 9, ReadOnlyFlag = 1;
+        const int FlagsField = 9,
+            ReadOnlyFlag = 1;
         var status = stackalloc ulong[32];
         Demand(StatFileSystem(path, status), $"inspect {path}");
         return (status[FlagsField] & ReadOnlyFlag) != 0;
@@ -78,14 +96,16 @@ public static unsafe partial class Libc
 
     public static ulong InodeOf(string path)
     {
-        const int WantInode = 0x100, InodeField = 4;
+        const int WantInode = 0x100,
+            InodeField = 4;
         var status = stackalloc ulong[32];
         Demand(Statx(CurrentDirectory, path, 0, WantInode, (uint*)status), $"inspect {path}");
         return status[InodeField];
     }
 
     /// <summary>Changes the owner, of a symbolic link itself.</summary>
-    public static void GiveTo(string path, uint user, uint group) => Demand(ChangeOwner(path, user, group), $"change the owner of {path}");
+    public static void GiveTo(string path, uint user, uint group) =>
+        Demand(ChangeOwner(path, user, group), $"change the owner of {path}");
 
     public static (SafeFileHandle Reader, SafeFileHandle Writer) CreatePipe()
     {
@@ -96,7 +116,8 @@ public static unsafe partial class Libc
 
     public static (SafeFileHandle First, SafeFileHandle Second) CreateSocketPair()
     {
-        const int Unix = 1, Stream = 1;
+        const int Unix = 1,
+            Stream = 1;
         var ends = stackalloc int[2];
         Demand(SocketPair(Unix, Stream | CloseOnExec, 0, ends), "create a pair of sockets");
         return (new(ends[0], ownsHandle: true), new(ends[1], ownsHandle: true));
@@ -178,7 +199,14 @@ public static unsafe partial class Libc
     public static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> buffer, nint count);
 
     [LibraryImport(Library, EntryPoint = "splice", SetLastError = true)]
-    public static partial nint Splice(SafeFileHandle from, nint fromOffset, SafeFileHandle to, ref long toOffset, nint count, uint flags);
+    public static partial nint Splice(
+        SafeFileHandle from,
+        nint fromOffset,
+        SafeFileHandle to,
+        ref long toOffset,
+        nint count,
+        uint flags
+    );
 
     [LibraryImport(Library, EntryPoint = "unshare", SetLastError = true)]
     public static partial int Unshare(int flags);
@@ -210,10 +238,20 @@ public static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "rmdir", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int RemoveDirectory(string path);
 
-    [LibraryImport(Library, EntryPoint = "lsetxattr", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    [LibraryImport(
+        Library,
+        EntryPoint = "lsetxattr",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
     public static partial int SetAttribute(string path, string name, ReadOnlySpan<byte> value, nint size, int flags);
 
-    [LibraryImport(Library, EntryPoint = "readlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    [LibraryImport(
+        Library,
+        EntryPoint = "readlink",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
     public static partial nint ReadLink(string path, Span<byte> buffer, nint size);
 
     [LibraryImport(Library, EntryPoint = "realpath", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

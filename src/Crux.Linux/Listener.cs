@@ -7,9 +7,19 @@ namespace Crux.Linux;
 /// <summary>A listening TCP socket of this machine.</summary>
 public readonly record struct Listener(uint User, uint Inode)
 {
-    private const int Netlink = 16, Datagram = 2, SocketDiagnostics = 4, RequestBytes = 72;
-    private const byte ByFamily = 20, IsRequest = 1, Internet = 2, Internet6 = 10, Tcp = 6, Listening = 10;
-    private const int StateAt = 17, UserAt = 80, InodeAt = 84;
+    private const int Netlink = 16,
+        Datagram = 2,
+        SocketDiagnostics = 4,
+        RequestBytes = 72;
+    private const byte ByFamily = 20,
+        IsRequest = 1,
+        Internet = 2,
+        Internet6 = 10,
+        Tcp = 6,
+        Listening = 10;
+    private const int StateAt = 17,
+        UserAt = 80,
+        InodeAt = 84;
 
     /// <summary>The one that would get a connection to this address, also a wildcard. Null if there is none, or the kernel does not tell.</summary>
     public static Listener? At(IPAddress address, int port)
@@ -26,7 +36,8 @@ public readonly record struct Listener(uint User, uint Inode)
         if (descriptor < 0)
             return null;
         using var kernel = Libc.Own(descriptor, "open a netlink socket");
-        var isAnswered = Libc.Write(kernel, message, RequestBytes) > 0 && Libc.Read(kernel, message, message.Length) > InodeAt;
+        var isAnswered =
+            Libc.Write(kernel, message, RequestBytes) > 0 && Libc.Read(kernel, message, message.Length) > InodeAt;
         return isAnswered && message[4] == ByFamily && message[StateAt] == Listening
             ? new(BitConverter.ToUInt32(message[UserAt..]), BitConverter.ToUInt32(message[InodeAt..]))
             : null;

@@ -8,12 +8,26 @@ namespace Crux.Linux;
 public static unsafe class MountTree
 {
     /// <summary>The <c>RESOLVE_</c> flags of <c>openat2</c>.</summary>
-    public const long NoMagicLinks = 2, NoLinks = 4, Beneath = 8;
+    public const long NoMagicLinks = 2,
+        NoLinks = 4,
+        Beneath = 8;
 
-    private const int OpenTree = 428, MoveMount = 429, OpenAt2 = 437, SetAttributes = 442;
-    private const int EmptyPath = 0x1000, Recursive = 0x8000, CloneTree = 1, FromHandle = 4, ToHandle = 0x40;
-    private const int LeavesRoot = 18, IsLink = 40;
-    private const long ReadOnly = 1, NoSetuid = 2, NoDevices = 4, Mapped = 0x10_0000, Private = 1 << 18;
+    private const int OpenTree = 428,
+        MoveMount = 429,
+        OpenAt2 = 437,
+        SetAttributes = 442;
+    private const int EmptyPath = 0x1000,
+        Recursive = 0x8000,
+        CloneTree = 1,
+        FromHandle = 4,
+        ToHandle = 0x40;
+    private const int LeavesRoot = 18,
+        IsLink = 40;
+    private const long ReadOnly = 1,
+        NoSetuid = 2,
+        NoDevices = 4,
+        Mapped = 0x10_0000,
+        Private = 1 << 18;
 
     /// <summary>Returns a descriptor that only names the file; null with the error number if the kernel refuses.</summary>
     /// <param name="directory">Null for an absolute path.</param>
@@ -22,7 +36,13 @@ public static unsafe class MountTree
         var how = stackalloc long[] { Libc.PathOnly | Libc.CloseOnExec, 0, resolve };
         fixed (byte* name = Encoding.UTF8.GetBytes(path + '\0'))
         {
-            var number = Libc.Syscall(OpenAt2, directory?.Number() ?? Libc.CurrentDirectory, (nint)name, (nint)how, 3 * sizeof(long));
+            var number = Libc.Syscall(
+                OpenAt2,
+                directory?.Number() ?? Libc.CurrentDirectory,
+                (nint)name,
+                (nint)how,
+                3 * sizeof(long)
+            );
             error = Marshal.GetLastPInvokeError();
             return number < 0 ? null : new(number, ownsHandle: true);
         }
@@ -46,19 +66,30 @@ public static unsafe class MountTree
     }
 
     /// <summary>Makes each file's owner the user with the same number in that namespace. Some file systems, such as NFS, can't.</summary>
-    public static bool TryMapOwners(SafeFileHandle tree, SafeFileHandle users) => TrySet(tree, Mapped, propagation: 0, users.Number());
+    public static bool TryMapOwners(SafeFileHandle tree, SafeFileHandle users) =>
+        TrySet(tree, Mapped, propagation: 0, users.Number());
 
     public static void Attach(SafeFileHandle tree, string target)
     {
         using var place = Libc.Open(target, Libc.PathOnly);
         byte none = 0;
-        Libc.Demand(Libc.Syscall(MoveMount, tree.Number(), (nint)(&none), place.Number(), (nint)(&none), FromHandle | ToHandle), $"mount {target}");
+        Libc.Demand(
+            Libc.Syscall(MoveMount, tree.Number(), (nint)(&none), place.Number(), (nint)(&none), FromHandle | ToHandle),
+            $"mount {target}"
+        );
     }
 
     private static bool TrySet(SafeFileHandle tree, long flags, long propagation, int users)
     {
         byte none = 0;
         var attributes = stackalloc long[] { flags, 0, propagation, users };
-        return Libc.Syscall(SetAttributes, tree.Number(), (nint)(&none), EmptyPath | Recursive, (nint)attributes, 4 * sizeof(long)) == 0;
+        return Libc.Syscall(
+                SetAttributes,
+                tree.Number(),
+                (nint)(&none),
+                EmptyPath | Recursive,
+                (nint)attributes,
+                4 * sizeof(long)
+            ) == 0;
     }
 }

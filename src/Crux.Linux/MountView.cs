@@ -11,7 +11,11 @@ namespace Crux.Linux;
 public static class MountView
 {
     private const int NewMountNamespace = 0x20000;
-    private const nuint NoSetuid = 2, NoDevices = 4, Bind = 0x1000, Recursive = 0x4000, Slave = 1 << 19;
+    private const nuint NoSetuid = 2,
+        NoDevices = 4,
+        Bind = 0x1000,
+        Recursive = 0x4000,
+        Slave = 1 << 19;
 
     /// <summary>Whether this process may create mount namespaces.</summary>
     public static bool IsAvailable()
@@ -61,7 +65,10 @@ public static class MountView
             foreach (var (directory, handle) in sources)
             {
                 if (ClosedAncestor(directory) is { } closed)
-                    Libc.Demand(Libc.Mount("tmpfs", closed, "tmpfs", NoSetuid | NoDevices, "mode=755,size=64k"), $"cover {closed}");
+                    Libc.Demand(
+                        Libc.Mount("tmpfs", closed, "tmpfs", NoSetuid | NoDevices, "mode=755,size=64k"),
+                        $"cover {closed}"
+                    );
                 if (!Directory.Exists(directory))
                     Attach(handle, Directory.CreateDirectory(directory).FullName);
             }
@@ -73,7 +80,8 @@ public static class MountView
     }
 
     /// <summary>Mounts the directory <paramref name="source"/>, opened in this namespace, at <paramref name="target"/>.</summary>
-    public static void Attach(SafeFileHandle source, string target) => Libc.Demand(Libc.Mount(source.ProcPath(), target, null, Bind, null), $"mount {target}");
+    public static void Attach(SafeFileHandle source, string target) =>
+        Libc.Demand(Libc.Mount(source.ProcPath(), target, null, Bind, null), $"mount {target}");
 
     /// <summary>Mounts a file over another. If that is a symbolic link, the link is covered, so a change of its target does not matter.</summary>
     public static void Cover(string source, string target)
@@ -98,7 +106,9 @@ public static class MountView
         }
         using var owner = NetworkNamespace.OwnerOf(view);
         // A mount in the launcher's own namespace would change the machine's file for everybody.
-        var isGiven = Libc.InodeOf(view.ProcPath()) != Libc.InodeOf("/proc/self/ns/mnt") && Libc.InodeOf(owner.ProcPath()) == Libc.InodeOf("/proc/self/ns/user");
+        var isGiven =
+            Libc.InodeOf(view.ProcPath()) != Libc.InodeOf("/proc/self/ns/mnt")
+            && Libc.InodeOf(owner.ProcPath()) == Libc.InodeOf("/proc/self/ns/user");
         if (isGiven && !ProcessStat.HasExited(process.Pid, process.StartTicks))
             return view;
         view.Dispose();
@@ -106,16 +116,17 @@ public static class MountView
     }
 
     /// <summary>As <see cref="Cover(string, string)"/>, in the namespace <paramref name="view"/>, if <paramref name="isNeeded"/> says so in there.</summary>
-    public static void CoverIn(SafeFileHandle view, string source, string target, Func<bool> isNeeded) => NetworkNamespace.OnNewThread(() =>
-    {
-        const int OwnRootDirectory = 0x200;
-        using var mount = UserNamespace.Detach(source);
-        Libc.Demand(Libc.Unshare(OwnRootDirectory), "leave the launcher's root directory");
-        Libc.Demand(Libc.SetNamespace(view, NewMountNamespace), "enter a mount namespace");
-        if (isNeeded())
-            Cover(mount, target);
-        return 0;
-    });
+    public static void CoverIn(SafeFileHandle view, string source, string target, Func<bool> isNeeded) =>
+        NetworkNamespace.OnNewThread(() =>
+        {
+            const int OwnRootDirectory = 0x200;
+            using var mount = UserNamespace.Detach(source);
+            Libc.Demand(Libc.Unshare(OwnRootDirectory), "leave the launcher's root directory");
+            Libc.Demand(Libc.SetNamespace(view, NewMountNamespace), "enter a mount namespace");
+            if (isNeeded())
+                Cover(mount, target);
+            return 0;
+        });
 
     /// <summary>The topmost directory above <paramref name="path"/> that other users may not search; null if there is none.</summary>
     public static string? ClosedAncestor(string path)
@@ -131,9 +142,13 @@ public static class MountView
 
     private static unsafe void Cover(SafeFileHandle mount, string target)
     {
-        const int MoveMount = 429, FromHandle = 4;
+        const int MoveMount = 429,
+            FromHandle = 4;
         byte none = 0;
         fixed (byte* path = System.Text.Encoding.UTF8.GetBytes(target + '\0'))
-            Libc.Demand(Libc.Syscall(MoveMount, mount.Number(), (nint)(&none), Libc.CurrentDirectory, (nint)path, FromHandle), $"mount {target}");
+            Libc.Demand(
+                Libc.Syscall(MoveMount, mount.Number(), (nint)(&none), Libc.CurrentDirectory, (nint)path, FromHandle),
+                $"mount {target}"
+            );
     }
 }

@@ -7,11 +7,19 @@ namespace Crux.Linux;
 /// <remarks>Not thread-safe.</remarks>
 public sealed class Netlink(int protocol) : IDisposable
 {
-    public const int Routing = 0, Netfilter = 12;
+    public const int Routing = 0,
+        Netfilter = 12;
 
-    private const int Family = 16, Raw = 3, Error = 2, Done = 3, MaxReplyBytes = 32 << 10;
+    private const int Family = 16,
+        Raw = 3,
+        Error = 2,
+        Done = 3,
+        MaxReplyBytes = 32 << 10;
 
-    private readonly SafeFileHandle _socket = Libc.Own(Libc.Socket(Family, Raw | Libc.CloseOnExec, protocol), "open a netlink socket");
+    private readonly SafeFileHandle _socket = Libc.Own(
+        Libc.Socket(Family, Raw | Libc.CloseOnExec, protocol),
+        "open a netlink socket"
+    );
     private readonly byte[] _buffer = new byte[MaxReplyBytes];
 
     /// <summary>Sends a request, and passes each reply without its head to <paramref name="take"/>. Returns the error number, or 0.</summary>
@@ -24,7 +32,11 @@ public sealed class Netlink(int protocol) : IDisposable
             var count = (int)Libc.Read(_socket, _buffer, _buffer.Length);
             if (count < 0 && Marshal.GetLastPInvokeError() == Libc.Interrupted)
                 continue;
-            for (var rest = _buffer.AsSpan(0, Libc.Demand(count, "read from netlink")); rest.Length >= NetlinkMessage.HeadBytes;)
+            for (
+                var rest = _buffer.AsSpan(0, Libc.Demand(count, "read from netlink"));
+                rest.Length >= NetlinkMessage.HeadBytes;
+
+            )
             {
                 var length = BitConverter.ToInt32(rest);
                 var body = rest[NetlinkMessage.HeadBytes..length];
@@ -37,7 +49,8 @@ public sealed class Netlink(int protocol) : IDisposable
     }
 
     /// <exception cref="IOException">The kernel refuses.</exception>
-    public void Ask(NetlinkMessage request, string action, Action<ReadOnlySpan<byte>>? take = null) => Demand(TryAsk(request, take), action);
+    public void Ask(NetlinkMessage request, string action, Action<ReadOnlySpan<byte>>? take = null) =>
+        Demand(TryAsk(request, take), action);
 
     /// <exception cref="IOException"><paramref name="error"/> is not 0.</exception>
     public static void Demand(int error, string action)

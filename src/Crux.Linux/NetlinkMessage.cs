@@ -7,15 +7,26 @@ namespace Crux.Linux;
 public sealed class NetlinkMessage
 {
     public const int HeadBytes = 16;
-    public const ushort Create = 0x600, Dump = 0x300;
+    public const ushort Create = 0x600,
+        Dump = 0x300;
 
-    private const ushort IsRequest = 1, WantsAnswer = 4, AttributeHeadBytes = 4, TypeMask = 0x3FFF;
+    private const ushort IsRequest = 1,
+        WantsAnswer = 4,
+        AttributeHeadBytes = 4,
+        TypeMask = 0x3FFF;
 
     private readonly List<byte> _bytes = [];
 
     public NetlinkMessage(ushort type, ushort flags, ReadOnlySpan<byte> header)
     {
-        _bytes.AddRange([0, 0, 0, 0, .. BitConverter.GetBytes(type), .. BitConverter.GetBytes((ushort)(flags | IsRequest | WantsAnswer))]);
+        _bytes.AddRange([
+            0,
+            0,
+            0,
+            0,
+            .. BitConverter.GetBytes(type),
+            .. BitConverter.GetBytes((ushort)(flags | IsRequest | WantsAnswer)),
+        ]);
         _bytes.AddRange(new byte[HeadBytes - _bytes.Count]);
         _bytes.AddRange(header);
     }
@@ -38,7 +49,11 @@ public sealed class NetlinkMessage
 
     public NetlinkMessage Add(ushort type, ReadOnlySpan<byte> value)
     {
-        _bytes.AddRange([.. BitConverter.GetBytes((ushort)(AttributeHeadBytes + value.Length)), .. BitConverter.GetBytes(type), .. value]);
+        _bytes.AddRange([
+            .. BitConverter.GetBytes((ushort)(AttributeHeadBytes + value.Length)),
+            .. BitConverter.GetBytes(type),
+            .. value,
+        ]);
         _bytes.AddRange(new byte[Align(value.Length) - value.Length]);
         return this;
     }

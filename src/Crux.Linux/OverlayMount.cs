@@ -5,7 +5,8 @@ namespace Crux.Linux;
 /// <summary>Mounts directories as one with overlayfs. Call it inside <see cref="MountView.Enter"/>.</summary>
 public static class OverlayMount
 {
-    private const nuint NoSetuid = 2, NoDevices = 4;
+    private const nuint NoSetuid = 2,
+        NoDevices = 4;
     private const int Lazily = 2;
 
     // Whatever the kernel's defaults are, the upper directory must hold whole files, and refer to nothing below it.
@@ -15,7 +16,13 @@ public static class OverlayMount
     /// <param name="changes">A directory with <c>upper</c> and <c>work</c> in it; null for a read-only mount.</param>
     /// <param name="makesLayer">Whether <c>upper</c> will be a lower directory of later mounts.</param>
     /// <param name="obeysFiles">Whether the capabilities and setuid bits of files take effect.</param>
-    public static void Mount(IEnumerable<string> lower, string? changes, string target, bool makesLayer = false, bool obeysFiles = false)
+    public static void Mount(
+        IEnumerable<string> lower,
+        string? changes,
+        string target,
+        bool makesLayer = false,
+        bool obeysFiles = false
+    )
     {
         List<SafeFileHandle> handles = [];
         try
@@ -27,7 +34,13 @@ public static class OverlayMount
             // With "volatile" an unmount does not flush the whole disk, but fsync does nothing. So a container's files can't have it.
             // An index would tie those files to the inodes of the image, which may be unpacked again.
             options.Add(makesLayer ? $"volatile,{SelfContained}" : "index=off");
-            var result = Libc.Mount("overlay", target, "overlay", NoDevices | (obeysFiles ? 0 : NoSetuid), string.Join(',', options));
+            var result = Libc.Mount(
+                "overlay",
+                target,
+                "overlay",
+                NoDevices | (obeysFiles ? 0 : NoSetuid),
+                string.Join(',', options)
+            );
             Libc.Demand(result, "mount the image (containers need Linux 5.19 with overlayfs)");
         }
         finally
@@ -44,18 +57,19 @@ public static class OverlayMount
 
     /// <summary>Runs <paramref name="work"/> in a mount namespace of its own, with the directories mounted at <paramref name="target"/>.</summary>
     /// <remarks>Call it outside <see cref="MountView.Enter"/>.</remarks>
-    public static T With<T>(IEnumerable<string> lower, string? changes, string target, Func<T> work) => MountView.Enter(() =>
-    {
-        Mount(lower, changes, target, makesLayer: changes is not null);
-        try
+    public static T With<T>(IEnumerable<string> lower, string? changes, string target, Func<T> work) =>
+        MountView.Enter(() =>
         {
-            return work();
-        }
-        finally
-        {
-            Unmount(target);
-        }
-    });
+            Mount(lower, changes, target, makesLayer: changes is not null);
+            try
+            {
+                return work();
+            }
+            finally
+            {
+                Unmount(target);
+            }
+        });
 
     /// <summary>Takes any mount out of this namespace. An overlay that was made from it keeps working.</summary>
     public static void Unmount(string target) => Libc.Demand(Libc.Unmount(target, Lazily), $"unmount {target}");

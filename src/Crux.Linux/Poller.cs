@@ -16,7 +16,11 @@ public static unsafe class Poller
             entries[i] = Readable | (uint)descriptors[i];
         fixed (long* first = entries)
         {
-            while (Libc.Poll(first, (nuint)entries.Length, (int)Math.Clamp(limit.TotalMilliseconds, 0, int.MaxValue)) is < 0 and var failed)
+            while (
+                Libc.Poll(first, (nuint)entries.Length, (int)Math.Clamp(limit.TotalMilliseconds, 0, int.MaxValue))
+                    is < 0
+                        and var failed
+            )
             {
                 if (Marshal.GetLastPInvokeError() != Libc.Interrupted)
                     Libc.Demand(failed, "poll");

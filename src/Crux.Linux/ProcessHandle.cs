@@ -5,10 +5,13 @@ namespace Crux.Linux;
 /// <summary>A pidfd: it refers to one process, even after its pid is reused. It becomes readable when the process exits.</summary>
 public sealed unsafe class ProcessHandle : IDisposable
 {
-    private const int SendSignal = 424, OpenPidFd = 434;
-    private const int NoHang = 1, SigStop = 19;
+    private const int SendSignal = 424,
+        OpenPidFd = 434;
+    private const int NoHang = 1,
+        SigStop = 19;
 
-    private ProcessHandle(SafeFileHandle handle, int pid, ulong startTicks) => (Handle, Pid, StartTicks) = (handle, pid, startTicks);
+    private ProcessHandle(SafeFileHandle handle, int pid, ulong startTicks) =>
+        (Handle, Pid, StartTicks) = (handle, pid, startTicks);
 
     public SafeFileHandle Handle { get; }
 
@@ -18,7 +21,11 @@ public sealed unsafe class ProcessHandle : IDisposable
 
     /// <summary>Opens a child, or the child of an <see cref="ExitKeeper"/>, that has not been reaped.</summary>
     public static ProcessHandle OfChild(int pid) =>
-        new(Libc.Own(Libc.Syscall(OpenPidFd, pid, 0, 0, 0), "open a pidfd (Linux 5.3 or later is needed)"), pid, ProcessStat.Of(pid)?.StartTicks ?? 0);
+        new(
+            Libc.Own(Libc.Syscall(OpenPidFd, pid, 0, 0, 0), "open a pidfd (Linux 5.3 or later is needed)"),
+            pid,
+            ProcessStat.Of(pid)?.StartTicks ?? 0
+        );
 
     /// <summary>Opens the process with this pid and start time. Null if it is gone or the pid belongs to another process now.</summary>
     public static ProcessHandle? Adopt(int pid, ulong startTicks)
@@ -42,9 +49,7 @@ public sealed unsafe class ProcessHandle : IDisposable
             Handle.DangerousAddRef(ref held);
             _ = Libc.Syscall(SendSignal, Handle.Number(), signal, 0, 0);
         }
-        catch (ObjectDisposedException)
-        {
-        }
+        catch (ObjectDisposedException) { }
         finally
         {
             if (held)
@@ -72,7 +77,8 @@ public sealed unsafe class ProcessHandle : IDisposable
             return shown;
         // PIDFD_GET_INFO with PIDFD_INFO_EXIT, since Linux 6.15.
         const uint GetInfo = 0xC040_FF0B;
-        const int WantExit = 8, ExitField = 15;
+        const int WantExit = 8,
+            ExitField = 15;
         var info = stackalloc int[16];
         new Span<int>(info, 16).Clear();
         info[0] = WantExit;

@@ -7,15 +7,22 @@ namespace Crux.Linux;
 public static unsafe partial class RawFiles
 {
     private const string Library = "libc";
-    private const int Missing = 2, NotDirectory = 20;
-    private const int MaxPathBytes = 4096, Exclusive = 0x80;
+    private const int Missing = 2,
+        NotDirectory = 20;
+    private const int MaxPathBytes = 4096,
+        Exclusive = 0x80;
     private const uint EveryRight = 0x1FF;
 
     /// <summary>Null if nothing is there. It does not follow a link at the end of the path.</summary>
     public static FileStatus? Inspect(string path)
     {
-        const int NoFollow = 0x100, WantBasics = 0x7FF;
-        const int UserField = 5, GroupField = 6, ModeField = 7, SizeField = 5, ModifiedField = 14;
+        const int NoFollow = 0x100,
+            WantBasics = 0x7FF;
+        const int UserField = 5,
+            GroupField = 6,
+            ModeField = 7,
+            SizeField = 5,
+            ModifiedField = 14;
         var status = stackalloc long[32];
         var result = Statx(Libc.CurrentDirectory, path, NoFollow, WantBasics, status);
         if (result < 0 && Marshal.GetLastPInvokeError() is Missing or NotDirectory)
@@ -57,9 +64,11 @@ public static unsafe partial class RawFiles
     public static FileStream CreateFile(string path) =>
         new(Libc.Open(path, Libc.WriteOnly | Libc.Create | Exclusive), FileAccess.Write, bufferSize: 0);
 
-    public static FileStream OpenRead(string path) => new(Libc.Open(path, Libc.ReadOnly), FileAccess.Read, bufferSize: 0);
+    public static FileStream OpenRead(string path) =>
+        new(Libc.Open(path, Libc.ReadOnly), FileAccess.Read, bufferSize: 0);
 
-    public static void CreateLink(string path, string target) => Libc.Demand(MakeLink(target, path), $"create the link {path}");
+    public static void CreateLink(string path, string target) =>
+        Libc.Demand(MakeLink(target, path), $"create the link {path}");
 
     /// <summary>Sets the mode of a file or a directory, and its time if one is given.</summary>
     public static void SetMode(string path, UnixFileMode mode, DateTime? modified = null)

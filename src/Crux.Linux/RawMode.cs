@@ -5,12 +5,19 @@ namespace Crux.Linux;
 /// <summary>Has the terminal on standard input pass every key on, Ctrl-C included. A signal or a crash restores it too.</summary>
 public sealed partial class RawMode : IDisposable
 {
-    private const int Input = 0, AtOnce = 0;
+    private const int Input = 0,
+        AtOnce = 0;
 
     /// <summary>More than <c>struct termios</c> takes.</summary>
     private const int SettingsBytes = 256;
 
-    private static readonly PosixSignal[] Endings = [PosixSignal.SIGHUP, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGTERM];
+    private static readonly PosixSignal[] Endings =
+    [
+        PosixSignal.SIGHUP,
+        PosixSignal.SIGINT,
+        PosixSignal.SIGQUIT,
+        PosixSignal.SIGTERM,
+    ];
 
     private readonly byte[] _before = new byte[SettingsBytes];
     private readonly List<PosixSignalRegistration> _signals;

@@ -13,7 +13,8 @@ namespace Crux.Linux;
 [CustomMarshaller(typeof(string), MarshalMode.ManagedToUnmanagedIn, typeof(RawPath))]
 public static unsafe class RawPath
 {
-    private const int FirstEscape = 0xDC00, MaxBytesPerChar = 3;
+    private const int FirstEscape = 0xDC00,
+        MaxBytesPerChar = 3;
 
     public static string Decode(ReadOnlySpan<byte> bytes)
     {

@@ -8,10 +8,13 @@ namespace Crux.Linux;
 /// <summary>What .NET's sockets don't offer, for IPv4.</summary>
 public static partial class RawSockets
 {
-    private const int Internet = 2, Stream = 1, AddressBytes = 16;
+    private const int Internet = 2,
+        Stream = 1,
+        AddressBytes = 16;
 
     /// <summary>A TCP socket in the network namespace of the calling thread.</summary>
-    public static SafeFileHandle OpenTcp() => Libc.Own(Libc.Socket(Internet, Stream | Libc.CloseOnExec, 0), "open a socket");
+    public static SafeFileHandle OpenTcp() =>
+        Libc.Own(Libc.Socket(Internet, Stream | Libc.CloseOnExec, 0), "open a socket");
 
     /// <summary>Where a connection was going. For one that a transparent listener has accepted, .NET may answer with the listener's address.</summary>
     public static NetAddress DestinationOf(Socket connection)
@@ -19,7 +22,10 @@ public static partial class RawSockets
         Span<byte> address = stackalloc byte[AddressBytes];
         var length = AddressBytes;
         Libc.Demand(GetName(connection.SafeHandle, address, ref length), "read a socket's address");
-        return NetAddress.V4(BinaryPrimitives.ReadUInt32BigEndian(address[4..]), BinaryPrimitives.ReadUInt16BigEndian(address[2..]));
+        return NetAddress.V4(
+            BinaryPrimitives.ReadUInt32BigEndian(address[4..]),
+            BinaryPrimitives.ReadUInt16BigEndian(address[2..])
+        );
     }
 
     [LibraryImport("libc", EntryPoint = "getsockname", SetLastError = true)]

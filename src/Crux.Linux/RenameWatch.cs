@@ -6,7 +6,8 @@ namespace Crux.Linux;
 /// <summary>Wakes a thread when an entry of a directory is created or replaced. Without a free inotify instance it only sleeps.</summary>
 public sealed partial class RenameWatch : IDisposable
 {
-    private const uint MovedTo = 0x80, Created = 0x100;
+    private const uint MovedTo = 0x80,
+        Created = 0x100;
 
     private readonly SafeFileHandle? _events;
     private readonly byte[] _buffer = new byte[16 << 10];

@@ -6,7 +6,8 @@ namespace Crux.Linux;
 public static class ReservedUsers
 {
     /// <summary>The range begins with single uids. The rest is blocks, each for one container or for the volumes of one instance.</summary>
-    public const uint BlockSize = 1 << 16, Singles = 64 * BlockSize;
+    public const uint BlockSize = 1 << 16,
+        Singles = 64 * BlockSize;
 
     // Above the default ranges of sssd and of container runtimes, and below 2^31.
     private static readonly (uint First, uint Count) Wide = (0x7800_0000, 0x07FE_0000);
@@ -20,7 +21,8 @@ public static class ReservedUsers
     public static (uint First, uint Count) Range => Mapped.Value;
 
     /// <summary>Whether <paramref name="user"/> is reserved for instances.</summary>
-    public static bool IsInstance(uint user) => user >= Narrow.First && user != Posix.EffectiveUser && user - Range.First < Range.Count;
+    public static bool IsInstance(uint user) =>
+        user >= Narrow.First && user != Posix.EffectiveUser && user - Range.First < Range.Count;
 
     /// <summary>Whether <paramref name="user"/> is in one of the blocks.</summary>
     public static bool IsInBlock(uint user) => user - Range.First >= Singles && user - Range.First < Range.Count;
@@ -34,8 +36,14 @@ public static class ReservedUsers
         if (!File.Exists(Map))
             return Wide;
         var mapped = File.ReadAllLines(Map)
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray())
+            .Select(line =>
+                line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(field => long.Parse(field, CultureInfo.InvariantCulture))
+                    .ToArray()
+            )
             .ToList();
-        return new[] { Wide, Narrow }.FirstOrDefault(range => mapped.Any(line => line[0] <= range.First && range.First + range.Count <= line[0] + line[2]));
+        return new[] { Wide, Narrow }.FirstOrDefault(range =>
+            mapped.Any(line => line[0] <= range.First && range.First + range.Count <= line[0] + line[2])
+        );
     }
 }

@@ -6,7 +6,9 @@ namespace Crux.Linux;
 public static unsafe partial class Spawner
 {
     private const string Library = "libc";
-    private const short ResetSignals = 0x04, SetSignalMask = 0x08, NewSession = 0x80;
+    private const short ResetSignals = 0x04,
+        SetSignalMask = 0x08,
+        NewSession = 0x80;
 
     // Larger than posix_spawnattr_t, posix_spawn_file_actions_t and sigset_t in glibc and musl.
     private const int OpaqueWords = 128;
@@ -18,10 +20,12 @@ public static unsafe partial class Spawner
 
     /// <summary>The path of a program of util-linux or coreutils. PATH is not consulted.</summary>
     /// <exception cref="IOException">It is not installed.</exception>
-    public static string Tool(string name) => FindTool(name)
+    public static string Tool(string name) =>
+        FindTool(name)
         ?? throw new IOException($"The program '{name}' is missing on this machine. Install util-linux and coreutils.");
 
-    public static string? FindTool(string name) => SystemFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+    public static string? FindTool(string name) =>
+        SystemFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Returns the pid. The child shares the calling thread's mount namespace. The caller must reap it.</summary>
     public static int Start(IReadOnlyList<string> command, IEnumerable<string> environment, StandardStreams streams)
@@ -35,7 +39,11 @@ public static unsafe partial class Spawner
         Demand(InitActions(actions) | InitAttributes(attributes));
         try
         {
-            Demand(AddDup(actions, (streams.Input ?? input).Number(), 0) | AddDup(actions, streams.Output.Number(), 1) | AddDup(actions, (streams.Error ?? streams.Output).Number(), 2));
+            Demand(
+                AddDup(actions, (streams.Input ?? input).Number(), 0)
+                    | AddDup(actions, streams.Output.Number(), 1)
+                    | AddDup(actions, (streams.Error ?? streams.Output).Number(), 2)
+            );
             // The first terminal that the leader of a new session opens becomes its controlling terminal.
             if (streams.Terminal is { } terminal)
                 Demand(AddOpen(actions, 0, terminal, Libc.ReadWrite, 0));
@@ -76,7 +84,14 @@ public static unsafe partial class Spawner
     }
 
     [LibraryImport(Library, EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Spawn(out int pid, string path, long* actions, long* attributes, ReadOnlySpan<nint> arguments, ReadOnlySpan<nint> variables);
+    private static partial int Spawn(
+        out int pid,
+        string path,
+        long* actions,
+        long* attributes,
+        ReadOnlySpan<nint> arguments,
+        ReadOnlySpan<nint> variables
+    );
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_init")]
     private static partial int InitActions(long* actions);
@@ -87,7 +102,11 @@ public static unsafe partial class Spawner
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_adddup2")]
     private static partial int AddDup(long* actions, int from, int to);
 
-    [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_addopen", StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport(
+        Library,
+        EntryPoint = "posix_spawn_file_actions_addopen",
+        StringMarshalling = StringMarshalling.Utf8
+    )]
     private static partial int AddOpen(long* actions, int number, string path, int flags, uint mode);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_addclosefrom_np")]

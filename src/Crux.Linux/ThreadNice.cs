@@ -12,12 +12,14 @@ public static partial class ThreadNice
     private const ulong ResetOnFork = 1;
 
     // sched_setattr(2), of which glibc has a function only since 2.41. Its older sibling would do, but systemd's RestrictRealtime refuses the flag there.
-    private static readonly nint? SetAttributes = !OperatingSystem.IsLinux() ? null : RuntimeInformation.ProcessArchitecture switch
-    {
-        Architecture.X64 => 314,
-        Architecture.Arm64 or Architecture.RiscV64 => 274,
-        _ => null,
-    };
+    private static readonly nint? SetAttributes = !OperatingSystem.IsLinux()
+        ? null
+        : RuntimeInformation.ProcessArchitecture switch
+        {
+            Architecture.X64 => 314,
+            Architecture.Arm64 or Architecture.RiscV64 => 274,
+            _ => null,
+        };
 
     public static bool TryChange(int from, int to) =>
         SetAttributes is { } call
@@ -36,7 +38,16 @@ public static partial class ThreadNice
 
     // struct sched_attr as it was at first; the rest is for real time.
     [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Attributes(uint Size, uint Policy, ulong Flags, int Nice, uint Priority = 0, ulong Runtime = 0, ulong Deadline = 0, ulong Period = 0)
+    private readonly record struct Attributes(
+        uint Size,
+        uint Policy,
+        ulong Flags,
+        int Nice,
+        uint Priority = 0,
+        ulong Runtime = 0,
+        ulong Deadline = 0,
+        ulong Period = 0
+    )
     {
         public const uint Bytes = 48;
     }

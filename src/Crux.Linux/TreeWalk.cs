@@ -11,11 +11,17 @@ public static class TreeWalk
     /// <param name="visit">Gets each entry with its open parent, beginning with the tree itself. Returns whether to enter it.</param>
     /// <param name="leave">Gets each entry that was to be entered, after its content.</param>
     /// <exception cref="IOException">The tree's parent can't be opened, or a deep directory was moved meanwhile.</exception>
-    public static void Run(string tree, Func<SafeFileHandle, byte[], bool> visit, Action<SafeFileHandle, byte[]>? leave = null)
+    public static void Run(
+        string tree,
+        Func<SafeFileHandle, byte[], bool> visit,
+        Action<SafeFileHandle, byte[]>? leave = null
+    )
     {
         tree = Path.TrimEndingDirectorySeparator(Path.GetFullPath(tree));
         var levels = new Stack<Level>();
-        levels.Push(new(Libc.Open(Path.GetDirectoryName(tree) ?? tree, Libc.PathOnly), [RawPath.Encode(Path.GetFileName(tree))]));
+        levels.Push(
+            new(Libc.Open(Path.GetDirectoryName(tree) ?? tree, Libc.PathOnly), [RawPath.Encode(Path.GetFileName(tree))])
+        );
         try
         {
             while (levels.Count > 1 || levels.Peek().Names.Count > 0)
@@ -62,9 +68,12 @@ public static class TreeWalk
         var parent = levels.Peek();
         if (!parent.Handle.IsClosed)
             return parent;
-        parent.Handle = DirectoryEntries.Open(child, "..\0"u8) ?? throw new IOException($"A directory in {tree} can't be opened again.");
+        parent.Handle = DirectoryEntries.Open(child, "..\0"u8)
+            ?? throw new IOException($"A directory in {tree} can't be opened again.");
         // If the child was moved, ".." may lead out of the tree.
-        return IdOf(parent.Handle) is { } id && id == parent.Id ? parent : throw new IOException($"A directory in {tree} was moved meanwhile.");
+        return IdOf(parent.Handle) is { } id && id == parent.Id
+            ? parent
+            : throw new IOException($"A directory in {tree} was moved meanwhile.");
     }
 
     private static (ulong, ulong)? IdOf(SafeFileHandle directory) => DirectoryEntries.Inspect(directory, "\0"u8)?.Id;

@@ -19,7 +19,11 @@ internal static class UnifiedCgroups
     public static string ChooseTop(string mountRoot, string mountPoint, string[] ownCgroups)
     {
         var own = ownCgroups.FirstOrDefault(line => line.StartsWith("0::/", StringComparison.Ordinal))?[3..];
-        if (own is null || !own.EndsWith($".service/{LauncherSubgroup}", StringComparison.Ordinal) || own.Split('/').Contains(".."))
+        if (
+            own is null
+            || !own.EndsWith($".service/{LauncherSubgroup}", StringComparison.Ordinal)
+            || own.Split('/').Contains("..")
+        )
             return mountPoint;
         var unit = Path.GetRelativePath(mountRoot, Path.GetDirectoryName(own)!);
         return unit.StartsWith("..", StringComparison.Ordinal) ? mountPoint : Path.GetFullPath(unit, mountPoint);
@@ -29,7 +33,10 @@ internal static class UnifiedCgroups
     public static string[] Enable(string directory, IEnumerable<string> controllers)
     {
         var control = Path.Combine(directory, "cgroup.subtree_control");
-        var missing = Words(Path.Combine(directory, "cgroup.controllers")).Intersect(controllers).Except(Words(control)).ToList();
+        var missing = Words(Path.Combine(directory, "cgroup.controllers"))
+            .Intersect(controllers)
+            .Except(Words(control))
+            .ToList();
         // With processes in it, the kernel would refuse memory, accept cpu and pids, and make it threaded. No child could then take a process.
         if (missing.Count > 0 && TryEmpty(directory))
             Cgroup.TryWrite(control, string.Join(' ', missing.Select(name => $"+{name}")));

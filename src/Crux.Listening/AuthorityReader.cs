@@ -31,11 +31,12 @@ public sealed class AuthorityReader(IDuplexPipe transport) : PipeReader, IDuplex
     public PipeWriter Output { get; } = transport.Output;
 
     /// <summary>The connection middleware.</summary>
-    public static ConnectionDelegate Use(ConnectionDelegate next) => connection =>
-    {
-        connection.Transport = new AuthorityReader(connection.Transport);
-        return next(connection);
-    };
+    public static ConnectionDelegate Use(ConnectionDelegate next) =>
+        connection =>
+        {
+            connection.Transport = new AuthorityReader(connection.Transport);
+            return next(connection);
+        };
 
     /// <inheritdoc/>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
@@ -94,7 +95,7 @@ public sealed class AuthorityReader(IDuplexPipe transport) : PipeReader, IDuplex
         if (_next < 0 || _next > buffer.Length)
             return;
         Span<byte> header = stackalloc byte[FrameHeaderBytes];
-        for (var rest = buffer.Slice(_next); rest.Length >= FrameHeaderBytes;)
+        for (var rest = buffer.Slice(_next); rest.Length >= FrameHeaderBytes; )
         {
             rest.Slice(0, FrameHeaderBytes).CopyTo(header);
             var length = (header[0] << 16) | (header[1] << 8) | header[2];

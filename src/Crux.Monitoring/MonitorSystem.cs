@@ -26,11 +26,19 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     private readonly RecentLog _log;
     private readonly TelemetryDriver? _telemetry;
 
-    private MonitorSystem(NodeContext node, LogLevelOverrides daemonLevels, RecentLog log, Func<string, string?> variable)
+    private MonitorSystem(
+        NodeContext node,
+        LogLevelOverrides daemonLevels,
+        RecentLog log,
+        Func<string, string?> variable
+    )
     {
         (_events, _levels, _overviews, _log) = (new(node), new(node.Clock), new(node), log);
         _history = new(node);
-        _surveys = new(node, new NodeAnswers(node, new UsageSampler(node), _events, _history.Book, _levels, daemonLevels));
+        _surveys = new(
+            node,
+            new NodeAnswers(node, new UsageSampler(node), _events, _history.Book, _levels, daemonLevels)
+        );
         (node.Operators.Hordes as HordeSystem)?.Scopes.Include(MonitorScopes.AddTo);
         if (TelemetryOptions.Read(node.Options.Metrics, variable) is { IsOn: true } options)
             _telemetry = new(node, options, _overviews);
@@ -59,7 +67,12 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(_levels).AddSingleton(_overviews).AddSingleton(_surveys).AddSingleton(_log).AddSingleton(_events.Lost);
+        services
+            .AddSingleton(_levels)
+            .AddSingleton(_overviews)
+            .AddSingleton(_surveys)
+            .AddSingleton(_log)
+            .AddSingleton(_events.Lost);
         services.AddSingleton<NodeDisks>();
         services.AddSingleton(new IntentEvents(_events)).AddGrpc(grpc => grpc.Interceptors.Add<IntentEvents>());
         if (_telemetry is not null)
@@ -78,7 +91,11 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
 
     /// <inheritdoc/>
     public Task RunAsync(CancellationToken stopping) =>
-        Task.WhenAll(_events.RunAsync(stopping), _history.RunAsync(stopping), _telemetry?.RunAsync(stopping) ?? Task.CompletedTask);
+        Task.WhenAll(
+            _events.RunAsync(stopping),
+            _history.RunAsync(stopping),
+            _telemetry?.RunAsync(stopping) ?? Task.CompletedTask
+        );
 
     /// <inheritdoc/>
     public void Dispose()

@@ -15,7 +15,8 @@ internal sealed class OverviewSource(NodeContext node)
     /// <summary>With more questions than this, the cache starts anew.</summary>
     private const int MaxCached = 32;
 
-    private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(4), LongestReuse = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(4),
+        LongestReuse = TimeSpan.FromSeconds(10);
 
     private readonly PlacementView _placement = new(node);
     private readonly Dictionary<StateRequest, (Overview Overview, Instant Until)> _cache = [];
@@ -45,15 +46,27 @@ internal sealed class OverviewSource(NodeContext node)
         try
         {
             if (node.View.Current is { Leader: { } id } view && id != view.Self && view.Find(id) is { } leader)
-                return await new MonitorPeers.MonitorPeersClient(node.Peers.Connect(leader)).GetOverviewAsync(request, deadline: DateTime.UtcNow + LeaderLimit, cancellationToken: cancellationToken);
+                return await new MonitorPeers.MonitorPeersClient(node.Peers.Connect(leader)).GetOverviewAsync(
+                    request,
+                    deadline: DateTime.UtcNow + LeaderLimit,
+                    cancellationToken: cancellationToken
+                );
         }
         catch (RpcException problem) when (problem.StatusCode is StatusCode.FailedPrecondition)
         {
             // Placement finds out why the leader has no proctor.
         }
-        catch (Exception problem) when (problem is RpcException or ObjectDisposedException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or ObjectDisposedException && !cancellationToken.IsCancellationRequested)
         {
-            return Overviews.Of(new() { Unavailable = "The leader did not answer. See 'crux leader'.", Instances = { _placement.ListOwn(request) } }, request);
+            return Overviews.Of(
+                new()
+                {
+                    Unavailable = "The leader did not answer. See 'crux leader'.",
+                    Instances = { _placement.ListOwn(request) },
+                },
+                request
+            );
         }
         return Overviews.Of(await _placement.GetStateAsync(Overviews.RequestFor(request), cancellationToken), request);
     }

@@ -28,8 +28,19 @@ public static class Overviews
             State = state,
             Instances = state.Total.Instances,
             Serving = state.Total.Serving,
-            ServingByService = { state.ServiceTallies.Where(it => it.Serving > 0).ToDictionary(it => it.Name, it => it.Serving) },
-            Nodes = { state.NodeTallies.Select(it => new NodeTally { Name = it.Name, Instances = it.Instances, Troubled = it.Troubled }) },
+            ServingByService =
+            {
+                state.ServiceTallies.Where(it => it.Serving > 0).ToDictionary(it => it.Name, it => it.Serving),
+            },
+            Nodes =
+            {
+                state.NodeTallies.Select(it => new NodeTally
+                {
+                    Name = it.Name,
+                    Instances = it.Instances,
+                    Troubled = it.Troubled,
+                }),
+            },
         };
         state.ServiceTallies.Clear();
         state.NodeTallies.Clear();

@@ -13,42 +13,57 @@ internal static class ServiceBrief
     private const int MaxTextLength = 160;
 
     /// <summary>A copy, because the state shares its jobs and rollouts with proctor's snapshot.</summary>
-    public static ServiceState Of(ServiceState service) => new()
-    {
-        Name = service.Name,
-        List = service.List,
-        Instance = service.Instance,
-        Wanted = service.Wanted,
-        Unplaced = service.Unplaced,
-        Ready = service.Ready,
-        Rollout = service.Rollout is { } rollout ? Of(rollout) : null,
-        Job = service.Job is { } job ? Of(job) : null,
-    };
+    public static ServiceState Of(ServiceState service) =>
+        new()
+        {
+            Name = service.Name,
+            List = service.List,
+            Instance = service.Instance,
+            Wanted = service.Wanted,
+            Unplaced = service.Unplaced,
+            Ready = service.Ready,
+            Rollout = service.Rollout is { } rollout ? Of(rollout) : null,
+            Job = service.Job is { } job ? Of(job) : null,
+        };
 
     private static RolloutState Of(RolloutState rollout)
     {
         var unnamed = rollout.UnknownNodes.Count - MaxUnknownNodes;
         return new()
         {
-            Summary = new RolloutSummary(rollout.Summary) { Reason = Cut(rollout.Summary.Reason), FailedId = "", FailedNode = "" },
+            Summary = new RolloutSummary(rollout.Summary)
+            {
+                Reason = Cut(rollout.Summary.Reason),
+                FailedId = "",
+                FailedNode = "",
+            },
             State = rollout.State,
             Instances = rollout.Instances,
             Rungs = { rollout.Rungs },
-            UnknownNodes = { rollout.UnknownNodes.Take(MaxUnknownNodes).Concat(unnamed > 0 ? [$"and {unnamed} more"] : []) },
+            UnknownNodes =
+            {
+                rollout.UnknownNodes.Take(MaxUnknownNodes).Concat(unnamed > 0 ? [$"and {unnamed} more"] : []),
+            },
             WaitsFor = Cut(rollout.WaitsFor),
         };
     }
 
     private static JobState Of(JobState job) =>
-        new() { Record = job.Record is { } record ? Of(record) : null, NextUnixMs = job.NextUnixMs, Problem = Cut(job.Problem) };
+        new()
+        {
+            Record = job.Record is { } record ? Of(record) : null,
+            NextUnixMs = job.NextUnixMs,
+            Problem = Cut(job.Problem),
+        };
 
     // Only the newest run can be under way, so two runs include the last one that has ended.
-    private static JobRecord Of(JobRecord record) => new()
-    {
-        Schedule = record.Schedule,
-        Succeeded = record.Succeeded,
-        Runs = { record.Runs.Take(2).Select(run => new JobRun(run) { Failure = Cut(run.Failure), Digest = "" }) },
-    };
+    private static JobRecord Of(JobRecord record) =>
+        new()
+        {
+            Schedule = record.Schedule,
+            Succeeded = record.Succeeded,
+            Runs = { record.Runs.Take(2).Select(run => new JobRun(run) { Failure = Cut(run.Failure), Digest = "" }) },
+        };
 
     private static string Cut(string text) => text.Length > MaxTextLength ? $"{text[..MaxTextLength]}…" : text;
 }

@@ -15,10 +15,18 @@ public sealed class FileCacheOptions
     public string? Bandwidth { get; set; }
 
     /// <summary>How often every cached file is verified. Default <c>7d</c>; at least a second.</summary>
-    public string ScrubPeriod { get; set => field = string.IsNullOrWhiteSpace(value) ? "7d" : value; } = "7d";
+    public string ScrubPeriod
+    {
+        get;
+        set => field = string.IsNullOrWhiteSpace(value) ? "7d" : value;
+    } = "7d";
 
     /// <summary>Local directories whose files are added to the cache when any node asks for their checksum. Default: none.</summary>
-    public IList<string> Offer { get; init => field = value ?? []; } = [];
+    public IList<string> Offer
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public long? QuotaBytes => SizeText.ParseBytes(Quota);
 

@@ -15,7 +15,13 @@ public sealed class S3Options
     public string? CertificateKey { get; set; }
 
     public IPEndPoint? EndPoint =>
-        IPEndPoint.TryParse(Listen?.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase) ?? "", out var endPoint) && endPoint.Port > 0 ? endPoint : null;
+        IPEndPoint.TryParse(
+            Listen?.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase) ?? "",
+            out var endPoint
+        )
+        && endPoint.Port > 0
+            ? endPoint
+            : null;
 
     public bool HasTls => !string.IsNullOrWhiteSpace(Certificate);
 

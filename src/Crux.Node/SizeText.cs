@@ -15,11 +15,16 @@ internal static class SizeText
         double? factor = text[digits..].TrimStart() switch
         {
             "" or "b" => 1,
-            [var prefix, .. var rest] when Prefixes.IndexOf(prefix, StringComparison.Ordinal) + 1 is > 0 and var power && rest is "" or "i" or "ib" or "b" =>
-                Math.Pow(rest == "b" ? 1000 : 1024, power),
+            [var prefix, .. var rest]
+                when Prefixes.IndexOf(prefix, StringComparison.Ordinal) + 1 is > 0 and var power
+                    && rest is "" or "i" or "ib" or "b" => Math.Pow(rest == "b" ? 1000 : 1024, power),
             _ => null,
         };
-        return double.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out var number) && number * factor is < long.MaxValue / 2 and var bytes ? (long)bytes : null;
+        return
+            double.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out var number)
+            && number * factor is < long.MaxValue / 2 and var bytes
+            ? (long)bytes
+            : null;
     }
 
     /// <summary>The bytes per second of a rate such as <c>50MB/s</c> or <c>200Mbit</c>; null if it is none.</summary>

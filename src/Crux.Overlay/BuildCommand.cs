@@ -9,7 +9,12 @@ public static class BuildCommand
     /// <summary>All three standard streams are pipes. The build finds this process's .NET runtime, and does not talk to systemd.</summary>
     public static ProcessStartInfo For(string program, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         start.Environment.Remove("NOTIFY_SOCKET");
         start.Environment.Remove("WATCHDOG_PID");
         var runtime = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());

@@ -7,25 +7,34 @@ namespace Crux.Overlay;
 /// <summary>Runs <see cref="CoordinatorMachine"/> whenever this node is the coordinator.</summary>
 internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore rollouts, OverlayReporter reporter)
 {
-    private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(250), BlockedPeriod = TimeSpan.FromSeconds(1), IdlePeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(250),
+        BlockedPeriod = TimeSpan.FromSeconds(1),
+        IdlePeriod = TimeSpan.FromSeconds(5);
 
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private volatile NodeSurvey? _survey;
-    private volatile string _obstacle = "", _turn = "";
+    private volatile string _obstacle = "",
+        _turn = "";
 
     /// <summary>The node whose turn it is; null also on a node that does not coordinate.</summary>
     public NodeId? Restarting => NodeId.TryParse(_turn, out var id) ? id : null;
 
     /// <summary>The elected leader.</summary>
     public static Member? CoordinatorOf(GroupSnapshot view) =>
-        view is { Grade: LeaderGrade.Fenced, Leader: { } id } && view.Find(id) is { Status: MemberStatus.Alive } leader ? leader : null;
+        view is { Grade: LeaderGrade.Fenced, Leader: { } id } && view.Find(id) is { Status: MemberStatus.Alive } leader
+            ? leader
+            : null;
 
     public async Task RunAsync(CancellationToken stopping)
     {
         while (true)
         {
             await node.View.WhenAsync(Coordinates, stopping);
-            await Loops.UntilFirstEndsAsync(stopping, token => node.View.WhenAsync(view => !Coordinates(view), token), CoordinateAsync);
+            await Loops.UntilFirstEndsAsync(
+                stopping,
+                token => node.View.WhenAsync(view => !Coordinates(view), token),
+                CoordinateAsync
+            );
             (_survey, _obstacle, _turn) = (null, "", "");
         }
     }
@@ -41,7 +50,12 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
             survey = new NodeSurvey(node, rollout.Order, checkOnly: false);
             _wakeup.Set();
         }
-        return new OverlayStatus { Rollout = rollout, Nodes = { survey.Describe(rollout) }, Obstacle = _obstacle };
+        return new OverlayStatus
+        {
+            Rollout = rollout,
+            Nodes = { survey.Describe(rollout) },
+            Obstacle = _obstacle,
+        };
     }
 
     private static bool Coordinates(GroupSnapshot view) => CoordinatorOf(view)?.Id == view.Self;
@@ -56,7 +70,8 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
             {
                 pause = await StepAsync(machine, cancellationToken);
             }
-            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 _obstacle = problem is RpcException failed ? failed.Status.Detail : problem.Message;
             }
@@ -71,7 +86,8 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
         _turn = rollout.Turn;
         if (rollout.Order.IsEmpty)
             return IdlePeriod;
-        var survey = _survey = _survey?.Order == rollout.Order ? _survey : new NodeSurvey(node, rollout.Order, checkOnly: false);
+        var survey = _survey =
+            _survey?.Order == rollout.Order ? _survey : new NodeSurvey(node, rollout.Order, checkOnly: false);
         await survey.RefreshAsync(rollout.Turn, cancellationToken);
         var nodes = survey.Describe(rollout);
         var step = Decide([]);
@@ -91,9 +107,11 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
             await survey.AskAsync(member, restart: true, cancellationToken);
         return step.Write is not null ? TimeSpan.Zero
             : step.Obstacle.Length > 0 ? BlockedPeriod
-            : _turn.Length > 0 || nodes.Exists(it => it.Stage is NodeStage.Checking or NodeStage.Restarting) ? BusyPeriod
+            : _turn.Length > 0 || nodes.Exists(it => it.Stage is NodeStage.Checking or NodeStage.Restarting)
+                ? BusyPeriod
             : IdlePeriod;
 
-        CoordinatorStep Decide(IReadOnlyList<Quorum> quorums) => machine.Step(rollout, nodes, $"{node.View.Current.Leader}", quorums, node.Clock.Now());
+        CoordinatorStep Decide(IReadOnlyList<Quorum> quorums) =>
+            machine.Step(rollout, nodes, $"{node.View.Current.Leader}", quorums, node.Clock.Now());
     }
 }

@@ -12,14 +12,29 @@ internal sealed class CoordinatorMachine
     private (string Node, Instant Since) _turn = ("", default);
 
     /// <param name="nodes">Every member, and every expected node, in the order in which to update them.</param>
-    public CoordinatorStep Step(OverlayRollout rollout, IReadOnlyList<NodeProgress> nodes, string leader, IReadOnlyList<Quorum> quorums, Instant now)
+    public CoordinatorStep Step(
+        OverlayRollout rollout,
+        IReadOnlyList<NodeProgress> nodes,
+        string leader,
+        IReadOnlyList<Quorum> quorums,
+        Instant now
+    )
     {
         if (_turn.Node != rollout.Turn)
             _turn = (rollout.Turn, now);
-        if (rollout.Phase is OverlayPhase.Running or OverlayPhase.Incomplete && nodes.FirstOrDefault(node => node.Stage == NodeStage.Failed) is { } failed)
+        if (
+            rollout.Phase is OverlayPhase.Running or OverlayPhase.Incomplete
+            && nodes.FirstOrDefault(node => node.Stage == NodeStage.Failed) is { } failed
+        )
             return new(new OverlayRollout(rollout) { Phase = OverlayPhase.Halted, HaltedBy = failed });
         if (rollout.Turn.Length > 0)
-            return FollowTurn(rollout, nodes.FirstOrDefault(node => node.Id == rollout.Turn) ?? new NodeProgress { Id = rollout.Turn, Name = rollout.Turn }, quorums, now);
+            return FollowTurn(
+                rollout,
+                nodes.FirstOrDefault(node => node.Id == rollout.Turn)
+                    ?? new NodeProgress { Id = rollout.Turn, Name = rollout.Turn },
+                quorums,
+                now
+            );
         if (!rollout.IsActive() || nodes.Any(node => node.Stage == NodeStage.Restarting))
             return new();
         var open = nodes.Where(node => node.Stage is NodeStage.Checking or NodeStage.Ready).ToList();
@@ -27,11 +42,15 @@ internal sealed class CoordinatorMachine
             return Finish(rollout, nodes);
         // Nodes outside the quorums go first, so a bad build fails where it costs least.
         var ready = open.Where(node => node.Stage == NodeStage.Ready && (node.Id != leader || open.Count == 1))
-            .OrderBy(node => quorums.Count(quorum => quorum.Healthy.ContainsKey(node.Id))).ToList();
+            .OrderBy(node => quorums.Count(quorum => quorum.Healthy.ContainsKey(node.Id)))
+            .ToList();
         if (ready.Find(node => quorums.All(quorum => quorum.CanSpare(node.Id))) is { } next)
             return new(new OverlayRollout(rollout) { Turn = next.Id }, next.Id);
-        return ready is not [var first, ..] ? new()
-            : new(Obstacle: $"Without {first.Name}, the {quorums.First(quorum => !quorum.CanSpare(first.Id)).Name} would have no majority. See 'crux node safe-to-stop {first.Name}'.");
+        return ready is not [var first, ..]
+            ? new()
+            : new(
+                Obstacle: $"Without {first.Name}, the {quorums.First(quorum => !quorum.CanSpare(first.Id)).Name} would have no majority. See 'crux node safe-to-stop {first.Name}'."
+            );
     }
 
     private static CoordinatorStep Finish(OverlayRollout rollout, IReadOnlyList<NodeProgress> nodes)
@@ -45,17 +64,33 @@ internal sealed class CoordinatorMachine
         return new(next);
     }
 
-    private CoordinatorStep FollowTurn(OverlayRollout rollout, NodeProgress holder, IReadOnlyList<Quorum> quorums, Instant now)
+    private CoordinatorStep FollowTurn(
+        OverlayRollout rollout,
+        NodeProgress holder,
+        IReadOnlyList<Quorum> quorums,
+        Instant now
+    )
     {
         var (free, isLate) = (new OverlayRollout(rollout) { Turn = "" }, now - _turn.Since > TurnLimit);
-        if (holder.Stage == NodeStage.Ready && !isLate && rollout.IsActive() && quorums.All(quorum => quorum.CanSpare(holder.Id)))
+        if (
+            holder.Stage == NodeStage.Ready
+            && !isLate
+            && rollout.IsActive()
+            && quorums.All(quorum => quorum.CanSpare(holder.Id))
+        )
             return new(Restart: holder.Id);
         if (holder.Stage is not (NodeStage.Restarting or NodeStage.Unknown))
             return new(free);
         if (!isLate)
             return new();
         if (rollout.Phase == OverlayPhase.Running && ++free.LostTurns >= MaxLostTurns)
-            (free.Phase, free.HaltedBy) = (OverlayPhase.Halted, new NodeProgress(holder) { Reason = "It is the second node that did not return from its restart. Read their logs." });
+            (free.Phase, free.HaltedBy) = (
+                OverlayPhase.Halted,
+                new NodeProgress(holder)
+                {
+                    Reason = "It is the second node that did not return from its restart. Read their logs.",
+                }
+            );
         return new(free);
     }
 }

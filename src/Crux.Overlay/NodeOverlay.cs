@@ -26,14 +26,31 @@ internal sealed class NodeOverlay
         if (State.Trial is not null)
             return new NodeProgress { Stage = NodeStage.Restarting };
         if (order.Sequence < State.HighestSequence)
-            return new NodeProgress { Stage = NodeStage.Refused, Reason = "It has seen a newer order. Check the clock where crux runs, and run 'crux update fulcrum' again." };
+            return new NodeProgress
+            {
+                Stage = NodeStage.Refused,
+                Reason =
+                    "It has seen a newer order. Check the clock where crux runs, and run 'crux update fulcrum' again.",
+            };
         var runsIt = OverlayRules.BuildOf(order) == _build;
         if (!checkOnly && order.Sequence > State.HighestSequence)
-            Store(new OverlayState(State) { HighestSequence = order.Sequence, Current = runsIt ? order : State.Current, Failure = null });
+            Store(
+                new OverlayState(State)
+                {
+                    HighestSequence = order.Sequence,
+                    Current = runsIt ? order : State.Current,
+                    Failure = null,
+                }
+            );
         if (runsIt)
             return new NodeProgress { Stage = NodeStage.Done };
         if (State.Failure is { } failure && failure.Sequence == order.Sequence)
-            return new NodeProgress { Stage = NodeStage.Failed, Reason = failure.Reason, LastOutput = failure.LastOutput };
+            return new NodeProgress
+            {
+                Stage = NodeStage.Failed,
+                Reason = failure.Reason,
+                LastOutput = failure.LastOutput,
+            };
         var progress = prepare(order);
         if (checkOnly || !restart || progress.Stage != NodeStage.Ready)
             return progress;

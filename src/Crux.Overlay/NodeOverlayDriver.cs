@@ -24,7 +24,13 @@ internal sealed class NodeOverlayDriver
     private readonly BuildPreparations _builds;
     private readonly OverlayOrder? _trial;
 
-    public NodeOverlayDriver(NodeContext node, OverlayHost host, OverlayRolloutStore rollouts, OverlayReporter reporter, CancellationToken stopping)
+    public NodeOverlayDriver(
+        NodeContext node,
+        OverlayHost host,
+        OverlayRolloutStore rollouts,
+        OverlayReporter reporter,
+        CancellationToken stopping
+    )
     {
         (_node, _host, _rollouts, _reporter) = (node, host, rollouts, reporter);
         _store = new OverlayStore(node.FlockDirectory);
@@ -44,8 +50,12 @@ internal sealed class NodeOverlayDriver
         _contacted.TrySetResult();
         var order = OverlayRules.Read(request.Order)!;
         // Group info decides whose turn it is, so a deposed coordinator restarts nobody.
-        var restart = request.Restart && (await _rollouts.ReadAsync(cancellationToken)).Rollout is var stored
-            && stored.Order == request.Order && stored.Turn == _node.Facts.Id.ToString() && stored.IsActive();
+        var restart =
+            request.Restart
+            && (await _rollouts.ReadAsync(cancellationToken)).Rollout is var stored
+            && stored.Order == request.Order
+            && stored.Turn == _node.Facts.Id.ToString()
+            && stored.IsActive();
         return Take(order, request.CheckOnly, restart);
     }
 
@@ -59,7 +69,11 @@ internal sealed class NodeOverlayDriver
         {
             if (!_host.IsHealthy())
                 since = _node.Clock.Now();
-            else if (_node.Clock.Now() - since >= HealthyFor && _contacted.Task.IsCompleted && await CanReadStoreAsync(cancellationToken))
+            else if (
+                _node.Clock.Now() - since >= HealthyFor
+                && _contacted.Task.IsCompleted
+                && await CanReadStoreAsync(cancellationToken)
+            )
                 break;
         }
         lock (_gate)
@@ -86,7 +100,11 @@ internal sealed class NodeOverlayDriver
             }
             catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
             {
-                return new NodeProgress { Stage = NodeStage.Refused, Reason = $"It can't store the order: {refused.Message}" };
+                return new NodeProgress
+                {
+                    Stage = NodeStage.Refused,
+                    Reason = $"It can't store the order: {refused.Message}",
+                };
             }
         }
     }

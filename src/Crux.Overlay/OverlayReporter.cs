@@ -7,13 +7,25 @@ internal sealed partial class OverlayReporter(ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("Crux.Overlay");
 
-    [LoggerMessage(EventId = 6501, Level = LogLevel.Information, Message = "Handing over to {Build}. Instances keep running.")]
+    [LoggerMessage(
+        EventId = 6501,
+        Level = LogLevel.Information,
+        Message = "Handing over to {Build}. Instances keep running."
+    )]
     public partial void HandingOver(string build);
 
-    [LoggerMessage(EventId = 6502, Level = LogLevel.Information, Message = "This node now runs {Build}, and will start it at every boot.")]
+    [LoggerMessage(
+        EventId = 6502,
+        Level = LogLevel.Information,
+        Message = "This node now runs {Build}, and will start it at every boot."
+    )]
     public partial void Confirmed(string build);
 
-    [LoggerMessage(EventId = 6503, Level = LogLevel.Information, Message = "The update of fulcrum is now {Phase}. See 'crux update status fulcrum'.")]
+    [LoggerMessage(
+        EventId = 6503,
+        Level = LogLevel.Information,
+        Message = "The update of fulcrum is now {Phase}. See 'crux update status fulcrum'."
+    )]
     public partial void PhaseChanged(OverlayPhase phase);
 
     [LoggerMessage(EventId = 6504, Level = LogLevel.Warning, Message = "{Problem}")]

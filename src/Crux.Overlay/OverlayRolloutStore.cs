@@ -26,7 +26,12 @@ internal sealed class OverlayRolloutStore(IGroupInfo info)
     }
 
     public async Task<bool> TryWriteAsync(OverlayRollout rollout, long revision, CancellationToken cancellationToken) =>
-        (await info.CommitAsync(new([new InfoCondition(Key, revision)], [new InfoWrite(Key, rollout.ToByteArray())]), cancellationToken)).Succeeded;
+        (
+            await info.CommitAsync(
+                new([new InfoCondition(Key, revision)], [new InfoWrite(Key, rollout.ToByteArray())]),
+                cancellationToken
+            )
+        ).Succeeded;
 
     public async Task ChangeAsync(Func<OverlayRollout, OverlayRollout> change, CancellationToken cancellationToken)
     {

@@ -48,18 +48,28 @@ public static class OverlayRules
         : document.FindProblem(Kind, flockId, roleOf);
 
     /// <summary>Identifies the build that an order names. Empty for the image, which null also stands for.</summary>
-    public static string BuildOf(OverlayOrder? order) => order is { Instance.Length: > 0 } ? $"{order.Instance}@{order.Checksum}" : "";
+    public static string BuildOf(OverlayOrder? order) =>
+        order is { Instance.Length: > 0 } ? $"{order.Instance}@{order.Checksum}" : "";
 
     /// <summary>The build's name in a sentence.</summary>
-    public static string NameOf(OverlayOrder? order) => order is { Instance.Length: > 0 } ? order.Instance : "the image's fulcrum";
+    public static string NameOf(OverlayOrder? order) =>
+        order is { Instance.Length: > 0 } ? order.Instance : "the image's fulcrum";
 
     internal static bool IsWellFormed(OverlayOrder order)
     {
         try
         {
-            return order is { Sequence: > 0, StartLimitMs: > 0, ConfirmLimitMs: > 0 } && (order is { Instance: "", Checksum: "", Exec: "" }
-                || (InstanceName.TryParse(order.Instance, out var name, out _) && name.Api == Api && Checksum.TryParse(order.Checksum, out _, out _)
-                    && Path.GetFileName(order.Exec) == Api && ArtifactPath.Normalize(order.Exec) == order.Exec));
+            return order is { Sequence: > 0, StartLimitMs: > 0, ConfirmLimitMs: > 0 }
+                && (
+                    order is { Instance: "", Checksum: "", Exec: "" }
+                    || (
+                        InstanceName.TryParse(order.Instance, out var name, out _)
+                        && name.Api == Api
+                        && Checksum.TryParse(order.Checksum, out _, out _)
+                        && Path.GetFileName(order.Exec) == Api
+                        && ArtifactPath.Normalize(order.Exec) == order.Exec
+                    )
+                );
         }
         catch (InvalidDataException)
         {

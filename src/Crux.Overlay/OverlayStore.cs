@@ -26,13 +26,18 @@ public sealed class OverlayStore(string flockDirectory)
             if (!File.Exists(StatePath))
                 return new OverlayState();
             var state = OverlayState.Parser.ParseFrom(File.ReadAllBytes(StatePath));
-            return state.Format == Format && new[] { state.Current, state.Previous, state.Trial }.All(order => order is null || OverlayRules.IsWellFormed(order))
+            return
+                state.Format == Format
+                && new[] { state.Current, state.Previous, state.Trial }.All(order =>
+                    order is null || OverlayRules.IsWellFormed(order)
+                )
                 ? state
                 : throw new IOException("It is damaged, or has an unknown format.");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            problem = $"{StatePath} can't be read, so this node runs the image's fulcrum until the flock updates it again. {unreadable.Message}";
+            problem =
+                $"{StatePath} can't be read, so this node runs the image's fulcrum until the flock updates it again. {unreadable.Message}";
             return new OverlayState();
         }
     }

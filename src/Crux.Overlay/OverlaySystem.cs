@@ -15,7 +15,9 @@ public sealed class OverlaySystem : INodeSystem
     /// <summary>Its name in the list of systems.</summary>
     public const string Name = "overlay";
 
-    private readonly TaskCompletionSource<NodeOverlayDriver?> _local = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeOverlayDriver?> _local = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly NodeContext _node;
     private readonly OverlayHost? _host;
     private readonly OverlayReporter _reporter;
@@ -27,19 +29,28 @@ public sealed class OverlaySystem : INodeSystem
         Rollouts = new OverlayRolloutStore(node.Get<IGroupInfo>());
         Coordinator = new CoordinatorDriver(node, Rollouts, _reporter);
         node.Get<ProctorSystem>().FindRestarting = () => Coordinator.Restarting;
-        node.Get<MusterSystem>().KeepInstances(async token =>
-        {
-            var (rollout, _) = await Rollouts.ReadAsync(token);
-            return [.. new[] { rollout.Order, rollout.Previous }.Select(OverlayRules.Read).Where(order => order is { Instance.Length: > 0 })
-                .Select(order => new InstanceUse(order!.Instance, "the update of fulcrum"))];
-        });
+        node.Get<MusterSystem>()
+            .KeepInstances(async token =>
+            {
+                var (rollout, _) = await Rollouts.ReadAsync(token);
+                return
+                [
+                    .. new[] { rollout.Order, rollout.Previous }
+                        .Select(OverlayRules.Read)
+                        .Where(order => order is { Instance.Length: > 0 })
+                        .Select(order => new InstanceUse(order!.Instance, "the update of fulcrum")),
+                ];
+            });
     }
 
     /// <inheritdoc/>
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [Overlays.Descriptor];
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => Local is { IsCompleted: true, Result.Failure: { } failure } ? [$"An update failed on this node. {failure.Reason} See 'crux update status fulcrum'."] : [];
+    public IEnumerable<string> Warnings =>
+        Local is { IsCompleted: true, Result.Failure: { } failure }
+            ? [$"An update failed on this node. {failure.Reason} See 'crux update status fulcrum'."]
+            : [];
 
     internal OverlayRolloutStore Rollouts { get; }
 

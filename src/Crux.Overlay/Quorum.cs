@@ -12,6 +12,8 @@ internal sealed record Quorum(string Name, IReadOnlyDictionary<string, bool> Hea
     public bool CanSpare(string id)
     {
         var others = Healthy.Count(it => it.Value && it.Key != id);
-        return !Healthy.ContainsKey(id) || others > Healthy.Count / 2 || (Math.Max(Healthy.Count, Eligible) < Redundant && others == Healthy.Count - 1);
+        return !Healthy.ContainsKey(id)
+            || others > Healthy.Count / 2
+            || (Math.Max(Healthy.Count, Eligible) < Redundant && others == Healthy.Count - 1);
     }
 }

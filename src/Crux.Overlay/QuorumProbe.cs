@@ -18,15 +18,24 @@ internal static class QuorumProbe
         var answers = (await Task.WhenAll(asked.Select(async id => (id, await AnswersAsync(id))))).ToDictionary();
         var alive = view.Members.Where(member => member.Status == MemberStatus.Alive).ToList();
         // A node that lost its log may be listed twice, and the lost replica still counts towards the size of the set.
-        var healthyKeepers = keepers.Select(it => (Id: NodeId.Read(it.Keeper.Node.Span), Status: it)).GroupBy(it => it.Status.Lost ? $"lost {it.Status.Keeper.Replica}" : it.Id.ToString())
-            .ToDictionary(same => same.Key, same => same.All(it => answers[it.Id] && KeeperHealth.IsHealthy(it.Status)));
+        var healthyKeepers = keepers
+            .Select(it => (Id: NodeId.Read(it.Keeper.Node.Span), Status: it))
+            .GroupBy(it => it.Status.Lost ? $"lost {it.Status.Keeper.Replica}" : it.Id.ToString())
+            .ToDictionary(
+                same => same.Key,
+                same => same.All(it => answers[it.Id] && KeeperHealth.IsHealthy(it.Status))
+            );
         return
         [
             new Quorum("voters", view.Voters.ToDictionary(id => id.ToString(), id => answers[id]), alive.Count),
             new Quorum("keepers of group info", healthyKeepers, alive.Count),
         ];
 
-        async Task<bool> AnswersAsync(NodeId id) => id == view.Self
-            || (view.Find(id) is { Status: MemberStatus.Alive } member && (await node.Orders.ProbeAsync(member.Address, cancellationToken)).Udp == ProbeOutcome.Answer);
+        async Task<bool> AnswersAsync(NodeId id) =>
+            id == view.Self
+            || (
+                view.Find(id) is { Status: MemberStatus.Alive } member
+                && (await node.Orders.ProbeAsync(member.Address, cancellationToken)).Udp == ProbeOutcome.Answer
+            );
     }
 }

@@ -15,7 +15,9 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
     public bool IsLimited => bytesPerSecond is not null;
 
     public Task WaitAsync(int bytes, CancellationToken cancellationToken) =>
-        Take(bytes, time.GetElapsedTime(_started)) is { Ticks: > 0 } wait ? Task.Delay(wait, time, cancellationToken) : Task.CompletedTask;
+        Take(bytes, time.GetElapsedTime(_started)) is { Ticks: > 0 } wait
+            ? Task.Delay(wait, time, cancellationToken)
+            : Task.CompletedTask;
 
     /// <summary>Books the bytes, and returns how long their sender has to wait.</summary>
     public TimeSpan Take(int bytes, TimeSpan now)
@@ -24,7 +26,8 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
             return TimeSpan.Zero;
         lock (_gate)
         {
-            _busyUntil = (_busyUntil > now - Burst ? _busyUntil : now - Burst) + TimeSpan.FromSeconds((double)bytes / rate);
+            _busyUntil =
+                (_busyUntil > now - Burst ? _busyUntil : now - Burst) + TimeSpan.FromSeconds((double)bytes / rate);
             return _busyUntil - now;
         }
     }

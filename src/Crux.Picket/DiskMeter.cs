@@ -19,7 +19,12 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
                 launcher.Demand();
             if (launcher.IsNeeded)
                 use = (await launcher.AskAsync(new Request { Disk = new() { Prune = prune } }, cancellationToken)).Disk;
-            var own = Task.Factory.StartNew(MeasureOwn, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var own = Task.Factory.StartNew(
+                MeasureOwn,
+                cancellationToken,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
             use.Users.AddRange(await own.WaitAsync(cancellationToken));
         }
         catch (Exception problem) when (problem is IOException || (problem is InstanceRefusedException && !prune))
@@ -30,7 +35,9 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
         (use.Folder, use.TotalBytes, use.FreeBytes) = (launcher.Folder, room.TotalBytes, room.FreeBytes);
         use.InodePercent = room.InodePercent;
         if (use.Problem.Length == 0)
-            use.Users.Add(new DiskUser { Name = "other programs", Bytes = room.UsedBytes - use.Users.Sum(user => user.Bytes) });
+            use.Users.Add(
+                new DiskUser { Name = "other programs", Bytes = room.UsedBytes - use.Users.Sum(user => user.Bytes) }
+            );
         var users = use.Users.Where(user => user.Bytes > 0).OrderByDescending(user => user.Bytes).ToList();
         use.Users.Clear();
         use.Users.AddRange(users);
@@ -43,8 +50,18 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
         var sizes = TreeSizes.Of([cache, flockDirectory], launcher.Folder);
         return
         [
-            new() { Kind = DiskUserKind.Cache, Name = "the file cache", Bytes = sizes.GetValueOrDefault(cache) },
-            new() { Kind = DiskUserKind.State, Name = "the node's state", Bytes = sizes.GetValueOrDefault(flockDirectory) },
+            new()
+            {
+                Kind = DiskUserKind.Cache,
+                Name = "the file cache",
+                Bytes = sizes.GetValueOrDefault(cache),
+            },
+            new()
+            {
+                Kind = DiskUserKind.State,
+                Name = "the node's state",
+                Bytes = sizes.GetValueOrDefault(flockDirectory),
+            },
         ];
     }
 }

@@ -9,22 +9,39 @@ namespace Crux.Picket;
 internal static class ExecCaller
 {
     public static IAsyncEnumerable<ExecOutput> RunAsync(
-        LauncherLink launcher, ExecCall command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken)
+        LauncherLink launcher,
+        ExecCall command,
+        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
+        CancellationToken cancellationToken
+    )
     {
-        var chunks = input.Where(chunk => !chunk.IsEmpty).Select(chunk => new Request { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) });
+        var chunks = input
+            .Where(chunk => !chunk.IsEmpty)
+            .Select(chunk => new Request { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) });
         return CallAsync(launcher, command, chunks, cancellationToken);
     }
 
     public static IAsyncEnumerable<ExecOutput> RunOnTerminalAsync(
-        LauncherLink launcher, ExecCall command, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken)
+        LauncherLink launcher,
+        ExecCall command,
+        IAsyncEnumerable<TerminalInput> input,
+        CancellationToken cancellationToken
+    )
     {
-        var requests = input.Where(part => part.Resize is not null || !part.Keys.IsEmpty)
-            .Select(part => part.Resize is null ? new Request { Chunk = part.Keys } : new Request { Resize = part.Resize });
+        var requests = input
+            .Where(part => part.Resize is not null || !part.Keys.IsEmpty)
+            .Select(part =>
+                part.Resize is null ? new Request { Chunk = part.Keys } : new Request { Resize = part.Resize }
+            );
         return CallAsync(launcher, command, requests, cancellationToken);
     }
 
     private static async IAsyncEnumerable<ExecOutput> CallAsync(
-        LauncherLink launcher, ExecCall command, IAsyncEnumerable<Request> input, [EnumeratorCancellation] CancellationToken cancellationToken)
+        LauncherLink launcher,
+        ExecCall command,
+        IAsyncEnumerable<Request> input,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         launcher.Demand();
         await using var call = await launcher.OpenAsync(new Request { Exec = command }, cancellationToken);
@@ -32,7 +49,7 @@ internal static class ExecCaller
         var sending = SendAsync(call, input, end.Token);
         try
         {
-            for (var output = new ExecOutput(); !output.HasExitCode;)
+            for (var output = new ExecOutput(); !output.HasExitCode; )
             {
                 var next = call.ReceiveAsync(end.Token);
                 await await Task.WhenAny(next, sending);
@@ -46,9 +63,15 @@ internal static class ExecCaller
         }
     }
 
-    private static async Task SendAsync(LauncherCall call, IAsyncEnumerable<Request> input, CancellationToken cancellationToken)
+    private static async Task SendAsync(
+        LauncherCall call,
+        IAsyncEnumerable<Request> input,
+        CancellationToken cancellationToken
+    )
     {
-        await foreach (var request in input.Append(new Request { Chunk = ByteString.Empty }).WithCancellation(cancellationToken))
+        await foreach (
+            var request in input.Append(new Request { Chunk = ByteString.Empty }).WithCancellation(cancellationToken)
+        )
         {
             if (!await call.TrySendAsync(request, cancellationToken))
                 return;

@@ -10,7 +10,8 @@ public sealed class FrozenOwners
 {
     private readonly ConcurrentDictionary<StorageUse, TaskCompletionSource> _thaws = [];
 
-    public void Add(StorageUse storage) => _thaws.TryAdd(storage, new(TaskCreationOptions.RunContinuationsAsynchronously));
+    public void Add(StorageUse storage) =>
+        _thaws.TryAdd(storage, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
     public void Remove(StorageUse storage)
     {
@@ -23,5 +24,6 @@ public sealed class FrozenOwners
     public Task WhenRunningAsync(InstanceSpec spec, CancellationToken cancellationToken) =>
         Find(spec)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
-    private TaskCompletionSource? Find(InstanceSpec spec) => _thaws.IsEmpty ? null : _thaws.FirstOrDefault(it => it.Key.IsUsedBy(spec)).Value;
+    private TaskCompletionSource? Find(InstanceSpec spec) =>
+        _thaws.IsEmpty ? null : _thaws.FirstOrDefault(it => it.Key.IsUsedBy(spec)).Value;
 }

@@ -43,12 +43,22 @@ public interface IPicket
 
     /// <summary>Runs a command inside an instance. The last item has its exit code. The command is killed if the caller stops reading, or if <paramref name="input"/> fails.</summary>
     /// <exception cref="InstanceRefusedException">The instance does not run.</exception>
-    IAsyncEnumerable<ExecOutput> ExecAsync(string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken);
+    IAsyncEnumerable<ExecOutput> ExecAsync(
+        string id,
+        IEnumerable<string> command,
+        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>The same on a pseudo-terminal. The command is also killed when <paramref name="input"/> ends.</summary>
     /// <exception cref="InstanceRefusedException">The instance does not run, or the launcher is too old.</exception>
     IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken);
+        string id,
+        IEnumerable<string> command,
+        TerminalSpec terminal,
+        IAsyncEnumerable<TerminalInput> input,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Deletes a volume with its content. An unknown one is ignored.</summary>
     /// <exception cref="InstanceRefusedException">An instance uses it.</exception>
@@ -70,7 +80,13 @@ public interface IPicket
     /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
     /// <param name="from">Instead of the last lines: the <see cref="OutputChunk.Next"/> of an earlier reading.</param>
     IAsyncEnumerable<OutputChunk> ReadLogAsync(
-        string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null);
+        string id,
+        int tailLines,
+        bool follow,
+        CancellationToken cancellationToken,
+        long sinceUnixMs = 0,
+        long? from = null
+    );
 
     /// <summary>The size of the disk that holds the instances. It costs one system call.</summary>
     DiskRoom ReadDisk();

@@ -11,7 +11,8 @@ namespace Crux.Picket;
 /// <remarks>Thread-safe.</remarks>
 public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, PicketReporter reporter)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20),
+        LongestPause = TimeSpan.FromMilliseconds(500);
 
     // Between two starts of a launcher that exits before it answers.
     private static readonly TimeSpan StartPause = TimeSpan.FromSeconds(2);
@@ -29,13 +30,21 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
 
     public FrozenOwners Frozen { get; } = new();
 
-    public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? LauncherHost.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
+    public string Folder { get; } =
+        string.IsNullOrEmpty(options.Launcher)
+            ? LauncherHost.FolderOf(options.StateDirectory)
+            : Path.GetFullPath(options.Launcher);
 
     /// <summary>Why the launcher can't be reached; null if it can, or has been away only briefly.</summary>
     public string? Problem => _state.Current.Problem;
 
     /// <summary>Whether a launcher may know instances. If not, none is started until <see cref="Demand"/>.</summary>
-    public bool IsNeeded => _needed.Task.IsCompleted || !_isOwn || new[] { LauncherSite.InstancesIn(Folder), LauncherSite.VolumesIn(Folder) }.Any(parent => Directory.Exists(parent) && Directory.EnumerateDirectories(parent).Any());
+    public bool IsNeeded =>
+        _needed.Task.IsCompleted
+        || !_isOwn
+        || new[] { LauncherSite.InstancesIn(Folder), LauncherSite.VolumesIn(Folder) }.Any(parent =>
+            Directory.Exists(parent) && Directory.EnumerateDirectories(parent).Any()
+        );
 
     /// <summary>How often a launcher has gone away.</summary>
     public int Losses { get; private set; }
@@ -76,7 +85,11 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
                 }
                 else if (time.GetElapsedTime(since) > Patience)
                 {
-                    Fail(_isOwn && problem.InnerException is not null ? $"The launcher does not start. Read {LauncherLog.PathIn(Folder)}." : problem.Message);
+                    Fail(
+                        _isOwn && problem.InnerException is not null
+                            ? $"The launcher does not start. Read {LauncherLog.PathIn(Folder)}."
+                            : problem.Message
+                    );
                 }
                 if (_isOwn && (startedAt is null || time.GetElapsedTime(startedAt.Value) > StartPause) && TryStart())
                     startedAt = time.GetTimestamp();
@@ -95,12 +108,18 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
         {
             var probe = Volatile.Read(ref _revision) > 0 ? AskNothingAsync(stopping) : Task.CompletedTask;
             // In steps, so that a pause of this process does not count as the launcher's.
-            for (var waited = TimeSpan.Zero; await Task.WhenAny(probe, Task.Delay(ProbePeriod, time, stopping)) != probe;)
+            for (
+                var waited = TimeSpan.Zero;
+                await Task.WhenAny(probe, Task.Delay(ProbePeriod, time, stopping)) != probe;
+
+            )
             {
                 stopping.ThrowIfCancellationRequested();
                 if ((waited += ProbePeriod) >= Patience && !_hung.Current.IsCancellationRequested)
                 {
-                    Fail("The launcher hangs, so no instance is started, restarted or stopped here. Run 'systemctl restart fulcrum-launcher'.");
+                    Fail(
+                        "The launcher hangs, so no instance is started, restarted or stopped here. Run 'systemctl restart fulcrum-launcher'."
+                    );
                     await _hung.Current.CancelAsync();
                 }
                 look(Problem is not null);
@@ -179,12 +198,30 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
                 throw new IOException($"{runtime.Fulcrum} is missing. Install fulcrum beside this program.");
             Directory.CreateDirectory(Folder).UnixFileMode = Modes.Searchable;
             using var log = LauncherLog.Create(Folder);
-            string[] consent = string.IsNullOrEmpty(options.Consent) ? [] : ["--consent", Path.GetFullPath(options.Consent)];
+            string[] consent = string.IsNullOrEmpty(options.Consent)
+                ? []
+                : ["--consent", Path.GetFullPath(options.Consent)];
             // setsid forks and exits, so the launcher is no child of this process.
             var pid = Spawner.Start(
-                [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient", .. consent],
-                [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000", "MALLOC_ARENA_MAX=2"],
-                new(log));
+                [
+                    Spawner.Tool("setsid"),
+                    "--fork",
+                    runtime.Fulcrum,
+                    "launcher",
+                    "--folder",
+                    Folder,
+                    "--transient",
+                    .. consent,
+                ],
+                [
+                    $"DOTNET_ROOT={runtime.Root}",
+                    "DOTNET_EnableDiagnostics=0",
+                    "DOTNET_gcConcurrent=0",
+                    "DOTNET_GCgen0size=200000",
+                    "MALLOC_ARENA_MAX=2",
+                ],
+                new(log)
+            );
             Libc.WaitPid(pid, out _, 0);
             reporter.LauncherStarted(Folder);
             return true;

@@ -51,7 +51,11 @@ internal sealed class OutputLines(long? from = null)
             // The launcher ends the line before the next process starts, unless its disk is full. So only a bare line end is skipped.
             _awaitsLineEnd = true;
         }
-        return new(output.Data.WrittenMemory, output.Times, isCaughtUp) { Warning = warning, Next = chunk.Next - _line.WrittenCount - _cutBytes };
+        return new(output.Data.WrittenMemory, output.Times, isCaughtUp)
+        {
+            Warning = warning,
+            Next = chunk.Next - _line.WrittenCount - _cutBytes,
+        };
     }
 
     private string MarkGaps(LogChunk chunk, Output output)
@@ -69,14 +73,16 @@ internal sealed class OutputLines(long? from = null)
             if (HasLine)
                 Finish(output, "\n"u8);
             (_prefix, _skipsLine) = (OutputMarks.Skipped(skipped.Value), false);
-            warning = $"{skipped} bytes of its output were removed before they were read, because it writes faster than this reads.";
+            warning =
+                $"{skipped} bytes of its output were removed before they were read, because it writes faster than this reads.";
         }
         else if (_awaitsLineEnd && chunk.Data.Span is [(byte)'\n', ..])
         {
             _skipsLine = true;
         }
         if (chunk.DroppedBytes > 0 && !_isDropping)
-            warning = $"its newest output is dropped, because the disk refuses it ({chunk.DroppedBytes} bytes so far). See 'crux doctor'.";
+            warning =
+                $"its newest output is dropped, because the disk refuses it ({chunk.DroppedBytes} bytes so far). See 'crux doctor'.";
         _isDropping = chunk.DroppedBytes > 0;
         _awaitsLineEnd &= chunk.Data.IsEmpty;
         _next = chunk.Next;
@@ -96,7 +102,10 @@ internal sealed class OutputLines(long? from = null)
     {
         var line = _line.WrittenSpan;
         // A cut must not leave a part of a character.
-        var broken = _cutBytes > 0 && Rune.DecodeLastFromUtf8(line, out _, out var length) == OperationStatus.NeedMoreData ? length : 0;
+        var broken =
+            _cutBytes > 0 && Rune.DecodeLastFromUtf8(line, out _, out var length) == OperationStatus.NeedMoreData
+                ? length
+                : 0;
         Encoding.UTF8.GetBytes(_prefix, output.Data);
         output.Data.Write(line[..^broken]);
         if (_cutBytes > 0)

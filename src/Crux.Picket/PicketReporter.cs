@@ -9,13 +9,25 @@ public sealed partial class PicketReporter(ILogger logger)
     [LoggerMessage(EventId = 6100, Level = LogLevel.Information, Message = "Started a launcher in {Folder}.")]
     public partial void LauncherStarted(string folder);
 
-    [LoggerMessage(EventId = 6101, Level = LogLevel.Warning, Message = "Lost the connection to the launcher. Instances keep running.")]
+    [LoggerMessage(
+        EventId = 6101,
+        Level = LogLevel.Warning,
+        Message = "Lost the connection to the launcher. Instances keep running."
+    )]
     public partial void LauncherLost();
 
-    [LoggerMessage(EventId = 6102, Level = LogLevel.Error, Message = "Instances can't be started or stopped: {Problem}")]
+    [LoggerMessage(
+        EventId = 6102,
+        Level = LogLevel.Error,
+        Message = "Instances can't be started or stopped: {Problem}"
+    )]
     public partial void LauncherUnreachable(string problem);
 
-    [LoggerMessage(EventId = 6103, Level = LogLevel.Information, Message = "Instance {Id} is {Phase} (pid {Pid}). {Reason}")]
+    [LoggerMessage(
+        EventId = 6103,
+        Level = LogLevel.Information,
+        Message = "Instance {Id} is {Phase} (pid {Pid}). {Reason}"
+    )]
     public partial void PhaseChanged(string id, InstancePhase phase, int pid, string reason);
 
     [LoggerMessage(EventId = 6104, Level = LogLevel.Warning, Message = "Instance {Id} was not registered: {Problem}")]
@@ -24,6 +36,10 @@ public sealed partial class PicketReporter(ILogger logger)
     [LoggerMessage(EventId = 6600, Level = LogLevel.Warning, Message = "The files of {Id} were not updated: {Problem}")]
     public partial void NotRendered(string id, string problem);
 
-    [LoggerMessage(EventId = 6601, Level = LogLevel.Warning, Message = "A connection to {Address} was refused: {Problem}")]
+    [LoggerMessage(
+        EventId = 6601,
+        Level = LogLevel.Warning,
+        Message = "A connection to {Address} was refused: {Problem}"
+    )]
     public partial void NotConnected(string address, string problem);
 }

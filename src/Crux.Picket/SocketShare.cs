@@ -15,8 +15,22 @@ internal static class SocketShare
         var folder = Directory.CreateDirectory(FolderOf(socket));
         folder.UnixFileMode = Modes.Searchable;
         // Version 2, then (tag, rights, id) for the owner, the owning group, the instances' group, the mask and others.
-        const uint ReadWrite = 6 << 16, NoId = uint.MaxValue;
-        uint[] acl = [2, 0x01 | ReadWrite, NoId, 0x04 | ReadWrite, NoId, 0x08 | ReadWrite, group, 0x10 | ReadWrite, NoId, 0x20, NoId];
+        const uint ReadWrite = 6 << 16,
+            NoId = uint.MaxValue;
+        uint[] acl =
+        [
+            2,
+            0x01 | ReadWrite,
+            NoId,
+            0x04 | ReadWrite,
+            NoId,
+            0x08 | ReadWrite,
+            group,
+            0x10 | ReadWrite,
+            NoId,
+            0x20,
+            NoId,
+        ];
         var value = acl.SelectMany(BitConverter.GetBytes).ToArray();
         if (Libc.SetAttribute(socket, "system.posix_acl_access", value, value.Length, 0) < 0)
             Libc.Demand(Libc.ChangeOwner(socket, NoId, group), $"set an ACL or a group on {socket}");

@@ -33,5 +33,8 @@ internal sealed class StageDriver(HeartbeaterDriver heartbeater)
             await heartbeater.StageAsync(new StageTable(inputs.Stages, inputs.Instances).Find, stopping);
     }
 
-    private sealed record Inputs(IReadOnlyList<(string Instance, Staging Staging)> Stages, IReadOnlyList<InstanceView> Instances);
+    private sealed record Inputs(
+        IReadOnlyList<(string Instance, Staging Staging)> Stages,
+        IReadOnlyList<InstanceView> Instances
+    );
 }

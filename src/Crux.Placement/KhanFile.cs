@@ -7,7 +7,12 @@ namespace Crux.Placement;
 public static class KhanFile
 {
     /// <summary>Reads no more than a list may have, so that a huge file or an endless pipe is refused quickly.</summary>
-    public static bool TryRead(string path, [NotNullWhen(true)] out string? text, [NotNullWhen(false)] out string? problem, string kind = "list")
+    public static bool TryRead(
+        string path,
+        [NotNullWhen(true)] out string? text,
+        [NotNullWhen(false)] out string? problem,
+        string kind = "list"
+    )
     {
         text = null;
         var advice = kind == "list" ? " Name a list, such as shop.khan." : "";
@@ -16,11 +21,14 @@ public static class KhanFile
             using var file = File.OpenRead(path);
             var bytes = new byte[KhanText.MaxBytes + 1];
             var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            problem = KhanText.TryDecode(bytes.AsSpan(0, length), out text, out var reason) ? null : $"{path} can't be read as a {kind}: {reason}";
+            problem = KhanText.TryDecode(bytes.AsSpan(0, length), out text, out var reason)
+                ? null
+                : $"{path} can't be read as a {kind}: {reason}";
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            problem = Directory.Exists(path) ? $"{path} is a directory.{advice}"
+            problem =
+                Directory.Exists(path) ? $"{path} is a directory.{advice}"
                 : File.Exists(path) ? $"{path} can't be read: {failure.Message}"
                 : $"There is no file '{path}'.{advice}";
         }

@@ -16,7 +16,10 @@ internal static class LogMerge
 
     /// <param name="atOnce">With so many sources open, the next one waits until one of them ends.</param>
     public static async IAsyncEnumerable<LogPart> ReadAsync(
-        IAsyncEnumerable<IAsyncEnumerable<LogPart>> sources, int atOnce, [EnumeratorCancellation] CancellationToken cancellationToken)
+        IAsyncEnumerable<IAsyncEnumerable<LogPart>> sources,
+        int atOnce,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var parts = Channel.CreateBounded<LogPart>(MaxWaiting);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -36,7 +39,10 @@ internal static class LogMerge
 
     /// <summary>Reads a source until <paramref name="closed"/> completes, and then ends without an error.</summary>
     public static async IAsyncEnumerable<LogPart> UntilAsync(
-        IAsyncEnumerable<LogPart> source, Task closed, [EnumeratorCancellation] CancellationToken cancellationToken)
+        IAsyncEnumerable<LogPart> source,
+        Task closed,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await using var reader = source.GetAsyncEnumerator(end.Token);
@@ -56,7 +62,11 @@ internal static class LogMerge
     }
 
     private static async Task CopyAllAsync(
-        IAsyncEnumerable<IAsyncEnumerable<LogPart>> sources, int atOnce, ChannelWriter<LogPart> parts, CancellationToken cancellationToken)
+        IAsyncEnumerable<IAsyncEnumerable<LogPart>> sources,
+        int atOnce,
+        ChannelWriter<LogPart> parts,
+        CancellationToken cancellationToken
+    )
     {
         var copies = new List<Task>();
         try
@@ -76,16 +86,26 @@ internal static class LogMerge
         }
     }
 
-    private static async Task CopyAsync(IAsyncEnumerable<LogPart> source, ChannelWriter<LogPart> parts, CancellationToken cancellationToken)
+    private static async Task CopyAsync(
+        IAsyncEnumerable<LogPart> source,
+        ChannelWriter<LogPart> parts,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             await foreach (var part in source.WithCancellation(cancellationToken))
                 await parts.WriteAsync(part, cancellationToken);
         }
-        catch (Exception problem) when (problem is RpcException or IOException or InstanceRefusedException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or IOException or InstanceRefusedException
+                && !cancellationToken.IsCancellationRequested
+            )
         {
-            await parts.WriteAsync(new LogPart { Warning = (problem as RpcException)?.Status.Detail ?? problem.Message }, cancellationToken);
+            await parts.WriteAsync(
+                new LogPart { Warning = (problem as RpcException)?.Status.Detail ?? problem.Message },
+                cancellationToken
+            );
         }
     }
 }

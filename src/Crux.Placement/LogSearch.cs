@@ -35,13 +35,23 @@ public static class LogSearch
     }
 
     /// <summary>The last <paramref name="tailLines"/> matches among the earlier lines, and then every new match.</summary>
-    public static async IAsyncEnumerable<OutputChunk> FilterAsync(IAsyncEnumerable<OutputChunk> chunks, string pattern, int tailLines, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<OutputChunk> FilterAsync(
+        IAsyncEnumerable<OutputChunk> chunks,
+        string pattern,
+        int tailLines,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var (regex, found) = (Compile(pattern), new Queue<(byte[] Line, long UnixMs)>());
         await foreach (var chunk in chunks.WithCancellation(cancellationToken))
         {
             if (chunk.Warning.Length > 0)
-                yield return chunk with { Data = default, LineUnixMs = [], Next = null };
+                yield return chunk with
+                {
+                    Data = default,
+                    LineUnixMs = [],
+                    Next = null,
+                };
             var rest = chunk.Data;
             for (var number = 0; !rest.IsEmpty; number++)
             {

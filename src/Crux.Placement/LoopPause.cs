@@ -10,7 +10,8 @@ internal sealed class LoopPause(TimeSpan length, int burst)
 {
     private TimeSpan _saved;
 
-    public void NoteIdle(TimeSpan time) => _saved = TimeSpan.FromTicks(Math.Clamp((_saved + time).Ticks, 0, length.Ticks * burst));
+    public void NoteIdle(TimeSpan time) =>
+        _saved = TimeSpan.FromTicks(Math.Clamp((_saved + time).Ticks, 0, length.Ticks * burst));
 
     public TimeSpan Next()
     {

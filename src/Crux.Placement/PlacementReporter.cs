@@ -7,13 +7,21 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("Crux.Placement");
 
-    [LoggerMessage(EventId = 6301, Level = LogLevel.Information, Message = "This node is now proctor, in epoch {Epoch}.")]
+    [LoggerMessage(
+        EventId = 6301,
+        Level = LogLevel.Information,
+        Message = "This node is now proctor, in epoch {Epoch}."
+    )]
     public partial void TermBegan(ulong epoch);
 
     [LoggerMessage(EventId = 6302, Level = LogLevel.Information, Message = "This node is no longer proctor.")]
     public partial void TermEnded();
 
-    [LoggerMessage(EventId = 6303, Level = LogLevel.Debug, Message = "Proctor can't use group info, and will try again: {Problem}")]
+    [LoggerMessage(
+        EventId = 6303,
+        Level = LogLevel.Debug,
+        Message = "Proctor can't use group info, and will try again: {Problem}"
+    )]
     public partial void StoreUnavailable(string problem);
 
     [LoggerMessage(EventId = 6304, Level = LogLevel.Debug, Message = "The connection to proctor ended: {Problem}")]
@@ -25,7 +33,11 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 6306, Level = LogLevel.Warning, Message = "{Problem}")]
     public partial void ShareFileProblem(string problem);
 
-    [LoggerMessage(EventId = 6307, Level = LogLevel.Debug, Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}")]
+    [LoggerMessage(
+        EventId = 6307,
+        Level = LogLevel.Debug,
+        Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}"
+    )]
     public partial void PicketUnavailable(string id, string problem);
 
     [LoggerMessage(EventId = 6308, Level = LogLevel.Warning, Message = "Proctor is on hold. {Reason} See 'crux hold'.")]
@@ -46,12 +58,24 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 6700, Level = LogLevel.Warning, Message = "{Id} keeps its old files for now: {Problem}")]
     public partial void FilesDelayed(string id, string problem);
 
-    [LoggerMessage(EventId = 6701, Level = LogLevel.Information, Message = "Operator {Name} runs 'crux {Command}' on this node.")]
+    [LoggerMessage(
+        EventId = 6701,
+        Level = LogLevel.Information,
+        Message = "Operator {Name} runs 'crux {Command}' on this node."
+    )]
     public partial void Commanded(string name, string command);
 
-    [LoggerMessage(EventId = 6770, Level = LogLevel.Information, Message = "The step {Step} of a move is done for the volumes of {Owner}.")]
+    [LoggerMessage(
+        EventId = 6770,
+        Level = LogLevel.Information,
+        Message = "The step {Step} of a move is done for the volumes of {Owner}."
+    )]
     public partial void VolumesChanged(string owner, Contracts.Instances.VolumeChangeKind step);
 
-    [LoggerMessage(EventId = 6771, Level = LogLevel.Warning, Message = "The step {Step} of a move fails for the volumes of {Owner}: {Problem}")]
+    [LoggerMessage(
+        EventId = 6771,
+        Level = LogLevel.Warning,
+        Message = "The step {Step} of a move fails for the volumes of {Owner}: {Problem}"
+    )]
     public partial void VolumeChangeDelayed(string owner, Contracts.Instances.VolumeChangeKind step, string problem);
 }

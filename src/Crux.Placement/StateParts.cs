@@ -15,7 +15,8 @@ internal static class StateParts
 
     /// <summary>The head, then the services, the instances and the volumes. A part is built when it is read.</summary>
     public static IEnumerable<PlacementState> Split(StateAnswer answer) =>
-        Chunk(answer.Services).Select(services => new PlacementState { Services = { services } })
+        Chunk(answer.Services)
+            .Select(services => new PlacementState { Services = { services } })
             .Concat(Chunk(answer.Instances).Select(instances => new PlacementState { Instances = { instances } }))
             .Concat(Chunk(answer.Volumes).Select(volumes => new PlacementState { Volumes = { volumes } }))
             .Prepend(answer.Head);
@@ -26,7 +27,8 @@ internal static class StateParts
     public static async IAsyncEnumerable<PlacementState> RelayAsync(
         IAsyncEnumerable<PlacementState> parts,
         Func<Exception, StateAnswer> substitute,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         await using var reader = parts.GetAsyncEnumerator(cancellationToken);
         StateAnswer instead;
@@ -37,11 +39,18 @@ internal static class StateParts
                 if (!await reader.MoveNextAsync())
                     yield break;
             }
-            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 // Not FailedPrecondition: a command that waits takes that for a refusal, and would not look again.
-                instead = isFirst ? substitute(problem) : throw new RpcException(new Status(
-                    StatusCode.Aborted, "Proctor stopped in the middle of its answer. Try again, or see 'crux leader'."));
+                instead = isFirst
+                    ? substitute(problem)
+                    : throw new RpcException(
+                        new Status(
+                            StatusCode.Aborted,
+                            "Proctor stopped in the middle of its answer. Try again, or see 'crux leader'."
+                        )
+                    );
                 break;
             }
             yield return reader.Current;

@@ -9,11 +9,19 @@ public sealed class ChangeSignal
     public Task Next => Volatile.Read(ref _next).Task;
 
     /// <summary>Waits for <paramref name="change"/>, but no longer than <paramref name="limit"/>.</summary>
-    public static async Task WaitAsync(Task change, TimeSpan limit, MonotonicClock clock, CancellationToken cancellationToken)
+    public static async Task WaitAsync(
+        Task change,
+        TimeSpan limit,
+        MonotonicClock clock,
+        CancellationToken cancellationToken
+    )
     {
-        await change.WaitAsync(limit, clock.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await change
+            .WaitAsync(limit, clock.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    public void Raise() => Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    public void Raise() =>
+        Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 }

@@ -4,7 +4,10 @@ namespace Crux.Plumbing;
 public static class Loops
 {
     /// <summary>Runs all until the first one ends, then cancels the others, and ends as the first did.</summary>
-    public static async Task UntilFirstEndsAsync(CancellationToken cancellationToken, params IEnumerable<Func<CancellationToken, Task>> loops)
+    public static async Task UntilFirstEndsAsync(
+        CancellationToken cancellationToken,
+        params IEnumerable<Func<CancellationToken, Task>> loops
+    )
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = loops.Select(loop => loop(end.Token)).ToList();
@@ -16,7 +19,10 @@ public static class Loops
 
     /// <summary>Returns the group's view once it is as <paramref name="holds"/> asks.</summary>
     public static async Task<GroupSnapshot> WhenAsync(
-        this IGroupView view, Func<GroupSnapshot, bool> holds, CancellationToken cancellationToken)
+        this IGroupView view,
+        Func<GroupSnapshot, bool> holds,
+        CancellationToken cancellationToken
+    )
     {
         await foreach (var snapshot in view.WatchAsync(cancellationToken))
         {

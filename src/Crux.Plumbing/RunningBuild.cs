@@ -10,7 +10,10 @@ public static class RunningBuild
 
     /// <summary>The release that was compiled, such as <c>0.2.0</c>.</summary>
     public static string Release { get; } =
-        typeof(RunningBuild).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+        typeof(RunningBuild)
+            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion.Split('+')[0]
+        ?? "0";
 
     /// <summary>The published instance that this process runs; empty for the installed fulcrum.</summary>
     public static string Overlay { get; set; } = "";
@@ -19,5 +22,6 @@ public static class RunningBuild
     public static string ImageDirectory { get; set; } = AppContext.BaseDirectory;
 
     /// <summary>The release, followed by the overlay if there is one: <c>0.2.0+fulcrum_3</c>.</summary>
-    public static string Version => Overlay.Length == 0 ? Release : string.Concat($"{Release}+{Overlay}".Take(MaxVersionLength));
+    public static string Version =>
+        Overlay.Length == 0 ? Release : string.Concat($"{Release}+{Overlay}".Take(MaxVersionLength));
 }

@@ -10,7 +10,9 @@ public sealed class Wakeup(TimeProvider time)
     /// <summary>Returns true when woken, or false after <paramref name="limit"/>. The caller must read its state after this, not before.</summary>
     public async Task<bool> WaitAsync(TimeSpan limit, CancellationToken cancellationToken)
     {
-        await _signal.Task.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _signal
+            .Task.WaitAsync(limit, time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         // A signal that is not set stays, or a call of Set that has already read it would be lost.
         if (!_signal.Task.IsCompleted)

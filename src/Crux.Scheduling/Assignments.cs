@@ -9,10 +9,12 @@ public static class Assignments
     public const int MaxPerNode = 1_000;
 
     /// <summary>What stands for an instance's id in a <see cref="ReeveView"/>: FNV-1a over its characters.</summary>
-    public static ulong HashOf(string id) => id.Aggregate(14695981039346656037UL, (hash, c) => (hash ^ c) * 1099511628211UL);
+    public static ulong HashOf(string id) =>
+        id.Aggregate(14695981039346656037UL, (hash, c) => (hash ^ c) * 1099511628211UL);
 
     /// <summary>Active if nothing is said, and staged for a stage of a later version.</summary>
-    public static TrafficStage StageOf(Traffic? traffic) => (TrafficStage)(traffic?.Stage ?? 0) is var stage && Enum.IsDefined(stage) ? stage : TrafficStage.Staged;
+    public static TrafficStage StageOf(Traffic? traffic) =>
+        (TrafficStage)(traffic?.Stage ?? 0) is var stage && Enum.IsDefined(stage) ? stage : TrafficStage.Staged;
 
     /// <summary>Whether two reports differ only in when they were sent.</summary>
     public static bool SaysTheSameAs(this DeanReport report, DeanReport other) =>
@@ -20,8 +22,14 @@ public static class Assignments
 
     /// <summary>Whether two reports differ only in their instances, and in when they were sent.</summary>
     public static bool HasSameRestAs(this DeanReport report, DeanReport other) =>
-        Equals(report.Inventory, other.Inventory) && report.Volumes.Equals(other.Volumes) && report.DiskUsers == other.DiskUsers
-        && Equals(report.Moves, other.Moves) && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
-        && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared) && report.Surveyed.Equals(other.Surveyed)
+        Equals(report.Inventory, other.Inventory)
+        && report.Volumes.Equals(other.Volumes)
+        && report.DiskUsers == other.DiskUsers
+        && Equals(report.Moves, other.Moves)
+        && report.Views.Equals(other.Views)
+        && report.Followed.Equals(other.Followed)
+        && report.Fetched.Equals(other.Fetched)
+        && report.Prepared.Equals(other.Prepared)
+        && report.Surveyed.Equals(other.Surveyed)
         && (report.Epoch, report.StoreId, report.Restarted) == (other.Epoch, other.StoreId, other.Restarted);
 }

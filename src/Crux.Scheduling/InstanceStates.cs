@@ -39,39 +39,51 @@ public static class InstanceStates
     /// <summary>Whether an instance in this state should serve or succeed, and is not simply on its way there.</summary>
     public static bool IsTroubled(string state) => state is Backoff or Failed or Unknown or Unhealthy or "no-lease";
 
-    internal static string Of(InstanceReport? report) => report is not { Started: true } ? Pending : report.Status.Phase switch
-    {
-        InstancePhase.Starting => Starting,
-        InstancePhase.Serving => Serving,
-        InstancePhase.Unhealthy => Unhealthy,
-        InstancePhase.Backoff => Backoff,
-        InstancePhase.Exited => Exited,
-        InstancePhase.Failed => Failed,
-        InstancePhase.NoLease => "no-lease",
-        InstancePhase.Stopping => "stopping",
-        InstancePhase.Stopped => Stopped,
-        _ => Unknown,
-    };
+    internal static string Of(InstanceReport? report) =>
+        report is not { Started: true }
+            ? Pending
+            : report.Status.Phase switch
+            {
+                InstancePhase.Starting => Starting,
+                InstancePhase.Serving => Serving,
+                InstancePhase.Unhealthy => Unhealthy,
+                InstancePhase.Backoff => Backoff,
+                InstancePhase.Exited => Exited,
+                InstancePhase.Failed => Failed,
+                InstancePhase.NoLease => "no-lease",
+                InstancePhase.Stopping => "stopping",
+                InstancePhase.Stopped => Stopped,
+                _ => Unknown,
+            };
 
     /// <summary>A dean's report of one instance, as an operator sees it.</summary>
-    public static InstanceState Describe(NodeId node, NodeInventory inventory, InstanceReport report) => new()
-    {
-        Name = ServiceNames.ApiOf(report.Status.Instance),
-        List = report.Local ? LocalList : report.Assignment?.List ?? "",
-        NodeId = Google.Protobuf.ByteString.CopyFrom(node.ToArray()),
-        Node = inventory.Name,
-        Address = inventory.Address,
-        State = Of(report),
-        Status = report.Status,
-        Stage = Assignments.StageOf(report.Traffic).ToString().ToLowerInvariant(),
-    };
+    public static InstanceState Describe(NodeId node, NodeInventory inventory, InstanceReport report) =>
+        new()
+        {
+            Name = ServiceNames.ApiOf(report.Status.Instance),
+            List = report.Local ? LocalList : report.Assignment?.List ?? "",
+            NodeId = Google.Protobuf.ByteString.CopyFrom(node.ToArray()),
+            Node = inventory.Name,
+            Address = inventory.Address,
+            State = Of(report),
+            Status = report.Status,
+            Stage = Assignments.StageOf(report.Traffic).ToString().ToLowerInvariant(),
+        };
 
     public static bool Matches(StateRequest request, InstanceState instance) =>
         !request.OnlySummary
         && (request.IncludeStopped || instance.State != Stopped)
-        && (request.Service.Length == 0 || request.Service == instance.Name || request.Service == instance.Status.Instance)
+        && (
+            request.Service.Length == 0
+            || request.Service == instance.Name
+            || request.Service == instance.Status.Instance
+        )
         && ServiceNames.IsIn(request.Horde, instance.Name)
         && (!request.HasIndex || request.Index == instance.Status.Index)
         && (request.List.Length == 0 || request.List == instance.List)
-        && (request.Node.Length == 0 || request.Node == instance.Node || request.Node == Convert.ToHexStringLower(instance.NodeId.Span));
+        && (
+            request.Node.Length == 0
+            || request.Node == instance.Node
+            || request.Node == Convert.ToHexStringLower(instance.NodeId.Span)
+        );
 }

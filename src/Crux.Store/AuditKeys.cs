@@ -17,7 +17,8 @@ public static class AuditKeys
 
     /// <summary>Whether a listing of the whole store counts entries and has none.</summary>
     public static bool AreLeftOut(IReadOnlyCollection<string> keys) =>
-        !keys.Any(Contains) && keys.Any(key => key == CommandCount || key.StartsWith(HordeCounts, StringComparison.Ordinal));
+        !keys.Any(Contains)
+        && keys.Any(key => key == CommandCount || key.StartsWith(HordeCounts, StringComparison.Ordinal));
 
     internal static bool Contains(string key) =>
         key.StartsWith(Commands, StringComparison.Ordinal) || key.StartsWith(HordeActions, StringComparison.Ordinal);

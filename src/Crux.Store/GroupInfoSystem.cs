@@ -39,20 +39,24 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
 
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;
-    private readonly ChangeSignal _changed = new(), _sealNews = new();
+    private readonly ChangeSignal _changed = new(),
+        _sealNews = new();
     private readonly Channel<bool> _calls = Channel.CreateBounded<bool>(MaxCalls);
     private volatile IInfoBackend? _backend;
     private int _watches;
 
     /// <summary>Group info with the default timing.</summary>
     public GroupInfoSystem(NodeContext context)
-        : this(context, new GroupInfoOptions())
-    {
-    }
+        : this(context, new GroupInfoOptions()) { }
 
     /// <summary>Group info with other timing.</summary>
     public GroupInfoSystem(NodeContext context, GroupInfoOptions options) =>
-        (_context, _options, Restorer, Feed) = (context, options, new RestoreDriver(this, context), new AppFeed(this, context.Clock));
+        (_context, _options, Restorer, Feed) = (
+            context,
+            options,
+            new RestoreDriver(this, context),
+            new AppFeed(this, context.Clock)
+        );
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Info.Descriptor];
@@ -80,11 +84,18 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     {
         try
         {
-            return _backend is { } backend ? InfoFindings.Of(await GetStatusAsync(DateTime.UtcNow + ExaminationLimit, cancellationToken), backend.Warnings) : [];
+            return _backend is { } backend
+                ? InfoFindings.Of(
+                    await GetStatusAsync(DateTime.UtcNow + ExaminationLimit, cancellationToken),
+                    backend.Warnings
+                )
+                : [];
         }
         catch (GroupInfoException problem)
         {
-            return problem.Fault == InfoFault.NotCreated ? [] : [InfoFindings.Trouble("info-unavailable", problem.Message)];
+            return problem.Fault == InfoFault.NotCreated
+                ? []
+                : [InfoFindings.Trouble("info-unavailable", problem.Message)];
         }
     }
 
@@ -93,8 +104,11 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         KeeperInquiry.RunAsync(this, _context.Orders, cancellationToken);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddGrpc()
-        .AddServiceOptions<InfoPeerService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+    public void AddServices(IServiceCollection services) =>
+        services
+            .AddSingleton(this)
+            .AddGrpc()
+            .AddServiceOptions<InfoPeerService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes)
@@ -112,7 +126,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         var reporter = new InfoReporter(_context.Loggers.CreateLogger(InfoReporter.Category));
         _ = FollowEventsAsync(_context.Events.WatchAsync(stopping));
         _ = Feed.RunAsync(stopping);
-        for (var (uuid, successor) = (default(Id128), default(Birth)); ;)
+        for (var (uuid, successor) = (default(Id128), default(Birth)); ; )
         {
             if (successor is null)
                 uuid = await WhenUuidIsNotAsync(0, stopping);
@@ -136,7 +150,9 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Standing> FollowBootAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         yield return Standing.Idle;
         await WhenCreatedAsync(cancellationToken);
@@ -162,24 +178,62 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     {
         var command = new Command
         {
-            Conditions = { transaction.Conditions.Select(condition => new Condition { Key = condition.Key, Revision = condition.Revision }) },
-            Writes = { transaction.Writes.Select(write => write.Value is null ? new Write { Key = write.Key } : new Write { Key = write.Key, Value = ByteString.CopyFrom(write.Value) }) },
+            Conditions =
+            {
+                transaction.Conditions.Select(condition => new Condition
+                {
+                    Key = condition.Key,
+                    Revision = condition.Revision,
+                }),
+            },
+            Writes =
+            {
+                transaction.Writes.Select(write =>
+                    write.Value is null
+                        ? new Write { Key = write.Key }
+                        : new Write { Key = write.Key, Value = ByteString.CopyFrom(write.Value) }
+                ),
+            },
         };
         var reply = await AskAsync(new Request { Commit = command }, cancellationToken);
         return new InfoOutcome(reply.Succeeded, reply.Revision);
     }
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<InfoBatch> WatchAsync(string prefix, long afterRevision, CancellationToken cancellationToken) => FollowAsync(prefix, afterRevision, MaxWatches, cancellationToken)
-        .Select(batch => new InfoBatch(batch.Revision, [.. batch.Writes.Select(write => new InfoWrite(write.Key, write.HasValue ? write.Value.ToByteArray() : null))]));
+    public IAsyncEnumerable<InfoBatch> WatchAsync(
+        string prefix,
+        long afterRevision,
+        CancellationToken cancellationToken
+    ) =>
+        FollowAsync(prefix, afterRevision, MaxWatches, cancellationToken)
+            .Select(batch => new InfoBatch(
+                batch.Revision,
+                [
+                    .. batch.Writes.Select(write => new InfoWrite(
+                        write.Key,
+                        write.HasValue ? write.Value.ToByteArray() : null
+                    )),
+                ]
+            ));
 
     /// <param name="callerDeadline">When the caller stops listening, in UTC.</param>
-    internal async Task<Reply> AskAsync(Request request, CancellationToken cancellationToken, DateTime? callerDeadline = null)
+    internal async Task<Reply> AskAsync(
+        Request request,
+        CancellationToken cancellationToken,
+        DateTime? callerDeadline = null
+    )
     {
-        Refuse(request.Commit is { } command ? InfoLimits.FindProblem(command) : request.HasGet ? InfoLimits.FindKeyProblem(request.Get) : InfoLimits.FindPrefixProblem(request.List));
+        Refuse(
+            request.Commit is { } command ? InfoLimits.FindProblem(command)
+            : request.HasGet ? InfoLimits.FindKeyProblem(request.Get)
+            : InfoLimits.FindPrefixProblem(request.List)
+        );
         request.Commit?.Id = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
         var left = (callerDeadline ?? DateTime.MaxValue) - DateTime.UtcNow;
-        var limit = left > _options.CallTimeout + AnswerMargin ? _options.CallTimeout : left > 2 * AnswerMargin ? left - AnswerMargin : AnswerMargin;
+        var limit =
+            left > _options.CallTimeout + AnswerMargin ? _options.CallTimeout
+            : left > 2 * AnswerMargin ? left - AnswerMargin
+            : AnswerMargin;
         var deadline = _context.Clock.Now() + limit;
         while (true)
         {
@@ -188,7 +242,8 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             {
                 return await backend.CallAsync(request, deadline, cancellationToken);
             }
-            catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable && backend is InfoSession { Births.Successor: not null })
+            catch (GroupInfoException problem)
+                when (problem.Fault == InfoFault.Unavailable && backend is InfoSession { Births.Successor: not null })
             {
                 // This call is how the node learned of a restore.
             }
@@ -215,11 +270,16 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         if (answer.Problem.Length == 0)
             status.Keepers.Clear();
         status.MergeFrom(answer);
-        status.Warnings.AddRange(Warnings.Union(InfoWarnings.OfSize(status.SizeBytes).Select(warning => warning.Text)).Except([status.Problem]));
+        status.Warnings.AddRange(
+            Warnings
+                .Union(InfoWarnings.OfSize(status.SizeBytes).Select(warning => warning.Text))
+                .Except([status.Problem])
+        );
         return status;
     }
 
-    internal static GroupInfoException NotSealed() => new(InfoFault.NotCreated, "Group info does not exist before the flock is sealed. Run 'crux flock seal'.");
+    internal static GroupInfoException NotSealed() =>
+        new(InfoFault.NotCreated, "Group info does not exist before the flock is sealed. Run 'crux flock seal'.");
 
     internal async Task<IInfoBackend> WhenReadyAsync(CancellationToken cancellationToken)
     {
@@ -232,16 +292,30 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         }
     }
 
-    internal async IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, int maxWatches, [EnumeratorCancellation] CancellationToken cancellationToken)
+    internal async IAsyncEnumerable<Batch> FollowAsync(
+        string prefix,
+        long after,
+        int maxWatches,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         Refuse(after < 0 ? "A revision can't be negative." : InfoLimits.FindPrefixProblem(prefix));
         try
         {
-            Refuse(Interlocked.Increment(ref _watches) > maxWatches ? $"This node already has {maxWatches} watches on group info. End one, or use another node." : null);
-            await foreach (var batch in (await WhenReadyAsync(cancellationToken)).FollowAsync(prefix, after, cancellationToken))
+            Refuse(
+                Interlocked.Increment(ref _watches) > maxWatches
+                    ? $"This node already has {maxWatches} watches on group info. End one, or use another node."
+                    : null
+            );
+            await foreach (
+                var batch in (await WhenReadyAsync(cancellationToken)).FollowAsync(prefix, after, cancellationToken)
+            )
                 yield return batch;
             await WhenReadyAsync(cancellationToken);
-            throw new GroupInfoException(InfoFault.Compacted, "Group info was restored, or the flock was sealed anew or absorbed. Run 'crux info list', and watch from its revision.");
+            throw new GroupInfoException(
+                InfoFault.Compacted,
+                "Group info was restored, or the flock was sealed anew or absorbed. Run 'crux info list', and watch from its revision."
+            );
         }
         finally
         {
@@ -257,7 +331,8 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             throw new GroupInfoException(InfoFault.Refused, problem);
     }
 
-    private IInfoBackend? FindReady() => _backend is { Absence: null, Ended.IsCancellationRequested: false } backend ? backend : null;
+    private IInfoBackend? FindReady() =>
+        _backend is { Absence: null, Ended.IsCancellationRequested: false } backend ? backend : null;
 
     /// <summary>Waits for the store, and takes one of the places in <see cref="_calls"/>.</summary>
     private async ValueTask<IInfoBackend> EnterAsync(Instant deadline, CancellationToken cancellationToken)
@@ -282,7 +357,11 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new GroupInfoException(
-                InfoFault.Unavailable, backend is null ? _backend?.Absence ?? InfoWarnings.NotFound : "Too many calls are waiting for group info on this node. See 'crux info status'.");
+                InfoFault.Unavailable,
+                backend is null
+                    ? _backend?.Absence ?? InfoWarnings.NotFound
+                    : "Too many calls are waiting for group info on this node. See 'crux info status'."
+            );
         }
     }
 

@@ -32,5 +32,10 @@ internal interface IInfoBackend : IDisposable
 
     /// <summary>Replaces the store, all at once, by one that holds <paramref name="items"/> with their revisions.</summary>
     /// <param name="document">The order with its signature, which the caller has checked.</param>
-    Task RestoreAsync(RestoreOrder order, ByteString document, IReadOnlyList<Item> items, CancellationToken cancellationToken);
+    Task RestoreAsync(
+        RestoreOrder order,
+        ByteString document,
+        IReadOnlyList<Item> items,
+        CancellationToken cancellationToken
+    );
 }

@@ -12,7 +12,13 @@ internal static class InfoFindings
     /// <summary>The findings from the leader's answer and this node's own warnings.</summary>
     public static List<Finding> Of(StoreStatus status, IEnumerable<(string Code, string Text)> warnings)
     {
-        List<Finding> findings = [.. warnings.Concat(InfoWarnings.OfSize(status.SizeBytes)).DistinctBy(it => it.Code).Select(it => Trouble(it.Code, it.Text))];
+        List<Finding> findings =
+        [
+            .. warnings
+                .Concat(InfoWarnings.OfSize(status.SizeBytes))
+                .DistinctBy(it => it.Code)
+                .Select(it => Trouble(it.Code, it.Text)),
+        ];
         var voters = status.Keepers.Where(it => !it.Keeper.Learner).ToList();
         var unhealthy = voters.FindAll(it => !KeeperHealth.IsHealthy(it));
         var namesMissing = findings.Exists(it => it.Code == "info-keeper-away");
@@ -23,27 +29,40 @@ internal static class InfoFindings
             return findings;
         // Without a warning it has not lasted: an election, or the store's creation.
         if (status.Problem.Length > 0)
-            return [new("info-slow", false, "Group info did not answer within two seconds.", "See 'crux info status'.")];
+            return
+            [
+                new("info-slow", false, "Group info did not answer within two seconds.", "See 'crux info status'."),
+            ];
         var count = unhealthy.Count > 0 ? $"{voters.Count - unhealthy.Count} of {voters.Count}" : $"{voters.Count}";
-        var where = status.Etcd.Length > 0 ? "etcd" : voters.Count == 1 ? "1 keeper" : $"{count} keepers";
-        var summary = $"Group info answers from {where}, and is {100 * status.SizeBytes / InfoLimits.MaxStoreBytes} % full.";
+        var where =
+            status.Etcd.Length > 0 ? "etcd"
+            : voters.Count == 1 ? "1 keeper"
+            : $"{count} keepers";
+        var summary =
+            $"Group info answers from {where}, and is {100 * status.SizeBytes / InfoLimits.MaxStoreBytes} % full.";
         return [new("info", false, summary + Causes(unhealthy), "")];
     }
 
     /// <summary>A finding from a warning, whose last sentence says what to do.</summary>
     public static Finding Trouble(string code, string warning) =>
-        warning.LastIndexOf(". ", StringComparison.Ordinal) is > 0 and var end ? new(code, true, warning[..(end + 1)], warning[(end + 2)..]) : new(code, true, warning, "");
+        warning.LastIndexOf(". ", StringComparison.Ordinal) is > 0 and var end
+            ? new(code, true, warning[..(end + 1)], warning[(end + 2)..])
+            : new(code, true, warning, "");
 
-    private static bool IsMissing(KeeperStatus keeper) => KeeperHealth.FaultOf(keeper) is KeeperFault.Lost or KeeperFault.Silent;
+    private static bool IsMissing(KeeperStatus keeper) =>
+        KeeperHealth.FaultOf(keeper) is KeeperFault.Lost or KeeperFault.Silent;
 
-    private static bool HasLasted(KeeperStatus keeper) => KeeperHealth.FaultOf(keeper) is KeeperFault.Lost or KeeperFault.Disk
+    private static bool HasLasted(KeeperStatus keeper) =>
+        KeeperHealth.FaultOf(keeper) is KeeperFault.Lost or KeeperFault.Disk
         || keeper is { SilentMs: > LastingMs } or { StalledMs: > LastingMs } or { LaggingMs: > LastingMs };
 
-    private static Finding OfUnhealthy(List<KeeperStatus> keepers, int voters) => new(
-        "info-keeper-unhealthy",
-        true,
-        $"Group info can't rely on {(voters == 1 ? "its only keeper" : $"{keepers.Count} of its {voters} keepers")}.{Causes(keepers)}",
-        "Run 'crux doctor' on each named node, or move its keeper with 'crux info keepers'.");
+    private static Finding OfUnhealthy(List<KeeperStatus> keepers, int voters) =>
+        new(
+            "info-keeper-unhealthy",
+            true,
+            $"Group info can't rely on {(voters == 1 ? "its only keeper" : $"{keepers.Count} of its {voters} keepers")}.{Causes(keepers)}",
+            "Run 'crux doctor' on each named node, or move its keeper with 'crux info keepers'."
+        );
 
     private static string Causes(List<KeeperStatus> keepers) =>
         string.Concat(keepers.Select(it => $" {it.Keeper.Name} {KeeperHealth.Describe(it)}."));

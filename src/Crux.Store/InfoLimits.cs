@@ -41,16 +41,20 @@ public static class InfoLimits
     public const string ReservedPrefix = "crux/";
 
     /// <summary>What is wrong with a key; null if nothing is.</summary>
-    public static string? FindKeyProblem(string key) => key.Length == 0 ? "A key can't be empty." : FindPrefixProblem(key);
+    public static string? FindKeyProblem(string key) =>
+        key.Length == 0 ? "A key can't be empty." : FindPrefixProblem(key);
 
     /// <summary>What is wrong with a prefix; null if nothing is.</summary>
     public static string? FindPrefixProblem(string prefix)
     {
         if (prefix.Length > MaxKeyBytes || Encoding.UTF8.GetByteCount(prefix) > MaxKeyBytes)
             return $"A key has at most {MaxKeyBytes} bytes. Use a shorter one.";
-        for (var rest = prefix.AsSpan(); !rest.IsEmpty;)
+        for (var rest = prefix.AsSpan(); !rest.IsEmpty; )
         {
-            if (Rune.DecodeFromUtf16(rest, out var rune, out var length) != OperationStatus.Done || Rune.IsControl(rune))
+            if (
+                Rune.DecodeFromUtf16(rest, out var rune, out var length) != OperationStatus.Done
+                || Rune.IsControl(rune)
+            )
                 return "A key must be valid Unicode without control characters.";
             rest = rest[length..];
         }
@@ -63,7 +67,10 @@ public static class InfoLimits
             return $"A request id has at most {Id128.SizeBytes} bytes.";
         if (command.Conditions.Count + command.Writes.Count > MaxOperations)
             return $"A transaction has at most {MaxOperations} conditions and writes. Split it.";
-        var keys = command.Conditions.Select(condition => condition.Key).Concat(command.Writes.Select(write => write.Key)).ToList();
+        var keys = command
+            .Conditions.Select(condition => condition.Key)
+            .Concat(command.Writes.Select(write => write.Key))
+            .ToList();
         if (keys.Select(FindKeyProblem).FirstOrDefault(problem => problem is not null) is { } badKey)
             return badKey;
         if (command.Conditions.FirstOrDefault(condition => condition.Revision < 0) is { } negative)
@@ -72,7 +79,8 @@ public static class InfoLimits
             return $"The value of '{large.Key}' has {large.Value.Length} bytes, and the limit is {MaxValueBytes >> 10} KiB. Store large data with 'crux files put'.";
         if (command.Writes.CountBy(write => write.Key).FirstOrDefault(count => count.Value > 1).Key is { } twice)
             return $"The transaction writes '{twice}' twice. Write each key once.";
-        return keys.Sum(Encoding.UTF8.GetByteCount) + command.Writes.Sum(write => write.Value.Length) > MaxTransactionBytes
+        return
+            keys.Sum(Encoding.UTF8.GetByteCount) + command.Writes.Sum(write => write.Value.Length) > MaxTransactionBytes
             ? $"A transaction has at most {MaxTransactionBytes >> 20} MiB of keys and values. Split it."
             : null;
     }

@@ -7,40 +7,87 @@ internal sealed partial class InfoReporter(ILogger logger)
 {
     public const string Category = "Crux.Info";
 
-    [LoggerMessage(EventId = 6000, Level = LogLevel.Information, Message = "Group info was created with the keepers {Keepers}.")]
+    [LoggerMessage(
+        EventId = 6000,
+        Level = LogLevel.Information,
+        Message = "Group info was created with the keepers {Keepers}."
+    )]
     public partial void Created(string keepers);
 
-    [LoggerMessage(EventId = 6001, Level = LogLevel.Information, Message = "This node leads group info in term {Term}.")]
+    [LoggerMessage(
+        EventId = 6001,
+        Level = LogLevel.Information,
+        Message = "This node leads group info in term {Term}."
+    )]
     public partial void Leading(long term);
 
-    [LoggerMessage(EventId = 6002, Level = LogLevel.Information, Message = "Node {Node} is copying group info to become a keeper.")]
+    [LoggerMessage(
+        EventId = 6002,
+        Level = LogLevel.Information,
+        Message = "Node {Node} is copying group info to become a keeper."
+    )]
     public partial void LearnerAdded(string node);
 
-    [LoggerMessage(EventId = 6003, Level = LogLevel.Information, Message = "Node {Node} is now a keeper of group info.")]
+    [LoggerMessage(
+        EventId = 6003,
+        Level = LogLevel.Information,
+        Message = "Node {Node} is now a keeper of group info."
+    )]
     public partial void Promoted(string node);
 
-    [LoggerMessage(EventId = 6004, Level = LogLevel.Information, Message = "A replica on node {Node} was removed from the keepers of group info.")]
+    [LoggerMessage(
+        EventId = 6004,
+        Level = LogLevel.Information,
+        Message = "A replica on node {Node} was removed from the keepers of group info."
+    )]
     public partial void Removed(string node);
 
-    [LoggerMessage(EventId = 6005, Level = LogLevel.Information, Message = "This node is not a keeper of group info, and has deleted its log.")]
+    [LoggerMessage(
+        EventId = 6005,
+        Level = LogLevel.Information,
+        Message = "This node is not a keeper of group info, and has deleted its log."
+    )]
     public partial void Retired();
 
-    [LoggerMessage(EventId = 6006, Level = LogLevel.Warning, Message = "Group info can't use {Path}, and will try again: {Problem}")]
+    [LoggerMessage(
+        EventId = 6006,
+        Level = LogLevel.Warning,
+        Message = "Group info can't use {Path}, and will try again: {Problem}"
+    )]
     public partial void DiskFailed(string path, string problem);
 
-    [LoggerMessage(EventId = 6007, Level = LogLevel.Error, Message = "The log of group info was moved to {Path}, because {Damage}. This node's old replica no longer votes.")]
+    [LoggerMessage(
+        EventId = 6007,
+        Level = LogLevel.Error,
+        Message = "The log of group info was moved to {Path}, because {Damage}. This node's old replica no longer votes."
+    )]
     public partial void LogDamaged(string path, string damage);
 
-    [LoggerMessage(EventId = 6008, Level = LogLevel.Warning, Message = "The flock's uuid is no longer {Uuid}. This node stops using that flock's group info, and keeps its files.")]
+    [LoggerMessage(
+        EventId = 6008,
+        Level = LogLevel.Warning,
+        Message = "The flock's uuid is no longer {Uuid}. This node stops using that flock's group info, and keeps its files."
+    )]
     public partial void FlockLeft(Id128 uuid);
 
-    [LoggerMessage(EventId = 6009, Level = LogLevel.Warning, Message = "Group info was restored from a backup. This node now uses generation {Generation}.")]
+    [LoggerMessage(
+        EventId = 6009,
+        Level = LogLevel.Warning,
+        Message = "Group info was restored from a backup. This node now uses generation {Generation}."
+    )]
     public partial void Restored(long generation);
 
-    [LoggerMessage(EventId = 6010, Level = LogLevel.Warning, Message = "{Path} was rewritten from memory, because {Damage}. Check the disk.")]
+    [LoggerMessage(
+        EventId = 6010,
+        Level = LogLevel.Warning,
+        Message = "{Path} was rewritten from memory, because {Damage}. Check the disk."
+    )]
     public partial void LogRepaired(string path, string damage);
 
-    [LoggerMessage(EventId = 6011, Level = LogLevel.Warning,
-        Message = "Node {Node} did not catch up with group info, and does not become a keeper for now. Run 'crux doctor' on it.")]
+    [LoggerMessage(
+        EventId = 6011,
+        Level = LogLevel.Warning,
+        Message = "Node {Node} did not catch up with group info, and does not become a keeper for now. Run 'crux doctor' on it."
+    )]
     public partial void LearnerGivenUp(string node);
 }

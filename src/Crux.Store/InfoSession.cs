@@ -15,7 +15,9 @@ namespace Crux.Store;
 /// <summary>This node's part in the store of one sealed flock. When the flock's uuid changes or a backup is restored, a new session starts with other files.</summary>
 internal sealed class InfoSession : IInfoBackend
 {
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50), LeaderPause = TimeSpan.FromSeconds(1), IdlePause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50),
+        LeaderPause = TimeSpan.FromSeconds(1),
+        IdlePause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan SearchPausePerMember = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeContext _context;
@@ -32,7 +34,15 @@ internal sealed class InfoSession : IInfoBackend
     private int _searches;
     private volatile bool _isRosterChanging = true;
 
-    public InfoSession(NodeContext context, Id128 uuid, Birth? successor, GroupInfoOptions options, InfoReporter reporter, ChangeSignal changed, CancellationToken stopping)
+    public InfoSession(
+        NodeContext context,
+        Id128 uuid,
+        Birth? successor,
+        GroupInfoOptions options,
+        InfoReporter reporter,
+        ChangeSignal changed,
+        CancellationToken stopping
+    )
     {
         (_context, Uuid, _options, _changed, _startedAt) = (context, uuid, options, changed, context.Clock.Now());
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -44,7 +54,13 @@ internal sealed class InfoSession : IInfoBackend
             _files.RetireLogs(log);
         FormerLogs = _files.FindLogs(ofThisFlock: false);
         Peers = new InfoPeers(context, ByteString.CopyFrom(Convert.FromHexString(uuid.ToString())), Births);
-        _transport = new RaftTransport(Peers, Births, (sender, replies) => Keeper!.Post(Receiving(sender, replies)), changed, Ended);
+        _transport = new RaftTransport(
+            Peers,
+            Births,
+            (sender, replies) => Keeper!.Post(Receiving(sender, replies)),
+            changed,
+            Ended
+        );
         Keeper = new KeeperDriver(log, Births, _transport, options, context.Clock, reporter, changed);
         Locator = new Locator(this);
         _roster = new RosterDriver(Keeper, _transport, Peers, options, context.Clock, reporter);
@@ -70,31 +86,49 @@ internal sealed class InfoSession : IInfoBackend
 
     public KeeperRecovery Recovery { get; }
 
-    public string? Absence => Births.Birth is not null ? null
-        : Births.IsInEtcd ? "This flock kept its group info in etcd, and this node has no Crux:Etcd settings. Put them back, or move to the keepers with 'crux info restore FILE'."
+    public string? Absence =>
+        Births.Birth is not null ? null
+        : Births.IsInEtcd
+            ? "This flock kept its group info in etcd, and this node has no Crux:Etcd settings. Put them back, or move to the keepers with 'crux info restore FILE'."
         : InfoWarnings.NotFound;
 
-    public IEnumerable<(string Code, string Text)> Warnings => InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt, _options.WarnAfter);
+    public IEnumerable<(string Code, string Text)> Warnings =>
+        InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt, _options.WarnAfter);
 
-    public StoreStatus Describe() => new()
-    {
-        Store = Births.Birth?.Store ?? ByteString.Empty,
-        Generation = Births.Generation,
-        Keepers = { (Births.Roster?.Keepers ?? []).Select(keeper => new KeeperStatus { Keeper = keeper }) },
-    };
+    public StoreStatus Describe() =>
+        new()
+        {
+            Store = Births.Birth?.Store ?? ByteString.Empty,
+            Generation = Births.Generation,
+            Keepers = { (Births.Roster?.Keepers ?? []).Select(keeper => new KeeperStatus { Keeper = keeper }) },
+        };
 
-    public Task<Reply> CallAsync(Request request, Instant deadline, CancellationToken cancellationToken) => _client.AskAsync(request, deadline, cancellationToken);
+    public Task<Reply> CallAsync(Request request, Instant deadline, CancellationToken cancellationToken) =>
+        _client.AskAsync(request, deadline, cancellationToken);
 
-    public IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, CancellationToken cancellationToken) => _client.FollowAsync(prefix, after, cancellationToken);
+    public IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, CancellationToken cancellationToken) =>
+        _client.FollowAsync(prefix, after, cancellationToken);
 
-    public Task RestoreAsync(RestoreOrder order, ByteString document, IReadOnlyList<Item> items, CancellationToken cancellationToken) =>
+    public Task RestoreAsync(
+        RestoreOrder order,
+        ByteString document,
+        IReadOnlyList<Item> items,
+        CancellationToken cancellationToken
+    ) =>
         Task.Run(() => Learn(new Location { Birth = Recovery.CreateStore(order, document, items) }), cancellationToken);
 
     /// <summary>This node as the keeper with a replica.</summary>
     public Keeper AsKeeper(ulong replica)
     {
         var facts = _context.Facts;
-        return new Keeper { Replica = replica, Node = ByteString.CopyFrom(facts.Id.ToArray()), Name = facts.Name, Address = facts.Address.ToString(), Rack = facts.Rack };
+        return new Keeper
+        {
+            Replica = replica,
+            Node = ByteString.CopyFrom(facts.Id.ToArray()),
+            Name = facts.Name,
+            Address = facts.Address.ToString(),
+            Rack = facts.Rack,
+        };
     }
 
     /// <summary>Runs until <see cref="EndAsync"/> is called or the node stops.</summary>
@@ -113,8 +147,12 @@ internal sealed class InfoSession : IInfoBackend
 
     public void Learn(Location? location)
     {
-        if (location?.Birth is { Roster.Keepers.Count: > 0 } birth && Births.IsOlderThan(birth)
-            && RestoreOrders.Verify(birth.Order, _context, Uuid) is { } order && (order.Store, order.Generation) == (birth.Store, birth.Generation))
+        if (
+            location?.Birth is { Roster.Keepers.Count: > 0 } birth
+            && Births.IsOlderThan(birth)
+            && RestoreOrders.Verify(birth.Order, _context, Uuid) is { } order
+            && (order.Store, order.Generation) == (birth.Store, birth.Generation)
+        )
         {
             Births.GiveWay(birth);
             _ = EndAsync();
@@ -130,16 +168,30 @@ internal sealed class InfoSession : IInfoBackend
     public Location Locate(Location? known)
     {
         Learn(known);
-        return new Location { Birth = Births.Birth, Roster = Births.Roster, Leader = Keeper.View.Leader ?? FindUsedLeader() };
+        return new Location
+        {
+            Birth = Births.Birth,
+            Roster = Births.Roster,
+            Leader = Keeper.View.Leader ?? FindUsedLeader(),
+        };
     }
 
     public async Task<Agreement> AgreeAsync(Proposal proposal, CancellationToken cancellationToken) =>
-        Births.Agree(proposal, Births.Birth is null && (_files.FindLogs(ofThisFlock: true).Any(log => log != _files.LogOf(null).Path) || await Keeper.MayHaveDataAsync(cancellationToken)));
+        Births.Agree(
+            proposal,
+            Births.Birth is null
+                && (
+                    _files.FindLogs(ofThisFlock: true).Any(log => log != _files.LogOf(null).Path)
+                    || await Keeper.MayHaveDataAsync(cancellationToken)
+                )
+        );
 
     public async Task<Keeper> EnlistAsync(CancellationToken cancellationToken)
     {
         var replica = await Keeper.EnlistAsync(cancellationToken);
-        return replica == 0 ? throw new RpcException(new Status(StatusCode.Unavailable, "This node can't write a log.")) : AsKeeper(replica);
+        return replica == 0
+            ? throw new RpcException(new Status(StatusCode.Unavailable, "This node can't write a log."))
+            : AsKeeper(replica);
     }
 
     public async Task<Delivered> DeliverAsync(NodeId sender, RaftBatch batch, CancellationToken cancellationToken)
@@ -152,7 +204,9 @@ internal sealed class InfoSession : IInfoBackend
             _ = Locator.ProbeLeaderAsync();
         var delivered = new Delivered();
         if (batch is { TakesReplies: true, Messages: [{ Kind: RaftKind.Append } first, ..] })
-            delivered.Replies.AddRange(await Keeper.ExchangeAsync(first.From, Receiving(sender, batch.Messages), cancellationToken));
+            delivered.Replies.AddRange(
+                await Keeper.ExchangeAsync(first.From, Receiving(sender, batch.Messages), cancellationToken)
+            );
         else
             Keeper.Post(Receiving(sender, batch.Messages));
         if (Keeper.View.Replica is { } id)
@@ -186,14 +240,22 @@ internal sealed class InfoSession : IInfoBackend
         Keeper.Dispose();
     }
 
-    private static Action<Replica, Instant> Receiving(NodeId sender, IEnumerable<RaftMessage> messages) => (replica, now) =>
-    {
-        foreach (var message in messages.Where(message => replica.Raft.Log.Roster.Keepers.All(it => it.Replica != message.From || InfoPeers.IdOf(it) == sender)))
-            replica.Raft.Receive(now, message);
-    };
+    private static Action<Replica, Instant> Receiving(NodeId sender, IEnumerable<RaftMessage> messages) =>
+        (replica, now) =>
+        {
+            foreach (
+                var message in messages.Where(message =>
+                    replica.Raft.Log.Roster.Keepers.All(it =>
+                        it.Replica != message.From || InfoPeers.IdOf(it) == sender
+                    )
+                )
+            )
+                replica.Raft.Receive(now, message);
+        };
 
     // Proctor's watch keeps this up to date on the flock's leader. On any other node it may be arbitrarily old.
-    private Keeper? FindUsedLeader() => Peers.View is var view && view.Leader == view.Self && Keeper.View.Replica == 0 ? Locator.Leader : null;
+    private Keeper? FindUsedLeader() =>
+        Peers.View is var view && view.Leader == view.Self && Keeper.View.Replica == 0 ? Locator.Leader : null;
 
     private async Task MaintainAsync()
     {
@@ -224,7 +286,9 @@ internal sealed class InfoSession : IInfoBackend
         if (own.Leader is not null)
             return IdlePause;
         // A node that is not a keeper asks only when its roster may be out of date, or when others rely on it.
-        var isInDoubt = own.Replica != 0 || roster.Keepers.Any(keeper => Peers.IsAway(keeper) || InfoPeers.IdOf(keeper) == view.Self);
+        var isInDoubt =
+            own.Replica != 0
+            || roster.Keepers.Any(keeper => Peers.IsAway(keeper) || InfoPeers.IdOf(keeper) == view.Self);
         if (isInDoubt || view.Voters.Contains(view.Self))
             await SearchAsync(isInDoubt ? LeaderPause : IdlePause);
         Keeper.Retire(Births.Roster!);
@@ -240,7 +304,10 @@ internal sealed class InfoSession : IInfoBackend
         await Locator.SearchAsync(Ended);
         var view = Peers.View;
         var spread = Births.Birth is null ? Stagger.SpreadOf(view) : SearchPausePerMember * view.Size;
-        _searchAt = _context.Clock.Now() + (pause / 2) + (view.Voters.Contains(view.Self) ? TimeSpan.Zero : spread * Random.Shared.NextDouble());
+        _searchAt =
+            _context.Clock.Now()
+            + (pause / 2)
+            + (view.Voters.Contains(view.Self) ? TimeSpan.Zero : spread * Random.Shared.NextDouble());
     }
 
     private async Task FollowViewAsync()

@@ -10,24 +10,44 @@ internal static class KeeperInquiry
     /// <summary>The leader may be the missing keeper. After this time the roster that this node remembers is used.</summary>
     private static readonly TimeSpan LeaderLimit = TimeSpan.FromMilliseconds(750);
 
-    public static async Task<IReadOnlyList<Finding>> RunAsync(GroupInfoSystem system, IOrderDesk flock, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Finding>> RunAsync(
+        GroupInfoSystem system,
+        IOrderDesk flock,
+        CancellationToken cancellationToken
+    )
     {
         if (system.Session is not { Births.Roster: not null } session || NamesMissing(session))
             return [];
         var keepers = await AskLeaderAsync(system, cancellationToken) ?? session.Describe().Keepers;
         var voters = keepers.Where(it => !it.Keeper.Learner).ToList();
-        var answers = await Task.WhenAll(voters.Select(async it => !it.Lost && await AnswersAsync(it.Keeper, session.Peers, flock, cancellationToken)));
+        var answers = await Task.WhenAll(
+            voters.Select(async it =>
+                !it.Lost && await AnswersAsync(it.Keeper, session.Peers, flock, cancellationToken)
+            )
+        );
         var missing = voters.Where((_, index) => !answers[index]).Select(it => it.Keeper.Name).ToList();
-        return missing.Count == 0 ? [] :
-        [
-            new("info-keeper-away", true, $"Group info is missing {missing.Count} of its {voters.Count} keepers: {string.Join(", ", missing)}.",
-                "Stop no other node until that is over. See 'crux info status'."),
-        ];
+        return missing.Count == 0
+            ? []
+            :
+            [
+                new(
+                    "info-keeper-away",
+                    true,
+                    $"Group info is missing {missing.Count} of its {voters.Count} keepers: {string.Join(", ", missing)}.",
+                    "Stop no other node until that is over. See 'crux info status'."
+                ),
+            ];
     }
 
-    private static bool NamesMissing(InfoSession session) => session.Warnings.Any(it => it.Code is "info-keeper-away" or "info-no-majority");
+    private static bool NamesMissing(InfoSession session) =>
+        session.Warnings.Any(it => it.Code is "info-keeper-away" or "info-no-majority");
 
-    private static async Task<bool> AnswersAsync(Keeper keeper, InfoPeers peers, IOrderDesk flock, CancellationToken cancellationToken)
+    private static async Task<bool> AnswersAsync(
+        Keeper keeper,
+        InfoPeers peers,
+        IOrderDesk flock,
+        CancellationToken cancellationToken
+    )
     {
         if (InfoPeers.IdOf(keeper) == peers.View.Self)
             return true;
@@ -38,7 +58,10 @@ internal static class KeeperInquiry
             : NetAddress.TryParse(keeper.Address, out var address) && await flock.PingAsync(address, cancellationToken);
     }
 
-    private static async Task<IEnumerable<KeeperStatus>?> AskLeaderAsync(GroupInfoSystem system, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<KeeperStatus>?> AskLeaderAsync(
+        GroupInfoSystem system,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(LeaderLimit);

@@ -12,7 +12,11 @@ public static class KeeperQuery
 
     /// <summary>The keepers, as their leader sees them now.</summary>
     /// <exception cref="GroupInfoException">They have no leader.</exception>
-    public static async Task<IReadOnlyList<KeeperStatus>> ListAsync(NodeContext node, CancellationToken cancellationToken) => node.Get<IGroupInfo>() is GroupInfoSystem system
-        ? (await system.AskAsync(new Request { Status = new StatusRequest() }, cancellationToken)).Status.Keepers
-        : [];
+    public static async Task<IReadOnlyList<KeeperStatus>> ListAsync(
+        NodeContext node,
+        CancellationToken cancellationToken
+    ) =>
+        node.Get<IGroupInfo>() is GroupInfoSystem system
+            ? (await system.AskAsync(new Request { Status = new StatusRequest() }, cancellationToken)).Status.Keepers
+            : [];
 }

@@ -7,11 +7,23 @@ public sealed partial class LayerTests
 {
     private static readonly string[] DoIo =
     [
-        "System.IO.", "System.Net.Sockets.", "System.Net.Http.", "System.Threading.", "System.Diagnostics.Process", "System.Console.",
-        "System.Diagnostics.Stopwatch.", "System.TimeProvider.", "System.Random.", "Microsoft.", "Grpc.",
+        "System.IO.",
+        "System.Net.Sockets.",
+        "System.Net.Http.",
+        "System.Threading.",
+        "System.Diagnostics.Process",
+        "System.Console.",
+        "System.Diagnostics.Stopwatch.",
+        "System.TimeProvider.",
+        "System.Random.",
+        "Microsoft.",
+        "Grpc.",
     ];
 
-    [GeneratedRegex(@"^using (?:static )?(?<name>Crux\.[\w.]+);", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^using (?:static )?(?<name>Crux\.[\w.]+);",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Using { get; }
 
     [GeneratedRegex("""InternalsVisibleTo(?: Include=|\()"(?<name>[\w.]+)""", RegexOptions.ExplicitCapture)]
@@ -30,8 +42,13 @@ public sealed partial class LayerTests
 
         Broken.None(
             used.Where(type => DoIo.Any(prefix => (type + ".").StartsWith(prefix, StringComparison.Ordinal))),
-            $"{project} uses a type that may wait, read a clock or do IO:");
-        Assert.Contains("BannedSymbols.txt", Repository.Read($"src/{project}/{project}.csproj"), StringComparison.Ordinal);
+            $"{project} uses a type that may wait, read a clock or do IO:"
+        );
+        Assert.Contains(
+            "BannedSymbols.txt",
+            Repository.Read($"src/{project}/{project}.csproj"),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -41,12 +58,20 @@ public sealed partial class LayerTests
     [InlineData("Crux.Linux")]
     public void What_runs_as_root_has_no_client_or_server_of_the_network(string project)
     {
-        string[] speakers = ["System.Net.Http", "System.Net.Security", "Microsoft.AspNetCore", "Grpc.Net", "Grpc.AspNetCore"];
+        string[] speakers =
+        [
+            "System.Net.Http",
+            "System.Net.Security",
+            "Microsoft.AspNetCore",
+            "Grpc.Net",
+            "Grpc.AspNetCore",
+        ];
         var used = CompiledAssembly.Of(project).Assemblies;
 
         Broken.None(
             used.Where(name => speakers.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))),
-            $"The launcher runs as root, and {project} would bring it this:");
+            $"The launcher runs as root, and {project} would bring it this:"
+        );
     }
 
     [Fact]
@@ -66,7 +91,8 @@ public sealed partial class LayerTests
     [Fact]
     public void Calls_of_libc_are_declared_in_one_project()
     {
-        var breaches = Repository.Sources("src")
+        var breaches = Repository
+            .Sources("src")
             .Where(file => !file.StartsWith("src/Crux.Linux/", StringComparison.Ordinal))
             .Where(file => file != "src/Crux.Listening/ThreadTime.cs")
             .Where(file => Native.IsMatch(Repository.Read(file)));

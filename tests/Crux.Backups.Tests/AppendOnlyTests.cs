@@ -77,14 +77,24 @@ public sealed class AppendOnlyTests : IDisposable
         var pack = Store("data", "a pack");
         using var hanging = new HangingFiles(new FolderFiles(_folder));
         var restic = new Restic(new() { Repository = _folder }, new(), "n1");
-        await using var session = await RepositorySession.StartAsync(restic, hanging, mayAdd: false, _folder, _time, Cancel);
+        await using var session = await RepositorySession.StartAsync(
+            restic,
+            hanging,
+            mayAdd: false,
+            _folder,
+            _time,
+            Cancel
+        );
         using var client = ClientOf(session);
         var job = session.WatchAsync(token => DownloadAndWaitAsync(client, Path.GetFileName(pack), token), Cancel);
         await hanging.Reached.Task.WaitAsync(Cancel);
 
         _time.Advance(ResticServer.StallLimit);
 
-        Assert.Contains("made no progress for 2 minutes", (await Assert.ThrowsAsync<BackupException>(() => job)).Message);
+        Assert.Contains(
+            "made no progress for 2 minutes",
+            (await Assert.ThrowsAsync<BackupException>(() => job)).Message
+        );
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -92,16 +102,22 @@ public sealed class AppendOnlyTests : IDisposable
     // As restic, which would try again for many minutes.
     private static async Task DownloadAndWaitAsync(HttpClient client, string id, CancellationToken cancellationToken)
     {
-        await ((Task)client.GetAsync($"data/{id}", cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)client.GetAsync($"data/{id}", cancellationToken)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
         await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
     }
 
-    private static string IdOf(string content) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(content)));
+    private static string IdOf(string content) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(content)));
 
     private static HttpClient ClientOf(RepositorySession session, string? token = null)
     {
         var login = Encoding.ASCII.GetBytes($"{ResticServer.User}:{token ?? session.Server.Token}");
-        var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{session.Server.Address}/") };
+        var client = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            BaseAddress = new($"http://{session.Server.Address}/"),
+        };
         client.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(login));
         return client;
     }
@@ -123,15 +139,18 @@ public sealed class AppendOnlyTests : IDisposable
         return path;
     }
 
-    private List<string> Names() => [.. new DirectoryInfo(_folder).GetFiles("*", SearchOption.AllDirectories).Select(it => it.Name).Order()];
+    private List<string> Names() =>
+        [.. new DirectoryInfo(_folder).GetFiles("*", SearchOption.AllDirectories).Select(it => it.Name).Order()];
 
     /// <summary>A repository that lists its files, and never delivers one.</summary>
     private sealed class HangingFiles(IRepositoryFiles files) : IRepositoryFiles
     {
         public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public IAsyncEnumerable<(string Name, long Bytes)> ListAsync(string kind, CancellationToken cancellationToken) =>
-            files.ListAsync(kind, cancellationToken);
+        public IAsyncEnumerable<(string Name, long Bytes)> ListAsync(
+            string kind,
+            CancellationToken cancellationToken
+        ) => files.ListAsync(kind, cancellationToken);
 
         public Task<long?> FindSizeAsync(RepositoryFile file, CancellationToken cancellationToken) =>
             files.FindSizeAsync(file, cancellationToken);
@@ -142,10 +161,15 @@ public sealed class AppendOnlyTests : IDisposable
             return new TaskCompletionSource<Stream>().Task.WaitAsync(cancellationToken);
         }
 
-        public Task SaveAsync(RepositoryFile file, Stream content, Action progressed, CancellationToken cancellationToken) =>
-            files.SaveAsync(file, content, progressed, cancellationToken);
+        public Task SaveAsync(
+            RepositoryFile file,
+            Stream content,
+            Action progressed,
+            CancellationToken cancellationToken
+        ) => files.SaveAsync(file, content, progressed, cancellationToken);
 
-        public Task DeleteAsync(RepositoryFile file, CancellationToken cancellationToken) => files.DeleteAsync(file, cancellationToken);
+        public Task DeleteAsync(RepositoryFile file, CancellationToken cancellationToken) =>
+            files.DeleteAsync(file, cancellationToken);
 
         public void Dispose() => files.Dispose();
     }

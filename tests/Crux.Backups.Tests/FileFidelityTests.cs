@@ -31,7 +31,10 @@ public sealed class FileFidelityTests : IDisposable
     {
         await _folder.RunAsync("source", OddEntries);
         var before = await _folder.SurveyAsync("source");
-        await _folder.RunAsync("source", "restic --no-cache init; restic --no-cache backup data; restic --no-cache restore latest -t ../copy");
+        await _folder.RunAsync(
+            "source",
+            "restic --no-cache init; restic --no-cache backup data; restic --no-cache restore latest -t ../copy"
+        );
         var isAltered = await _folder.RunAsync("source", Describe) != await _folder.RunAsync("copy", Describe);
         Assert.Equal(isAltered, (await _folder.SurveyAsync("copy")).Hash != before.Hash);
 
@@ -47,7 +50,9 @@ public sealed class FileFidelityTests : IDisposable
         await _folder.RunAsync("source", "mkdir data; restic --no-cache init");
         // It ends with the first run that has met such a file.
         var lines = await _folder.RunAsync(
-            "source", $"{Churn}\nwhile restic --no-cache backup --json --force data >../out 2>&1; do :; done; cat ../out");
+            "source",
+            $"{Churn}\nwhile restic --no-cache backup --json --force data >../out 2>&1; do :; done; cat ../out"
+        );
 
         Assert.True((await ErrorsInAsync(lines, filesMayVanish: true)).AreAllExcused, lines);
         Assert.False((await ErrorsInAsync(lines, filesMayVanish: false)).AreAllExcused);
@@ -72,7 +77,10 @@ public sealed class FileFidelityTests : IDisposable
     [Fact]
     public async Task A_path_that_is_too_long_is_named_and_the_rest_is_staged_saved_and_restored()
     {
-        await _folder.RunAsync("source", $"mkdir data; echo row >data/rows\n{ScriptFolder.MakeLongPath}\nrestic --no-cache init");
+        await _folder.RunAsync(
+            "source",
+            $"mkdir data; echo row >data/rows\n{ScriptFolder.MakeLongPath}\nrestic --no-cache init"
+        );
         var survey = await _folder.SurveyAsync("source");
         Assert.Equal(1, survey.MissingCount);
         Assert.Matches("^The path data/deep/d+\\.\\.\\.d+ has over 4080 bytes", survey.FirstMissing);
@@ -95,8 +103,17 @@ public sealed class FileFidelityTests : IDisposable
         await _folder.RunAsync("source", "mkdir data; head -c 1M /dev/zero >data/rows; touch 'data/new\nline'");
         Assert.InRange(long.Parse(await _folder.RunAsync("source", VolumeScripts.Measure), null), 1 << 20, 2 << 20);
 
-        foreach (var du in new[] { "exit 137", "echo \"du: cannot read directory './data/a': Input/output error\" >&2; printf '0\\ttotal\\n'" })
-            Assert.Equal(1, (await _folder.TryRunAsync("source", $"du() {{ {du}; }}\n{VolumeScripts.Measure}")).ExitCode);
+        foreach (
+            var du in new[]
+            {
+                "exit 137",
+                "echo \"du: cannot read directory './data/a': Input/output error\" >&2; printf '0\\ttotal\\n'",
+            }
+        )
+            Assert.Equal(
+                1,
+                (await _folder.TryRunAsync("source", $"du() {{ {du}; }}\n{VolumeScripts.Measure}")).ExitCode
+            );
     }
 
     [Fact]
@@ -107,15 +124,22 @@ public sealed class FileFidelityTests : IDisposable
         {
             var random = new Random(seed);
             byte[] Field() => [.. random.GetItems(alphabet, random.Next(6))];
-            var entries = Enumerable.Range(0, 6).Select(_ => (byte[])[.. Field(), .. " ./"u8, .. Field(), 0, .. Field(), 0]).ToArray();
-            TreeSurvey whole = new(), pieces = new();
+            var entries = Enumerable
+                .Range(0, 6)
+                .Select(_ => (byte[])[.. Field(), .. " ./"u8, .. Field(), 0, .. Field(), 0])
+                .ToArray();
+            TreeSurvey whole = new(),
+                pieces = new();
 
             whole.Add([.. entries.SelectMany(entry => entry)]);
             random.Shuffle(entries);
             foreach (var piece in entries.SelectMany(entry => entry).Chunk(random.Next(1, 9)))
                 pieces.Add(piece);
 
-            Assert.Equal((whole.Hash, whole.MissingCount, whole.RawLinks.Length), (pieces.Hash, pieces.MissingCount, pieces.RawLinks.Length));
+            Assert.Equal(
+                (whole.Hash, whole.MissingCount, whole.RawLinks.Length),
+                (pieces.Hash, pieces.MissingCount, pieces.RawLinks.Length)
+            );
         }
     }
 

@@ -35,7 +35,8 @@ public sealed class MountScriptTests : IDisposable
             await _folder.RunAsync("", $"rm -rf node copy bin calls; mkdir bin\n{Fill}");
             await _folder.RunAsync("node", WithCopy(MountScripts.Prepare));
 
-            var crashing = $"export CRASH={crashes + 1} ROOT={_folder.Root}\n{Crashing}\n{WithCopy(MountScripts.Exchange)}";
+            var crashing =
+                $"export CRASH={crashes + 1} ROOT={_folder.Root}\n{Crashing}\n{WithCopy(MountScripts.Exchange)}";
             hasEnded = (await _folder.TryRunAsync("node", crashing)).ExitCode == 0;
             await _folder.RunAsync("node", WithCopy(MountScripts.Exchange));
 
@@ -62,7 +63,10 @@ public sealed class MountScriptTests : IDisposable
     {
         await _folder.RunAsync("", Fill);
 
-        var (code, _, messages) = await _folder.TryRunAsync("node", $"cp() {{ command cp \"$@\"; : >same; }}\n{WithCopy(MountScripts.Prepare)}");
+        var (code, _, messages) = await _folder.TryRunAsync(
+            "node",
+            $"cp() {{ command cp \"$@\"; : >same; }}\n{WithCopy(MountScripts.Prepare)}"
+        );
 
         Assert.Equal((1, "the copy in data differs from the snapshot\n"), (code, messages));
     }

@@ -11,7 +11,8 @@ public sealed class ParsingTests
     [InlineData("\uFEFF S3:HTTPS://S3.Example:443/backups/prod/\r\n", "s3:https://s3.example/backups/prod")]
     [InlineData("http://[::1]:9000/b", "s3:http://[::1]:9000/b")]
     [InlineData("/srv//backups/", "/srv/backups")]
-    public void A_target_has_one_spelling(string text, string expected) => Assert.Equal(expected, TargetRules.Normalize(text));
+    public void A_target_has_one_spelling(string text, string expected) =>
+        Assert.Equal(expected, TargetRules.Normalize(text));
 
     [Theory]
     [InlineData("https://s3.example")]
@@ -24,11 +25,19 @@ public sealed class ParsingTests
         Assert.DoesNotContain("hidden", Assert.Throws<FormatException>(() => TargetRules.Normalize(text)).Message);
 
     [Theory]
-    [InlineData("/srv/b", "Fatal: create repository at /srv/b failed: mkdir /srv/b: read-only file system", "'ReadWritePaths=/srv/b'")]
+    [InlineData(
+        "/srv/b",
+        "Fatal: create repository at /srv/b failed: mkdir /srv/b: read-only file system",
+        "'ReadWritePaths=/srv/b'"
+    )]
     [InlineData("/srv/a b", "Read-only file system : '/srv/a b/locks/1f'", "'ReadWritePaths=\"/srv/a b\"'")]
     [InlineData("/srv/b", "Fatal: create repository at /srv/b failed: mkdir /srv/b: permission denied", null)]
     [InlineData("/srv/b", "Fatal: open /volumes/data/a: read-only file system", null)]
-    public void Only_a_read_only_target_is_told_with_the_drop_in_of_the_unit(string folder, string messages, string? line)
+    public void Only_a_read_only_target_is_told_with_the_drop_in_of_the_unit(
+        string folder,
+        string messages,
+        string? line
+    )
     {
         var text = new Restic(new() { Repository = folder }, new(), "n1").Explain("init", messages, "").Message;
 
@@ -39,7 +48,25 @@ public sealed class ParsingTests
     [Fact]
     public void Any_text_is_refused_or_becomes_a_target_that_reads_as_itself()
     {
-        string[] parts = ["s3:", "https://", "http://", "/", "/", "a", "b.example", ":9", "@", "?", "%2F", " ", "..", "\u00e9", "\n", "["];
+        string[] parts =
+        [
+            "s3:",
+            "https://",
+            "http://",
+            "/",
+            "/",
+            "a",
+            "b.example",
+            ":9",
+            "@",
+            "?",
+            "%2F",
+            " ",
+            "..",
+            "\u00e9",
+            "\n",
+            "[",
+        ];
         var (random, accepted) = (new Random(1), 0);
         for (var round = 0; round < 5_000; round++)
         {
@@ -72,7 +99,15 @@ public sealed class ParsingTests
             var (entries, complete, unfinished) = (new List<object>(), new List<Snapshot>(), new List<string>());
             for (var at = 1; at < 9; at++)
             {
-                var taken = new Snapshot { Id = $"{at:x8}data", Receipt = $"{at:x8}receipt", Subject = "db1.0", UnixMs = at, Flock = "f", Node = "n,1=" };
+                var taken = new Snapshot
+                {
+                    Id = $"{at:x8}data",
+                    Receipt = $"{at:x8}receipt",
+                    Subject = "db1.0",
+                    UnixMs = at,
+                    Flock = "f",
+                    Node = "n,1=",
+                };
                 taken.Volumes.AddRange(["data", "logs"]);
                 taken.Bytes = random.NextInt64();
                 taken.IsManual = random.Next(2) == 0;
@@ -82,12 +117,25 @@ public sealed class ParsingTests
                 if (hasData)
                     entries.Add(EntryOf(taken.Id, at, SnapshotList.DataCommand("db1.0", "f")));
                 if (hasReceipt)
-                    entries.Add(EntryOf(taken.Receipt, at, SnapshotList.ReceiptCommand(new(taken) { Id = SnapshotList.ShortId(taken) })));
+                    entries.Add(
+                        EntryOf(
+                            taken.Receipt,
+                            at,
+                            SnapshotList.ReceiptCommand(new(taken) { Id = SnapshotList.ShortId(taken) })
+                        )
+                    );
                 if (hasData && hasReceipt)
                     complete.Add(taken);
                 else if (hasData || hasReceipt)
                     unfinished.Add(hasData ? taken.Id : taken.Receipt);
-                entries.Add(new { id = $"{at:x8}other", hostname = "db1.0", time = 5 });
+                entries.Add(
+                    new
+                    {
+                        id = $"{at:x8}other",
+                        hostname = "db1.0",
+                        time = 5,
+                    }
+                );
             }
 
             var list = SnapshotList.Parse(JsonSerializer.Serialize(entries.OrderBy(_ => random.Next())));
@@ -96,21 +144,29 @@ public sealed class ParsingTests
             Assert.Equal(unfinished, list.Unfinished.Select(it => it.Id).Order());
         }
 
-        static object EntryOf(string id, int ms, string[] command) => new
-        {
-            id,
-            hostname = "db1.0",
-            time = DateTimeOffset.FromUnixTimeMilliseconds(ms),
-            tags = command.Where(word => word.StartsWith("--tag=", StringComparison.Ordinal)).SelectMany(word => word[6..].Split(',')),
-        };
+        static object EntryOf(string id, int ms, string[] command) =>
+            new
+            {
+                id,
+                hostname = "db1.0",
+                time = DateTimeOffset.FromUnixTimeMilliseconds(ms),
+                tags = command
+                    .Where(word => word.StartsWith("--tag=", StringComparison.Ordinal))
+                    .SelectMany(word => word[6..].Split(',')),
+            };
     }
 
     [Fact]
     public void The_lines_of_a_list_give_the_schedule_the_limits_and_the_command()
     {
-        var list = Read("volume data\nsnapshot every \"0 3 * * *\" in \"Europe/Berlin\" keep 14 freeze 5m\nbefore snapshot \"./dump.sh\" \"-v\" within 2m");
+        var list = Read(
+            "volume data\nsnapshot every \"0 3 * * *\" in \"Europe/Berlin\" keep 14 freeze 5m\nbefore snapshot \"./dump.sh\" \"-v\" within 2m"
+        );
         var settings = Assert.Single(list.Services).Program.Snapshots;
-        Assert.Equal("0 3 * * * Europe/Berlin 14 00:05:00 00:02:00", $"{settings.Schedule} {settings.Keep} {settings.FreezeLimit} {settings.CommandLimit}");
+        Assert.Equal(
+            "0 3 * * * Europe/Berlin 14 00:05:00 00:02:00",
+            $"{settings.Schedule} {settings.Keep} {settings.FreezeLimit} {settings.CommandLimit}"
+        );
         Assert.Equal(["./dump.sh", "-v"], settings.Command);
     }
 
@@ -119,10 +175,21 @@ public sealed class ParsingTests
     [InlineData("snapshot freeze 2m", "0 4 * * * 14 00:02:00")]
     [InlineData("snapshot every \"0 3 * * *\" keep 3", "0 3 * * * 3 00:01:00")]
     [InlineData("snapshot never", " 0 00:01:00")]
-    public void A_volume_follows_the_schedule_of_the_target_with_a_short_freeze_unless_its_line_says_otherwise(string line, string expected)
+    public void A_volume_follows_the_schedule_of_the_target_with_a_short_freeze_unless_its_line_says_otherwise(
+        string line,
+        string expected
+    )
     {
         var own = Assert.Single(Read($"volume data\n{line}").Services).Program.Snapshots;
-        var settings = SiteSubjects.Complete(own, new() { Schedule = "0 4 * * *", Zone = "UTC", Keep = 14 });
+        var settings = SiteSubjects.Complete(
+            own,
+            new()
+            {
+                Schedule = "0 4 * * *",
+                Zone = "UTC",
+                Keep = 14,
+            }
+        );
         Assert.Equal(expected, $"{settings.Schedule?.Cron} {settings.Keep} {settings.FreezeLimit}");
     }
 
@@ -133,7 +200,8 @@ public sealed class ParsingTests
     [InlineData("volume data\nsnapshot every \"0 33 * * *\" keep 1", "schedule is not valid")]
     [InlineData("volume data\nsnapshot every \"@daily\" keep 1 freeze never", "before snapshot")]
     [InlineData("volume data\nbefore snapshot \"\"", "needs a program")]
-    public void A_wrong_line_says_what_is_wrong(string lines, string expected) => Assert.Contains(expected, Assert.Single(Read(lines).Errors).Message);
+    public void A_wrong_line_says_what_is_wrong(string lines, string expected) =>
+        Assert.Contains(expected, Assert.Single(Read(lines).Errors).Message);
 
     [Theory]
     [InlineData("", null)]
@@ -152,17 +220,37 @@ public sealed class ParsingTests
     [Fact]
     public void Any_words_give_an_error_or_settings_that_keep_a_snapshot()
     {
-        string[] words = ["every", "\"@daily\"", "keep", "0", "3", "freeze", "never", "1s", "in", "\nbefore snapshot", "\"x\"", "within"];
+        string[] words =
+        [
+            "every",
+            "\"@daily\"",
+            "keep",
+            "0",
+            "3",
+            "freeze",
+            "never",
+            "1s",
+            "in",
+            "\nbefore snapshot",
+            "\"x\"",
+            "within",
+        ];
         var random = new Random(2);
         for (var round = 0; round < 3_000; round++)
         {
             var start = round % 2 == 0 ? "snapshot" : "snapshot every \"@daily\" keep";
             var list = Read($"volume data\n{start} {string.Join(' ', random.GetItems(words, random.Next(5)))}");
-            Assert.True(list.Errors.Count > 0 || list.Services[0].Program.Snapshots is { Keep: 0, Schedule: null } or { Keep: > 0, Schedule: not null });
+            Assert.True(
+                list.Errors.Count > 0
+                    || list.Services[0].Program.Snapshots
+                        is { Keep: 0, Schedule: null }
+                            or { Keep: > 0, Schedule: not null }
+            );
         }
     }
 
-    private static KhanList ReadMount(string end) => KhanList.Read($"run db1 {{\nimage \"db:1\"\nmount \"/srv/d\" {end}\n}}");
+    private static KhanList ReadMount(string end) =>
+        KhanList.Read($"run db1 {{\nimage \"db:1\"\nmount \"/srv/d\" {end}\n}}");
 
     private static KhanList Read(string lines) => KhanList.Read($"run db1 {{\nexec \"/bin/true\"\n{lines}\n}}");
 }

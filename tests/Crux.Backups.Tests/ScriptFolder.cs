@@ -19,17 +19,27 @@ internal sealed class ScriptFolder : IDisposable
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>Runs a script as a confined one, with <c>./data</c> as its argument.</summary>
-    public async Task<(int ExitCode, byte[] Output, string Messages)> TryRunAsync(string folder, string script, byte[]? input = null)
+    public async Task<(int ExitCode, byte[] Output, string Messages)> TryRunAsync(
+        string folder,
+        string script,
+        byte[]? input = null
+    )
     {
         var command = VolumeScripts.CommandOf(script, ["data"]);
-        using var shell = Process.Start(new ProcessStartInfo(command[0], command[1..])
-        {
-            WorkingDirectory = Directory.CreateDirectory(Path.Combine(Root, folder)).FullName,
-            Environment = { ["RESTIC_REPOSITORY"] = Path.Combine(Root, "repository"), ["RESTIC_PASSWORD"] = "test" },
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
+        using var shell = Process.Start(
+            new ProcessStartInfo(command[0], command[1..])
+            {
+                WorkingDirectory = Directory.CreateDirectory(Path.Combine(Root, folder)).FullName,
+                Environment =
+                {
+                    ["RESTIC_REPOSITORY"] = Path.Combine(Root, "repository"),
+                    ["RESTIC_PASSWORD"] = "test",
+                },
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         await shell.StandardInput.BaseStream.WriteAsync(input, Cancel);
         shell.StandardInput.Close();
         var messages = shell.StandardError.ReadToEndAsync(Cancel);

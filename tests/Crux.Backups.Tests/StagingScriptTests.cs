@@ -8,12 +8,33 @@ public sealed class StagingScriptTests : IDisposable
     // Every file has one size and one time, so only inodes and ctimes tell them apart.
     private static readonly string[] Changes =
     [
-        "printf %04d NUMBER >A; touch -d @5000 A", "printf %04d NUMBER >A; touch -d @5000 A", "printf %04d NUMBER >A; touch -d @5000 A",
-        "rm -rf A", "rm -rf A; mkdir A", "mkdir A", "mv -T A B", "mv -T A moved; mv -T B A; mv -T moved B", "ln -f A B",
-        "rm -rf A; ln -s ../b A; touch -h -d @5000 A", "chmod 750 A",
+        "printf %04d NUMBER >A; touch -d @5000 A",
+        "printf %04d NUMBER >A; touch -d @5000 A",
+        "printf %04d NUMBER >A; touch -d @5000 A",
+        "rm -rf A",
+        "rm -rf A; mkdir A",
+        "mkdir A",
+        "mv -T A B",
+        "mv -T A moved; mv -T B A; mv -T moved B",
+        "ln -f A B",
+        "rm -rf A; ln -s ../b A; touch -h -d @5000 A",
+        "chmod 750 A",
     ];
 
-    private static readonly string[] Paths = ["a", "b", "'c d'", "a/x", "b/x", "a/y", "b/y", "a/x/z", "b/x/z", "'new\nline'", "$(printf 'caf\\351')"];
+    private static readonly string[] Paths =
+    [
+        "a",
+        "b",
+        "'c d'",
+        "a/x",
+        "b/x",
+        "a/y",
+        "b/y",
+        "a/x/z",
+        "b/x/z",
+        "'new\nline'",
+        "$(printf 'caf\\351')",
+    ];
 
     // It waits until the clock of the file system has moved on.
     private const string Tick = """
@@ -40,8 +61,14 @@ public sealed class StagingScriptTests : IDisposable
         await stage.StandardOutput.ReadLineAsync(Cancel);
         for (var round = 0; round < 30; round++)
         {
-            var steps = Enumerable.Range(0, 8).Select(_ => Changes[random.Next(Changes.Length)].Replace("NUMBER", $"{random.Next(10_000)}")
-                .Replace("A", Paths[random.Next(Paths.Length)]).Replace("B", Paths[random.Next(Paths.Length)]));
+            var steps = Enumerable
+                .Range(0, 8)
+                .Select(_ =>
+                    Changes[random.Next(Changes.Length)]
+                        .Replace("NUMBER", $"{random.Next(10_000)}")
+                        .Replace("A", Paths[random.Next(Paths.Length)])
+                        .Replace("B", Paths[random.Next(Paths.Length)])
+                );
             var since = await RunAsync("source/data", $"exec 2>/dev/null\n{string.Join('\n', steps)}\n{Tick}");
             var isFrozen = random.Next(2) == 0;
             await PassAsync(stage, isFrozen, since);
@@ -53,15 +80,25 @@ public sealed class StagingScriptTests : IDisposable
     [Fact]
     public async Task A_frozen_pass_copies_only_what_has_changed_or_was_copied_in_part_and_keeps_holes()
     {
-        Assert.SkipUnless(await RunAsync("", $"set -- .; {VolumeScripts.Flush} && echo yes") == "yes\n", "It needs ext4, XFS or Btrfs.");
+        Assert.SkipUnless(
+            await RunAsync("", $"set -- .; {VolumeScripts.Flush} && echo yes") == "yes\n",
+            "It needs ext4, XFS or Btrfs."
+        );
         using var stage = StartStage();
         await stage.StandardOutput.ReadLineAsync(Cancel);
-        await PassAsync(stage, isFrozen: false, await RunAsync("source/data", $"echo 1 | tee same changed >cut; truncate -s 1G holes\n{Tick}"));
+        await PassAsync(
+            stage,
+            isFrozen: false,
+            await RunAsync("source/data", $"echo 1 | tee same changed >cut; truncate -s 1G holes\n{Tick}")
+        );
         var before = await RunAsync("copy/data", "stat -c %.9Z same; : >cut");
 
         await PassAsync(stage, isFrozen: true, await RunAsync("source/data", $"echo 2 >changed\n{Tick}"));
 
-        Assert.Equal($"{before}1\n2\n1\n0\n", await RunAsync("copy/data", "stat -c %.9Z same; cat same changed cut; stat -c %b holes"));
+        Assert.Equal(
+            $"{before}1\n2\n1\n0\n",
+            await RunAsync("copy/data", "stat -c %.9Z same; cat same changed cut; stat -c %b holes")
+        );
     }
 
     // .NET can't delete a name that is not UTF-8.
@@ -90,11 +127,14 @@ public sealed class StagingScriptTests : IDisposable
         return await shell.StandardOutput.ReadToEndAsync(Cancel);
     }
 
-    private Process Start(string folder, string[] command) => Process.Start(new ProcessStartInfo(command[0], command[1..])
-    {
-        WorkingDirectory = Path.Combine(_folder, folder),
-        Environment = { ["SOURCE"] = Path.Combine(_folder, "source") },
-        RedirectStandardInput = true,
-        RedirectStandardOutput = true,
-    })!;
+    private Process Start(string folder, string[] command) =>
+        Process.Start(
+            new ProcessStartInfo(command[0], command[1..])
+            {
+                WorkingDirectory = Path.Combine(_folder, folder),
+                Environment = { ["SOURCE"] = Path.Combine(_folder, "source") },
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
 }

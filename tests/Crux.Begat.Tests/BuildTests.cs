@@ -37,7 +37,12 @@ public sealed class BuildTests : IDisposable
         File.Delete(In("all"));
         Write("out/run", "edited");
         Assert.Equal("Current Current Fetched", await BuildAsync(Chain));
-        Assert.All([In("all"), In("out/run")], path => Assert.Equal(("AB", true), (File.ReadAllText(path), File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))));
+        Assert.All([In("all"), In("out/run")], path =>
+            Assert.Equal(
+                ("AB", true),
+                (File.ReadAllText(path), File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))
+            )
+        );
 
         File.Delete(In("a.up"));
         Array.ForEach(Directory.GetFiles(In(".begat/v1/files")), path => File.WriteAllText(path, "damaged"));
@@ -52,15 +57,20 @@ public sealed class BuildTests : IDisposable
     {
         Assert.SkipUnless(RuntimeInformation.OSArchitecture == Architecture.X64, "The processor is part of a key.");
         Write("a b.txt", "é");
-        await BuildAsync("""
+        await BuildAsync(
+            """
             build "x" "y" from "a b.txt" {
               env B = "2"
               env A = "1"
               pass "HOME"
               run "cat ${in} > ${out.first}; touch y"
             }
-            """);
-        Assert.Equal("37175d9e45542b708d4fa30af32568870c176e36fec4675974719f3063000a16", File.ReadAllText(In(".begat/v1/history")).Split('\0')[1]);
+            """
+        );
+        Assert.Equal(
+            "37175d9e45542b708d4fa30af32568870c176e36fec4675974719f3063000a16",
+            File.ReadAllText(In(".begat/v1/history")).Split('\0')[1]
+        );
     }
 
     [Fact]
@@ -107,7 +117,10 @@ public sealed class BuildTests : IDisposable
     public async Task A_failed_recipe_leaves_no_output_and_no_record(string recipe, bool inBubblewrap, string message)
     {
         Write("other", "not declared");
-        var results = await RunAsync($"build \"a\" {{ run \"{recipe.Replace("ROOT", _root)}\" }}\nbuild \"z\" from \"a\" {{ run \"touch z\" }}", inBubblewrap: inBubblewrap);
+        var results = await RunAsync(
+            $"build \"a\" {{ run \"{recipe.Replace("ROOT", _root)}\" }}\nbuild \"z\" from \"a\" {{ run \"touch z\" }}",
+            inBubblewrap: inBubblewrap
+        );
         Assert.Equal([StepState.Failed, StepState.Skipped], results.Select(result => result.State));
         Assert.Contains(message, results[0].Reason + results[0].Output);
         AssertOnly("other");
@@ -119,8 +132,14 @@ public sealed class BuildTests : IDisposable
     public async Task An_interrupted_recipe_leaves_no_output_and_no_record(bool inBubblewrap)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var build = RunAsync("build \"a\" { run \"echo half > a; sleep 600\" }", inBubblewrap: inBubblewrap, stop: stop);
-        SpinWait.SpinUntil(() => build.IsCompleted || Directory.GetFiles(_root, "a", SearchOption.AllDirectories).Length > 0);
+        var build = RunAsync(
+            "build \"a\" { run \"echo half > a; sleep 600\" }",
+            inBubblewrap: inBubblewrap,
+            stop: stop
+        );
+        SpinWait.SpinUntil(() =>
+            build.IsCompleted || Directory.GetFiles(_root, "a", SearchOption.AllDirectories).Length > 0
+        );
         Assert.Contains("Another build", Assert.Throws<BuildException>(() => new Workspace(_root)).Message);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => build);
@@ -144,7 +163,10 @@ public sealed class BuildTests : IDisposable
     {
         Write(source, "keep");
         Assert.Equal("Built", await BuildAsync("""build "a" "gen/" { run "touch a gen/a" }"""));
-        Assert.Equal(("Failed", "keep"), (await BuildAsync("""build "a" "src/" { run "touch a src/a" }"""), File.ReadAllText(In(source))));
+        Assert.Equal(
+            ("Failed", "keep"),
+            (await BuildAsync("""build "a" "src/" { run "touch a src/a" }"""), File.ReadAllText(In(source)))
+        );
         Assert.Equal("Built", await BuildAsync("""build "gen/" { run "true" }"""));
         Assert.Empty(Directory.GetFiles(In("gen")));
     }
@@ -159,7 +181,12 @@ public sealed class BuildTests : IDisposable
             """;
         Write("a.txt", "a");
         Assert.Equal(("Built Built", "Current Current"), (await BuildAsync(Rules), await BuildAsync(Rules)));
-        Assert.Contains("only wildcards", (await Assert.ThrowsAsync<BuildException>(() => BuildAsync(Rules.Replace("*.txt", "[ab].txt")))).Errors[0].Message);
+        Assert.Contains(
+            "only wildcards",
+            (await Assert.ThrowsAsync<BuildException>(() => BuildAsync(Rules.Replace("*.txt", "[ab].txt"))))
+                .Errors[0]
+                .Message
+        );
     }
 
     [Fact]
@@ -175,8 +202,14 @@ public sealed class BuildTests : IDisposable
         foreach (var version in new[] { "1", "2" })
         {
             Write("bin/cat", $"echo {version}");
-            File.SetUnixFileMode(In("bin/cat"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            await RunAsync($"build \"a\" {{\nenv PATH = \"{In("bin")}\"\ntool \"cat\"\nrun \"cat > a\"\n}}", inBubblewrap: false);
+            File.SetUnixFileMode(
+                In("bin/cat"),
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+            );
+            await RunAsync(
+                $"build \"a\" {{\nenv PATH = \"{In("bin")}\"\ntool \"cat\"\nrun \"cat > a\"\n}}",
+                inBubblewrap: false
+            );
             Assert.Equal(version + "\n", File.ReadAllText(In("a")));
         }
     }
@@ -190,24 +223,44 @@ public sealed class BuildTests : IDisposable
         using var shell = Process.Start("sh", ["-ec", $"cd {_root}; odd=$(printf 'caf\\351'); {script}"]);
         await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
 
-        var problem = await Assert.ThrowsAsync<BuildException>(() => RunAsync("build \"all\" from glob(\"src/**/*.c\") { run \"touch all\" }"));
+        var problem = await Assert.ThrowsAsync<BuildException>(() =>
+            RunAsync("build \"all\" from glob(\"src/**/*.c\") { run \"touch all\" }")
+        );
         Assert.Contains("not valid UTF-8", problem.Message, StringComparison.Ordinal);
-        Assert.Equal("Built", await BuildAsync("build \"all\" from glob(\"src/**/*.c\", \"!src/caf*\") { run \"touch all\" }"));
+        Assert.Equal(
+            "Built",
+            await BuildAsync("build \"all\" from glob(\"src/**/*.c\", \"!src/caf*\") { run \"touch all\" }")
+        );
     }
 
     [Theory]
     [InlineData("touch $odd; mkdir d$odd; touch d$odd/a", StepState.Built)]
     [InlineData("touch out/$odd", StepState.Failed)]
     [InlineData("ln -s $odd out/link", StepState.Failed)]
-    public async Task A_name_that_is_not_UTF8_fails_a_step_only_in_its_output_and_never_the_next_build(string script, StepState state)
+    public async Task A_name_that_is_not_UTF8_fails_a_step_only_in_its_output_and_never_the_next_build(
+        string script,
+        StepState state
+    )
     {
-        var result = Assert.Single(await RunAsync($"build \"out/\" {{ run \"mkdir -p out; odd=$(printf 'caf\\\\351'); {script}\" }}"));
+        var result = Assert.Single(
+            await RunAsync($"build \"out/\" {{ run \"mkdir -p out; odd=$(printf 'caf\\\\351'); {script}\" }}")
+        );
 
-        Assert.Equal((state, state == StepState.Failed), (result.State, result.Reason.Contains("not valid UTF-8", StringComparison.Ordinal)));
+        Assert.Equal(
+            (state, state == StepState.Failed),
+            (result.State, result.Reason.Contains("not valid UTF-8", StringComparison.Ordinal))
+        );
         Assert.Equal("Built", await BuildAsync("build \"next\" { run \"touch next\" }"));
     }
 
-    private void AssertOnly(params string[] names) => Assert.Equal(names, Directory.GetFiles(_root, "*", SearchOption.AllDirectories).Select(Path.GetFileName).Except(["lock", ".gitignore"]));
+    private void AssertOnly(params string[] names) =>
+        Assert.Equal(
+            names,
+            Directory
+                .GetFiles(_root, "*", SearchOption.AllDirectories)
+                .Select(Path.GetFileName)
+                .Except(["lock", ".gitignore"])
+        );
 
     private string In(string name) => Path.Combine(_root, name);
 
@@ -217,12 +270,23 @@ public sealed class BuildTests : IDisposable
         File.WriteAllText(In(name), text);
     }
 
-    private async Task<string> BuildAsync(string text, bool isDryRun = false) => string.Join(' ', (await RunAsync(text, isDryRun)).Select(result => result.State));
+    private async Task<string> BuildAsync(string text, bool isDryRun = false) =>
+        string.Join(' ', (await RunAsync(text, isDryRun)).Select(result => result.State));
 
-    private async Task<List<StepResult>> RunAsync(string text, bool isDryRun = false, bool inBubblewrap = true, CancellationTokenSource? stop = null)
+    private async Task<List<StepResult>> RunAsync(
+        string text,
+        bool isDryRun = false,
+        bool inBubblewrap = true,
+        CancellationTokenSource? stop = null
+    )
     {
         using var files = new Workspace(_root);
         var options = new BuildOptions(new Sandbox(_root, inBubblewrap).RunAsync) { IsDryRun = isDryRun };
-        return await Builder.RunAsync(BuildGraph.Read(text, [], files.Glob, files.Exists), files, options, stop?.Token ?? TestContext.Current.CancellationToken);
+        return await Builder.RunAsync(
+            BuildGraph.Read(text, [], files.Glob, files.Exists),
+            files,
+            options,
+            stop?.Token ?? TestContext.Current.CancellationToken
+        );
     }
 }

@@ -28,7 +28,10 @@ public sealed class RuleTests
     public void Variables_globs_and_patterns_give_steps_in_order(string start, string lineEnd)
     {
         var steps = Read(start + Sample.Replace("\n", lineEnd)).Steps;
-        Assert.Equal(["obj/100%.o obj/100%.d", "obj/a.o obj/a.d", "out/"], steps.Select(step => string.Join(' ', step.Outputs)));
+        Assert.Equal(
+            ["obj/100%.o obj/100%.d", "obj/a.o obj/a.d", "out/"],
+            steps.Select(step => string.Join(' ', step.Outputs))
+        );
         Assert.Contains("cc -O2 \"${1}\" -c src/a.c -o obj/a.o ${HOME}", steps[1].Script);
         Assert.Equal(("-DNAME=\"a b\"", "app1"), (steps[1].Arguments.Single(), steps[2].PublishAs));
     }
@@ -37,7 +40,11 @@ public sealed class RuleTests
     [InlineData("build 'a' from 'b' R\nbuild 'b' from 'a' R", 1, "a -> b -> a")]
     [InlineData("build 'a' R\nbuild 'b' from 'a' 'c' R", 2, "no file 'c'")]
     [InlineData("build 'a' R\nbuild 'b' './a' R", 2, "line 1 already builds 'a'")]
-    [InlineData("build '%.o' from '%.c' R\nbuild 'src/%.o' from 'src/%.c' R\ndefault 'src/a.o'", 2, "line 1 already builds")]
+    [InlineData(
+        "build '%.o' from '%.c' R\nbuild 'src/%.o' from 'src/%.c' R\ndefault 'src/a.o'",
+        2,
+        "line 1 already builds"
+    )]
     [InlineData("build 'a/' R\nbuild 'a/b' R", 2, "line 1 already builds")]
     [InlineData("build 'a/../../b' R", 1, "not a file of the project")]
     [InlineData("build './' R", 1, "not a file of the project")]
@@ -46,7 +53,9 @@ public sealed class RuleTests
     [InlineData("build 'a'", 1, "no recipe")]
     public void A_mistake_is_an_error_with_its_line(string text, int line, string message)
     {
-        var error = Assert.Single(Assert.Throws<BuildException>(() => Read(text.Replace("R", "{ run 'true' }").Replace('\'', '"'))).Errors);
+        var error = Assert.Single(
+            Assert.Throws<BuildException>(() => Read(text.Replace("R", "{ run 'true' }").Replace('\'', '"'))).Errors
+        );
         Assert.Equal(line, error.Line);
         Assert.Contains(message, error.Message + error.Suggestion);
     }
@@ -54,7 +63,13 @@ public sealed class RuleTests
     [Fact]
     public void Values_that_double_and_endless_chains_are_refused()
     {
-        string ErrorOf(string first, Func<int, string> line) => Assert.Throws<BuildException>(() => Read(string.Join('\n', Enumerable.Range(1, 1_100).Select(line).Prepend(first)))).Errors[0].Message;
+        string ErrorOf(string first, Func<int, string> line) =>
+            Assert
+                .Throws<BuildException>(() =>
+                    Read(string.Join('\n', Enumerable.Range(1, 1_100).Select(line).Prepend(first)))
+                )
+                .Errors[0]
+                .Message;
         Assert.Contains("words and files", ErrorOf("let v0 = \"a\"", i => $"let v{i} = v{i - 1} v{i - 1}"));
         Assert.Contains("characters", ErrorOf("let v0 = \"a\"", i => $"let v{i} = \"${{v{i - 1}}}${{v{i - 1}}}\""));
         Assert.Contains("one chain", ErrorOf("", i => $"build \"{i}\" from \"{i - 1}\" {{ run \"true\" }}"));
@@ -75,7 +90,9 @@ public sealed class RuleTests
             }
             try
             {
-                Assert.All(Read(text).Steps.SelectMany(step => step.Outputs), name => Assert.StartsWith("/project/", Path.GetFullPath(name, "/project")));
+                Assert.All(Read(text).Steps.SelectMany(step => step.Outputs), name =>
+                    Assert.StartsWith("/project/", Path.GetFullPath(name, "/project"))
+                );
                 accepted++;
             }
             catch (BuildException refused)

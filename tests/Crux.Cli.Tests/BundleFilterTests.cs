@@ -14,7 +14,17 @@ public sealed class BundleFilterTests
     [InlineData("web1_0 at 10.0.0.1:2000 changed: ")]
     public void What_a_program_wrote_is_removed_and_the_cause_stays(string cause)
     {
-        var answer = new JsonArray(new JsonObject { ["reason"] = $"{cause}login: hunter2\nfailed", ["lastOutput"] = "hunter2", ["restarts"] = 2 });
-        Assert.Equal($$"""[{"reason":"{{cause}}[removed]","restarts":2}]""", BundleFilter.Clean(answer)!.ToJsonString());
+        var answer = new JsonArray(
+            new JsonObject
+            {
+                ["reason"] = $"{cause}login: hunter2\nfailed",
+                ["lastOutput"] = "hunter2",
+                ["restarts"] = 2,
+            }
+        );
+        Assert.Equal(
+            $$"""[{"reason":"{{cause}}[removed]","restarts":2}]""",
+            BundleFilter.Clean(answer)!.ToJsonString()
+        );
     }
 }

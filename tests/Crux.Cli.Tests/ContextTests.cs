@@ -16,7 +16,9 @@ public sealed class ContextTests : IDisposable
     {
         await using var node = await StaticNode.StartAsync();
         var key = node.WriteKey();
-        await RunAsync($"context add prod --host 127.0.0.1:1 --operator-key {Path.GetRelativePath(".", key)} --horde shop");
+        await RunAsync(
+            $"context add prod --host 127.0.0.1:1 --operator-key {Path.GetRelativePath(".", key)} --horde shop"
+        );
         await RunAsync($"context add lab --socket {node.Socket}");
         Assert.Equal(ExitCode.No, (await RunAsync("context show")).Code);
         Assert.Contains("--replace", (await RunAsync("context add lab --socket other")).Error);
@@ -24,8 +26,14 @@ public sealed class ContextTests : IDisposable
 
         await RunAsync("context use prod");
 
-        Assert.Matches($@"lab +{node.Socket} +- +-\nprod \* +127.0.0.1:1 +shop +{key}\n", (await RunAsync("context list")).Out);
-        Assert.Equal(key, (await RunAsync("context show --json")).Json.GetProperty("context").GetProperty("operatorKey").GetString());
+        Assert.Matches(
+            $@"lab +{node.Socket} +- +-\nprod \* +127.0.0.1:1 +shop +{key}\n",
+            (await RunAsync("context list")).Out
+        );
+        Assert.Equal(
+            key,
+            (await RunAsync("context show --json")).Json.GetProperty("context").GetProperty("operatorKey").GetString()
+        );
         Assert.DoesNotContain(File.ReadAllLines(key)[1], File.ReadAllText(Stored));
         Assert.Contains("No context is current.", (await RunAsync("context remove prod")).Out);
         Assert.Equal(1, (await RunAsync("context list --json")).Json.GetProperty("contexts").GetArrayLength());
@@ -52,13 +60,20 @@ public sealed class ContextTests : IDisposable
     [InlineData(" --context named", "CRUX__HOST", "named")]
     [InlineData(" --socket HOME/flag.sock", "", "flag")]
     [InlineData(" --context named --socket HOME/flag.sock", "CRUX__SOCKET", "flag")]
-    public async Task Options_beat_a_named_context_which_beats_variables_which_beat_the_current_context(string options, string variable, string winner)
+    public async Task Options_beat_a_named_context_which_beats_variables_which_beat_the_current_context(
+        string options,
+        string variable,
+        string winner
+    )
     {
         await RunAsync($"context add current --socket {_home.At("current.sock")}");
         await RunAsync($"context add named --socket {_home.At("named.sock")}");
         await RunAsync("context use current");
 
-        var run = await RunAsync($"members{options.Replace("HOME", _home.Path)}", (variable, _home.At("variable.sock")));
+        var run = await RunAsync(
+            $"members{options.Replace("HOME", _home.Path)}",
+            (variable, _home.At("variable.sock"))
+        );
 
         Assert.Contains($"{winner}.sock", run.Error);
     }
@@ -83,7 +98,9 @@ public sealed class ContextTests : IDisposable
         await RunAsync($"context add lab --socket {node.Socket} --operator-key {node.WriteKey()}");
         await RunAsync("context use lab");
 
-        var change = await RunAsync($"operator add ann --role view --key {await MakePublicKeyAsync()} --json --timeout 60s");
+        var change = await RunAsync(
+            $"operator add ann --role view --key {await MakePublicKeyAsync()} --json --timeout 60s"
+        );
         var question = await RunAsync("members --timeout 60s");
 
         Assert.Equal("ann", change.Json.GetProperty("name").GetString());
@@ -94,7 +111,9 @@ public sealed class ContextTests : IDisposable
     [Fact]
     public async Task Commands_at_the_same_time_lose_no_context()
     {
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(number => Task.Run(() => RunAsync($"context add c{number} --socket s"))));
+        await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(number => Task.Run(() => RunAsync($"context add c{number} --socket s")))
+        );
         Assert.Equal(8, new ContextStore(TerminalWith()).Read().Contexts.Count);
     }
 
@@ -119,7 +138,11 @@ public sealed class ContextTests : IDisposable
     public async Task A_file_that_an_editor_has_saved_reads_like_a_clean_one()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Stored)!);
-        File.WriteAllText(Stored, "{\"version\": 1, // mine\r\n\"Contexts\": [{\"name\": \"a\", \"Socket\": \"/s\"},],\r\n}", new UTF8Encoding(true));
+        File.WriteAllText(
+            Stored,
+            "{\"version\": 1, // mine\r\n\"Contexts\": [{\"name\": \"a\", \"Socket\": \"/s\"},],\r\n}",
+            new UTF8Encoding(true)
+        );
         Assert.Contains("/s", (await RunAsync("context show a")).Out);
     }
 
@@ -133,7 +156,13 @@ public sealed class ContextTests : IDisposable
         variables.Append((Name: "HOME", Value: _home.Path)).ToDictionary(it => it.Name, it => it.Value);
 
     private Terminal TerminalWith(params (string, string)[] variables) =>
-        new() { Out = TextWriter.Null, Error = TextWriter.Null, Variable = EnvironmentWith(variables).GetValueOrDefault };
+        new()
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            Variable = EnvironmentWith(variables).GetValueOrDefault,
+        };
 
-    private Task<Transcript> RunAsync(string line, params (string, string)[] variables) => Transcript.OfAsync(line.Split(' '), EnvironmentWith(variables));
+    private Task<Transcript> RunAsync(string line, params (string, string)[] variables) =>
+        Transcript.OfAsync(line.Split(' '), EnvironmentWith(variables));
 }

@@ -30,7 +30,18 @@ public sealed class ImageArchiveTests : IDisposable
         var referrer = Absent(1, null);
         referrer["annotations"] = new JsonObject { ["io.containerd.manifest.subject"] = image.Digest };
         var nested = Index(Index(Entry(image, null), Absent(2, "unknown/unknown"), attestation.DeepClone()));
-        Assert.Equal(image.Id, await LoadAsync(null, Tagged(nested, "app:1"), Tagged(nested, "app:latest"), referrer, attestation, signature, artifact));
+        Assert.Equal(
+            image.Id,
+            await LoadAsync(
+                null,
+                Tagged(nested, "app:1"),
+                Tagged(nested, "app:latest"),
+                referrer,
+                attestation,
+                signature,
+                artifact
+            )
+        );
     }
 
     [Fact]
@@ -38,19 +49,40 @@ public sealed class ImageArchiveTests : IDisposable
     {
         var (pulled, cut) = (Image("pulled", "s390x"), Image("cut", "riscv64"));
         File.Delete(cut.Files[^1]);
-        var index = Tagged(Index(Absent(1, $"linux/{Own}"), Entry(cut, "linux/riscv64"), Entry(pulled, "linux/s390x")), "app:1");
+        var index = Tagged(
+            Index(Absent(1, $"linux/{Own}"), Entry(cut, "linux/riscv64"), Entry(pulled, "linux/s390x")),
+            "app:1"
+        );
         Assert.Equal(pulled.Id, await LoadAsync(null, index));
-        Assert.Matches($"lacks its manifest .* It holds linux/s390x. Run 'docker pull --platform linux/{Own}'", await LoadAsync(Own, index));
+        Assert.Matches(
+            $"lacks its manifest .* It holds linux/s390x. Run 'docker pull --platform linux/{Own}'",
+            await LoadAsync(Own, index)
+        );
         Assert.Matches("for riscv64, but lacks its file .* It holds linux/s390x", await LoadAsync("riscv64", index));
         Assert.Equal("It has no image for Linux on ppc64le. It holds linux/s390x.", await LoadAsync("ppc64le", index));
 
         var (own, other) = (Image("own", Own), Image("other", Own));
-        var variants = Tagged(Index(Entry(other, $"linux/{Own}/v9"), Entry(pulled, "linux/s390x"), Entry(own, $"linux/{Own}")), "app:1");
+        var variants = Tagged(
+            Index(Entry(other, $"linux/{Own}/v9"), Entry(pulled, "linux/s390x"), Entry(own, $"linux/{Own}")),
+            "app:1"
+        );
         Assert.Equal(own.Id, await LoadAsync(null, variants));
         Assert.Equal(pulled.Id, await LoadAsync("s390x", variants));
-        Assert.StartsWith("It holds 2 images: db:1, app:1.", await LoadAsync(null, index, Tagged(Entry(own, null), "db:1")), StringComparison.Ordinal);
-        Assert.StartsWith("It holds 2 images.", await LoadAsync(null, Entry(own, null), Entry(other, null)), StringComparison.Ordinal);
-        Assert.Contains("8 levels", await LoadAsync(null, Enumerable.Range(0, 9).Aggregate(Entry(own, null), (inner, _) => Index(inner))), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "It holds 2 images: db:1, app:1.",
+            await LoadAsync(null, index, Tagged(Entry(own, null), "db:1")),
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "It holds 2 images.",
+            await LoadAsync(null, Entry(own, null), Entry(other, null)),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "8 levels",
+            await LoadAsync(null, Enumerable.Range(0, 9).Aggregate(Entry(own, null), (inner, _) => Index(inner))),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -59,8 +91,12 @@ public sealed class ImageArchiveTests : IDisposable
     public async Task Layers_and_archives_may_be_compressed_with_zstd(string format)
     {
         Image("app", Own);
-        await RunAsync($"skopeo copy -q --dest-compress --dest-compress-format {format} oci:layout oci:converted; tar -C converted -c . | zstd -q >image.tar");
-        var heads = Directory.GetFiles(Path.Join(_folder.FullName, "converted/blobs/sha256")).Select(path => File.ReadAllBytes(path)[0]);
+        await RunAsync(
+            $"skopeo copy -q --dest-compress --dest-compress-format {format} oci:layout oci:converted; tar -C converted -c . | zstd -q >image.tar"
+        );
+        var heads = Directory
+            .GetFiles(Path.Join(_folder.FullName, "converted/blobs/sha256"))
+            .Select(path => File.ReadAllBytes(path)[0]);
         Assert.Equal(2, heads.Count(first => first == 0x28));
         Assert.StartsWith("sha256:", await LoadArchiveAsync(null), StringComparison.Ordinal);
     }
@@ -80,19 +116,43 @@ public sealed class ImageArchiveTests : IDisposable
     {
         JsonNode entry = new JsonObject { ["digest"] = digest };
         if (platform?.Split('/') is { } parts)
-            entry["platform"] = new JsonObject { ["os"] = parts[0], ["architecture"] = parts[1], ["variant"] = parts.ElementAtOrDefault(2) };
+            entry["platform"] = new JsonObject
+            {
+                ["os"] = parts[0],
+                ["architecture"] = parts[1],
+                ["variant"] = parts.ElementAtOrDefault(2),
+            };
         return entry;
     }
 
     private static string IndexText(JsonNode[] entries) =>
-        new JsonObject { ["schemaVersion"] = 2, ["manifests"] = new JsonArray([.. entries.Select(entry => entry.DeepClone())]) }.ToJsonString();
+        new JsonObject
+        {
+            ["schemaVersion"] = 2,
+            ["manifests"] = new JsonArray([.. entries.Select(entry => entry.DeepClone())]),
+        }.ToJsonString();
 
-    private TestImage Image(string name, string architecture) => new(Layout, "{}", [[name]], architecture);
+    private TestImage Image(string name, string architecture) =>
+        new(
+            Layout,
+            "{}",
+            [
+                [name],
+            ],
+            architecture
+        );
 
     private JsonNode Index(params JsonNode[] entries) => Blob(IndexText(entries), "index");
 
     private JsonNode Manifest(JsonNode config) =>
-        Blob(new JsonObject { ["config"] = config, ["layers"] = new JsonArray(Blob("statement", "layer")) }.ToJsonString(), "manifest");
+        Blob(
+            new JsonObject
+            {
+                ["config"] = config,
+                ["layers"] = new JsonArray(Blob("statement", "layer")),
+            }.ToJsonString(),
+            "manifest"
+        );
 
     private JsonNode Blob(string text, string kind)
     {
@@ -105,7 +165,9 @@ public sealed class ImageArchiveTests : IDisposable
 
     private async Task RunAsync(string script)
     {
-        using var shell = Process.Start(new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _folder.FullName })!;
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _folder.FullName }
+        )!;
         await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(0, shell.ExitCode);
     }
@@ -113,18 +175,34 @@ public sealed class ImageArchiveTests : IDisposable
     /// <summary>The id of the image that is chosen, or the error.</summary>
     private async Task<string> LoadAsync(string? arch, params JsonNode[] entries)
     {
-        await File.WriteAllTextAsync(Path.Join(Layout, "index.json"), IndexText(entries), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Join(Layout, "index.json"),
+            IndexText(entries),
+            TestContext.Current.CancellationToken
+        );
         await RunAsync("tar -C layout -cf image.tar blobs index.json oci-layout");
         return await LoadArchiveAsync(arch);
     }
 
     private async Task<string> LoadArchiveAsync(string? arch)
     {
-        using var progress = new ProgressLine(new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, Variable = _ => null });
+        using var progress = new ProgressLine(
+            new Terminal
+            {
+                Out = TextWriter.Null,
+                Error = TextWriter.Null,
+                Variable = _ => null,
+            }
+        );
         using var image = new LocalImage();
         try
         {
-            await image.LoadAsync(Path.Join(_folder.FullName, "image.tar"), arch, progress, TestContext.Current.CancellationToken);
+            await image.LoadAsync(
+                Path.Join(_folder.FullName, "image.tar"),
+                arch,
+                progress,
+                TestContext.Current.CancellationToken
+            );
             return image.Record.Checksum;
         }
         catch (InvalidDataException problem)

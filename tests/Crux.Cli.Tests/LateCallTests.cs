@@ -10,7 +10,11 @@ public sealed class LateCallTests(HordeFlock flock) : IClassFixture<HordeFlock>
     [Fact]
     public async Task The_question_for_the_authority_gets_the_whole_timeout_whenever_it_is_asked()
     {
-        var (cancel, timeout, recorder) = (TestContext.Current.CancellationToken, TimeSpan.FromSeconds(90), new DeadlineRecorder());
+        var (cancel, timeout, recorder) = (
+            TestContext.Current.CancellationToken,
+            TimeSpan.FromSeconds(90),
+            new DeadlineRecorder()
+        );
         using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, timeout, cancel, recorder);
         var askedAt = DateTime.UtcNow;
         await node.GetAuthorityAsync(cancel);
@@ -22,7 +26,10 @@ public sealed class LateCallTests(HordeFlock flock) : IClassFixture<HordeFlock>
         public DateTime? Deadline { get; private set; }
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
-            TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+            TRequest request,
+            ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation
+        )
         {
             Deadline = context.Options.Deadline;
             return continuation(request, context);

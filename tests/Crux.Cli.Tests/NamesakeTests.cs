@@ -16,7 +16,9 @@ public sealed class NamesakeTests
     public async Task A_wiped_keeper_takes_its_own_place_and_a_second_live_node_of_a_name_makes_it_ambiguous()
     {
         var timing = new GroupInfoOptions { ReplaceAfter = TimeSpan.FromHours(1) };
-        await using var flock = new SystemsFlock(new SystemEntry("info", context => new GroupInfoSystem(context, timing)))
+        await using var flock = new SystemsFlock(
+            new SystemEntry("info", context => new GroupInfoSystem(context, timing))
+        )
         {
             Configure = (number, options) => options.Name = $"n{Math.Min(number, 3)}",
         };
@@ -37,8 +39,13 @@ public sealed class NamesakeTests
         await UntilAsync(flock, "shared-name", "doctor");
         string[][] commands =
         [
-            ["node", "safe-to-stop", "n3"], ["node", "drain", "n3"], ["doctor", "n3"], ["ps", "--node", "n3"], ["logs", "web1", "--node", "n3"],
-            ["health", "--node", "n3"], ["events", "--on", "n3"],
+            ["node", "safe-to-stop", "n3"],
+            ["node", "drain", "n3"],
+            ["doctor", "n3"],
+            ["ps", "--node", "n3"],
+            ["logs", "web1", "--node", "n3"],
+            ["health", "--node", "n3"],
+            ["events", "--on", "n3"],
         ];
         foreach (var command in commands)
             await UntilAsync(flock, "is ambiguous", command);
@@ -72,9 +79,21 @@ public sealed class NamesakeTests
         await crux.RunAsync("node undrain n3", "n3 was not draining");
     }
 
-    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern, params string[] command) => Eventually.HoldsAsync(Limit, async () =>
-    {
-        var run = await Transcript.OfAsync(["--socket", flock[1].SocketPath, "--timeout", "30s", .. command, "--json"]);
-        return Regex.IsMatch(run.Out + run.Error, pattern) ? null : run.Out + run.Error;
-    }, TestContext.Current.CancellationToken);
+    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern, params string[] command) =>
+        Eventually.HoldsAsync(
+            Limit,
+            async () =>
+            {
+                var run = await Transcript.OfAsync([
+                    "--socket",
+                    flock[1].SocketPath,
+                    "--timeout",
+                    "30s",
+                    .. command,
+                    "--json",
+                ]);
+                return Regex.IsMatch(run.Out + run.Error, pattern) ? null : run.Out + run.Error;
+            },
+            TestContext.Current.CancellationToken
+        );
 }

@@ -59,9 +59,20 @@ public sealed class TypedInputTests
         frozen.Bind(new UnixDomainSocketEndPoint(folder.At("frozen.sock")));
         frozen.Listen();
 
-        var run = await Transcript.OfAsync([.. line.Replace("KEY", node.WriteKey(), StringComparison.Ordinal).Split(' '), "--socket", folder.At("frozen.sock"), "--timeout", "1s", "--json"]);
+        var run = await Transcript.OfAsync([
+            .. line.Replace("KEY", node.WriteKey(), StringComparison.Ordinal).Split(' '),
+            "--socket",
+            folder.At("frozen.sock"),
+            "--timeout",
+            "1s",
+            "--json",
+        ]);
 
         Assert.Equal(ExitCode.Timeout, run.Code);
-        Assert.Contains(words, run.Json.GetProperty("error").GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            words,
+            run.Json.GetProperty("error").GetProperty("message").GetString(),
+            StringComparison.Ordinal
+        );
     }
 }

@@ -12,7 +12,8 @@ namespace Crux.Cli.Tests;
 
 public sealed class UnfinishedRestoreTests
 {
-    private const string Restore = "volume restore db1.0 --to n1", Open = "nothing resumes it";
+    private const string Restore = "volume restore db1.0 --to n1",
+        Open = "nothing resumes it";
 
     [Fact]
     public async Task A_restore_that_is_cut_off_says_what_holds_of_the_data_and_a_plain_refusal_does_not()
@@ -23,11 +24,22 @@ public sealed class UnfinishedRestoreTests
         var shell = new OperatorShell(flock);
 
         desk.Ending = ("", new(StatusCode.Unavailable, "killed"));
-        await shell.RunAsync($"{Restore} --overwrite", "The data of db1.0 may or may not be replaced", ExitCode.Unreachable);
+        await shell.RunAsync(
+            $"{Restore} --overwrite",
+            "The data of db1.0 may or may not be replaced",
+            ExitCode.Unreachable
+        );
         desk.Ending = ("Restoring 1 MiB on n1", new(StatusCode.FailedPrecondition, "The node n1 has gone away."));
-        await shell.RunAsync(Restore, $"has gone away. The restore was not confirmed, and {Open}. No data was deleted", ExitCode.Refused);
+        await shell.RunAsync(
+            Restore,
+            $"has gone away. The restore was not confirmed, and {Open}. No data was deleted",
+            ExitCode.Refused
+        );
 
-        desk.Ending = ("Restoring 1 MiB on n1", new(StatusCode.FailedPrecondition, "'restic restore' failed on n1: exit code 1."));
+        desk.Ending = (
+            "Restoring 1 MiB on n1",
+            new(StatusCode.FailedPrecondition, "'restic restore' failed on n1: exit code 1.")
+        );
         Assert.DoesNotContain(Open, (await shell.RunAsync(Restore, "exit code 1", ExitCode.Refused)).Error);
         desk.Ending = ("", new(StatusCode.FailedPrecondition, "Add --overwrite."));
         Assert.DoesNotContain(Open, (await shell.RunAsync(Restore, "Add --overwrite", ExitCode.Refused)).Error);
@@ -46,12 +58,24 @@ public sealed class UnfinishedRestoreTests
 
         public Task RunAsync(CancellationToken stopping) => Task.Delay(Timeout.InfiniteTimeSpan, stopping);
 
-        public override Task<BackupState> GetState(BackupQuery request, ServerCallContext context) => Task.FromResult(new BackupState());
+        public override Task<BackupState> GetState(BackupQuery request, ServerCallContext context) =>
+            Task.FromResult(new BackupState());
 
-        public override Task ListSnapshots(BackupQuery request, IServerStreamWriter<Snapshot> responseStream, ServerCallContext context) =>
-            responseStream.WriteAsync(new Snapshot { Id = "1a2b3c4d", Subject = request.Subject }, context.CancellationToken);
+        public override Task ListSnapshots(
+            BackupQuery request,
+            IServerStreamWriter<Snapshot> responseStream,
+            ServerCallContext context
+        ) =>
+            responseStream.WriteAsync(
+                new Snapshot { Id = "1a2b3c4d", Subject = request.Subject },
+                context.CancellationToken
+            );
 
-        public override async Task Run(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
+        public override async Task Run(
+            BackupJob request,
+            IServerStreamWriter<JobNews> responseStream,
+            ServerCallContext context
+        )
         {
             await responseStream.WriteAsync(new JobNews { Step = Ending.Step }, context.CancellationToken);
             throw new RpcException(Ending.Error);

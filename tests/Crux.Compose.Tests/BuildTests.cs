@@ -19,7 +19,8 @@ public sealed class BuildTests
 
     [Fact]
     public void Another_tag_is_pulled() =>
-        Translate("services: {web: {build: ., image: acme/shop}, old: {image: 'acme/shop:1'}}").Has("image \"acme/shop:1\"");
+        Translate("services: {web: {build: ., image: acme/shop}, old: {image: 'acme/shop:1'}}")
+            .Has("image \"acme/shop:1\"");
 
     [Theory]
     [InlineData("web: {build: ., image: acme/shop, profiles: [dev]}, worker: {image: acme/shop}", "its profile is off")]
@@ -30,7 +31,9 @@ public sealed class BuildTests
     [Fact]
     public void A_dockerfile_can_start_from_the_build_of_a_dependency()
     {
-        var builds = Translate("services: {web: {build: web, depends_on: [base]}, base: {build: base, image: acme/base}}").Builds;
+        var builds = Translate(
+            "services: {web: {build: web, depends_on: [base]}, base: {build: base, image: acme/base}}"
+        ).Builds;
 
         var first = builds.MinBy(build => build.Depth)!;
         Assert.Equal("base", first.Service);

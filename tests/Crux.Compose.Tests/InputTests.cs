@@ -31,8 +31,39 @@ public sealed class InputTests
 
     private static readonly string[] Pieces =
     [
-        "\"", "\\", "\n", "\r", "}", "{", "\n}\nrun evil1 {\n", "#", "$", "${", "${secret.x}", "$${", " ", "'", ":", "=", "-", "/", "..", "a", "1", "é", "\u2028", "\t",
-        "&a ", "*a", "<<: ", "[", "]", ",", "!reset ", "~", "\0",
+        "\"",
+        "\\",
+        "\n",
+        "\r",
+        "}",
+        "{",
+        "\n}\nrun evil1 {\n",
+        "#",
+        "$",
+        "${",
+        "${secret.x}",
+        "$${",
+        " ",
+        "'",
+        ":",
+        "=",
+        "-",
+        "/",
+        "..",
+        "a",
+        "1",
+        "é",
+        "\u2028",
+        "\t",
+        "&a ",
+        "*a",
+        "<<: ",
+        "[",
+        "]",
+        ",",
+        "!reset ",
+        "~",
+        "\0",
     ];
 
     [Theory]
@@ -43,7 +74,9 @@ public sealed class InputTests
     public void A_byte_order_mark_line_ends_and_spacing_change_nothing(string name, string lineEnd, string space)
     {
         var (files, encoding) = (new MemoryFiles(""), Encoding.GetEncoding(name));
-        var compose = Compose.Replace("  ", $"  {space}", StringComparison.Ordinal).Replace(": ", $": {space}", StringComparison.Ordinal);
+        var compose = Compose
+            .Replace("  ", $"  {space}", StringComparison.Ordinal)
+            .Replace(": ", $": {space}", StringComparison.Ordinal);
         var variables = Variables.Replace("=", $"{space}={space}", StringComparison.Ordinal);
         files.Write("compose.yaml", [.. encoding.Preamble, .. encoding.GetBytes(compose.ReplaceLineEndings(lineEnd))]);
         files.Write(".env", [.. encoding.Preamble, .. encoding.GetBytes(variables.ReplaceLineEndings(lineEnd))]);
@@ -56,14 +89,19 @@ public sealed class InputTests
     [Fact]
     public void A_project_beyond_a_limit_is_refused()
     {
-        var aliases = string.Concat(Enumerable.Range(1, 20).Select(n => $"x-{n}: &a{n} [{string.Join(", ", Enumerable.Repeat($"*a{n - 1}", 9))}]\n"));
+        var aliases = string.Concat(
+            Enumerable
+                .Range(1, 20)
+                .Select(n => $"x-{n}: &a{n} [{string.Join(", ", Enumerable.Repeat($"*a{n - 1}", 9))}]\n")
+        );
         var doubling = string.Concat(Enumerable.Range(1, 60).Select(n => $"V{n}=${{V{n - 1}}}${{V{n - 1}}}\n"));
 
         Translate($"x-0: &a0 x\n{aliases}").Says(MessageKind.Error, "more than 200000 values");
         Translate(Compose, (".env", $"V0=x\n{doubling}")).Says(MessageKind.Error, "more than 16 MiB");
         Translate($"a: {new string('[', 100_000)}").Says(MessageKind.Error, "nest more than 32");
         Translate($"#{new string('x', 1 << 20)}").Says(MessageKind.Error, "larger than 1 MiB");
-        TranslateWeb($"user: '{string.Concat(Enumerable.Repeat("${A:-", 5_000))}{new string('}', 5_000)}'").Says(MessageKind.Error, "nest more than 32");
+        TranslateWeb($"user: '{string.Concat(Enumerable.Repeat("${A:-", 5_000))}{new string('}', 5_000)}'")
+            .Says(MessageKind.Error, "nest more than 32");
         Translate("include: [compose.yaml]").Says(MessageKind.Error, "leads back to itself");
         Translate("services: {a: {extends: b}, b: {extends: a}}").Says(MessageKind.Error, "leads back to itself");
     }
@@ -76,10 +114,15 @@ public sealed class InputTests
         {
             var text = "x" + RandomText(random).Replace("\0", "", StringComparison.Ordinal);
             var quoted = Quote(text);
-            var program = Assert.Single(KhanList.Read(TranslateWeb($"environment: {{A: {quoted}}}\ncommand: [{quoted}]").Text).Services).Program;
+            var program = Assert
+                .Single(KhanList.Read(TranslateWeb($"environment: {{A: {quoted}}}\ncommand: [{quoted}]").Text).Services)
+                .Program;
 
             Assert.Equal([(text, false)], Assert.Single(program.Arguments).Parts);
-            Assert.True(text.Contains("secret", StringComparison.Ordinal) || Assert.Single(program.Environment).Value.Parts.SequenceEqual([(text, false)]));
+            Assert.True(
+                text.Contains("secret", StringComparison.Ordinal)
+                    || Assert.Single(program.Environment).Value.Parts.SequenceEqual([(text, false)])
+            );
         }
     }
 
@@ -88,8 +131,23 @@ public sealed class InputTests
     {
         string[] keys =
         [
-            "x-crux: [@]", "user: @", "hostname: @", "container_name: @", "volumes: [@]", "labels: {@: @}", "environment: {@: a}", "cap_add: [@]", "stop_signal: @",
-            "deploy: {placement: {constraints: [@]}}", "ulimits: {@: 1}", "extra_hosts: [@]", "security_opt: [@]", "build: @", "ports: [@]", "tmpfs: @", "@: a",
+            "x-crux: [@]",
+            "user: @",
+            "hostname: @",
+            "container_name: @",
+            "volumes: [@]",
+            "labels: {@: @}",
+            "environment: {@: a}",
+            "cap_add: [@]",
+            "stop_signal: @",
+            "deploy: {placement: {constraints: [@]}}",
+            "ulimits: {@: 1}",
+            "extra_hosts: [@]",
+            "security_opt: [@]",
+            "build: @",
+            "ports: [@]",
+            "tmpfs: @",
+            "@: a",
         ];
         string[] starts = ["", "env A = \"a\" ", "where all ", "./a:/", "node.labels.a==", "a="];
         var random = new Random(107);
@@ -98,7 +156,10 @@ public sealed class InputTests
             var value = Quote(starts[random.Next(starts.Length)] + RandomText(random));
             var translation = TranslateWeb(keys[round % keys.Length].Replace("@", value, StringComparison.Ordinal));
 
-            Assert.Equal(translation.HasErrors ? [] : ["shop-web"], KhanList.Read(translation.Text).Services.Select(service => service.Name));
+            Assert.Equal(
+                translation.HasErrors ? [] : ["shop-web"],
+                KhanList.Read(translation.Text).Services.Select(service => service.Name)
+            );
         }
     }
 
@@ -108,7 +169,10 @@ public sealed class InputTests
         var random = new Random(108);
         for (var round = 0; round < 3_000; round++)
         {
-            var translation = round % 4 == 0 ? Translate(Compose, (".env", Damaged(Variables))) : Translate(Damaged(Compose), (".env", Variables));
+            var translation =
+                round % 4 == 0
+                    ? Translate(Compose, (".env", Damaged(Variables)))
+                    : Translate(Damaged(Compose), (".env", Variables));
 
             Assert.True(translation.HasErrors || KhanList.Read(translation.Text).Services.Count > 0);
         }
@@ -116,11 +180,13 @@ public sealed class InputTests
         string Damaged(string text)
         {
             var at = random.Next(text.Length);
-            return text.Remove(at, Math.Min(random.Next(12), text.Length - at)).Insert(at, Pieces[random.Next(Pieces.Length)]);
+            return text.Remove(at, Math.Min(random.Next(12), text.Length - at))
+                .Insert(at, Pieces[random.Next(Pieces.Length)]);
         }
     }
 
     private static string RandomText(Random random) => string.Concat(random.GetItems(Pieces, random.Next(6)));
 
-    private static string Quote(string text) => JsonSerializer.Serialize(text.Replace("$", "$$", StringComparison.Ordinal));
+    private static string Quote(string text) =>
+        JsonSerializer.Serialize(text.Replace("$", "$$", StringComparison.Ordinal));
 }

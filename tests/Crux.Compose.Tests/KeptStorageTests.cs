@@ -25,7 +25,10 @@ public sealed class KeptStorageTests
     {
         string[] lines = ["mount \"/old/db/data\" at \"/a\" snapshot", "mount \"/old/data\" at \"/b\" snapshot"];
 
-        Translate("services: {db: {image: a, volumes: ['./db/data:/a', './data:/b']}}", Applied($"run shop-db {{\n{string.Join('\n', lines)}\n}}"))
+        Translate(
+                "services: {db: {image: a, volumes: ['./db/data:/a', './data:/b']}}",
+                Applied($"run shop-db {{\n{string.Join('\n', lines)}\n}}")
+            )
             .Has(lines);
     }
 
@@ -37,7 +40,8 @@ public sealed class KeptStorageTests
 
         Translate(Project, Applied(first.Text), ("data/file", "x")).Has(Line);
         Translate(Project, new(null, [("shop-db", "data")], []), ("data/file", "x")).Has(Line);
-        Translate(Project, new(null, [("blog-db", "data")], []), ("data/file", "x")).Has("mount \"/srv/shop/data\" at \"/d\" snapshot");
+        Translate(Project, new(null, [("blog-db", "data")], []), ("data/file", "x"))
+            .Has("mount \"/srv/shop/data\" at \"/d\" snapshot");
     }
 
     [Fact]
@@ -52,7 +56,8 @@ public sealed class KeptStorageTests
     [Fact]
     public void An_external_volume_must_exist()
     {
-        Translate(External, new(null, [("blog-db", "pg")], [])).Says(MessageKind.Error, "the flock has none of that name");
+        Translate(External, new(null, [("blog-db", "pg")], []))
+            .Says(MessageKind.Error, "the flock has none of that name");
         Translate(External, new(null, [("shop-db", "pg")], [])).Has("volume pg at \"/d\" from image");
     }
 

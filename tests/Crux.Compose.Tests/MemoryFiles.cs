@@ -15,25 +15,36 @@ internal sealed class MemoryFiles : IProjectFiles
             Write(name, Encoding.UTF8.GetBytes(text));
     }
 
-    public static Translation Translate(string compose, params (string Name, string Text)[] others) => new MemoryFiles(compose, others).Translate();
+    public static Translation Translate(string compose, params (string Name, string Text)[] others) =>
+        new MemoryFiles(compose, others).Translate();
 
     /// <summary>A project with the one service <c>web</c>, which has an image and these lines from line 4 on.</summary>
     public static Translation TranslateWeb(string lines, params (string Name, string Text)[] others) =>
-        Translate($"services:\n  web:\n    image: web\n    {lines.Replace("\n", "\n    ", StringComparison.Ordinal)}\n", others);
+        Translate(
+            $"services:\n  web:\n    image: web\n    {lines.Replace("\n", "\n    ", StringComparison.Ordinal)}\n",
+            others
+        );
 
     public void Write(string name, byte[] bytes) => _files[Path.GetFullPath(name, Folder)] = bytes;
 
     public Translation Translate() => Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]), this), this);
 
-    public FileEntry? Find(string path) => _files.TryGetValue(path, out var bytes) ? new(false, false, bytes.Length)
+    public FileEntry? Find(string path) =>
+        _files.TryGetValue(path, out var bytes) ? new(false, false, bytes.Length)
         : _files.Keys.Any(other => other.StartsWith($"{path}/", StringComparison.Ordinal)) ? new(true, false, 0)
         : null;
 
     public IReadOnlyList<string> List(string folder, int atMost) =>
-    [
-        .. _files.Keys.Where(path => path.StartsWith($"{folder}/", StringComparison.Ordinal) && path != $"{folder}/")
-            .Select(path => $"{folder}/{path[(folder.Length + 1)..].Split('/')[0]}").Distinct().Take(atMost),
-    ];
+        [
+            .. _files
+                .Keys.Where(path => path.StartsWith($"{folder}/", StringComparison.Ordinal) && path != $"{folder}/")
+                .Select(path => $"{folder}/{path[(folder.Length + 1)..].Split('/')[0]}")
+                .Distinct()
+                .Take(atMost),
+        ];
 
-    public byte[] Read(string path, int atMost) => _files.TryGetValue(path, out var bytes) ? [.. bytes.Take(atMost)] : throw new IOException("There is no such file.");
+    public byte[] Read(string path, int atMost) =>
+        _files.TryGetValue(path, out var bytes)
+            ? [.. bytes.Take(atMost)]
+            : throw new IOException("There is no such file.");
 }

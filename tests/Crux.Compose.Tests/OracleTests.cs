@@ -67,7 +67,9 @@ public sealed class OracleTests : IDisposable
         Write(".env", Variables);
         Write("more.env", "PLAIN=changed\nMORE=${SPACED}!\nOWN=file\n");
         Write("raw.env", "RAW=\"$a\"\n");
-        Write("compose.yaml", """
+        Write(
+            "compose.yaml",
+            """
             name: my-${SPACED}
             services:
               web:
@@ -90,14 +92,17 @@ public sealed class OracleTests : IDisposable
                   T2: True
                   T3: 2001-01-01
                   T4: 1.2.3
-            """);
+            """
+        );
         Compare();
     }
 
     [Fact]
     public void Anchors_and_short_forms()
     {
-        Write("compose.yaml", """
+        Write(
+            "compose.yaml",
+            """
             version: "3.8"
             x-one: &one {image: one, restart: always, environment: &variables {A: a}}
             x-two: &two {image: two, user: app}
@@ -121,7 +126,8 @@ public sealed class OracleTests : IDisposable
             volumes: {data: }
             networks: {back: {internal: true}}
             secrets: {key: {file: ./key}}
-            """);
+            """
+        );
         Compare();
     }
 
@@ -133,7 +139,11 @@ public sealed class OracleTests : IDisposable
         Write("sub/prod.yaml", "services: {web: {image: 'web:${TAG}', volumes: ['./three:/three']}}");
         Write("prod.env", "TAG=9");
         Compare();
-        var options = new ComposeOptions([In("compose.yaml"), In("sub/prod.yaml")]) { ProjectName = "other", EnvFiles = [In("prod.env")] };
+        var options = new ComposeOptions([In("compose.yaml"), In("sub/prod.yaml")])
+        {
+            ProjectName = "other",
+            EnvFiles = [In("prod.env")],
+        };
         Compare(options, "-f", "compose.yaml", "-f", "sub/prod.yaml", "-p", "other", "--env-file", "prod.env");
     }
 
@@ -143,8 +153,13 @@ public sealed class OracleTests : IDisposable
         Write("lib/base.yaml", Base);
         Write("part/.env", "PART=inner\nOUTER=loses");
         Write("part/own.env", "FILE=${PART}");
-        Write("part/compose.yaml", "services: {cache: {image: 'cache:${PART}', user: '${OUTER}', env_file: own.env,\n  environment: [PART], volumes: ['./d:/d', 'vol:/v']}}\nvolumes: {vol: }");
-        Write("compose.yaml", """
+        Write(
+            "part/compose.yaml",
+            "services: {cache: {image: 'cache:${PART}', user: '${OUTER}', env_file: own.env,\n  environment: [PART], volumes: ['./d:/d', 'vol:/v']}}\nvolumes: {vol: }"
+        );
+        Write(
+            "compose.yaml",
+            """
             include: [part/compose.yaml]
             services:
               db: {image: db}
@@ -152,7 +167,8 @@ public sealed class OracleTests : IDisposable
               worker: {extends: web, command: work, ports: !reset []}
               debug: {image: debug, profiles: [debug]}
               tools: {image: tools, profiles: [tools]}
-            """);
+            """
+        );
         Compare();
         Compare(new([In("compose.yaml")]) { Profiles = ["debug"] }, "--profile", "debug");
     }
@@ -168,7 +184,12 @@ public sealed class OracleTests : IDisposable
     private void Compare(ComposeOptions? options = null, params string[] arguments)
     {
         Assert.SkipWhen(Oracle.Program is null, Oracle.Missing);
-        var variables = new Dictionary<string, string> { ["HOME"] = _folder.FullName, ["OUTER"] = "outer", ["INHERITED"] = "kept" };
+        var variables = new Dictionary<string, string>
+        {
+            ["HOME"] = _folder.FullName,
+            ["OUTER"] = "outer",
+            ["INHERITED"] = "kept",
+        };
         var differences = Oracle.Compare(options ?? new([In("compose.yaml")]), variables, arguments);
         Assert.Equal("", string.Join('\n', differences ?? ["Compose refuses the project."]));
     }

@@ -11,7 +11,13 @@ internal static class Outcome
         Assert.DoesNotContain(translation.Messages, message => message.Kind == MessageKind.Error);
         var list = KhanList.Read(translation.Text);
         Assert.Empty(list.Errors);
-        return [.. list.Services.OrderBy(service => service.Line).SelectMany(service => service.Lines).Select(line => line.Trim())];
+        return
+        [
+            .. list
+                .Services.OrderBy(service => service.Line)
+                .SelectMany(service => service.Lines)
+                .Select(line => line.Trim()),
+        ];
     }
 
     /// <summary>Demands lines of the list. Spacing does not count.</summary>
@@ -26,7 +32,9 @@ internal static class Outcome
 
     public static Translation Says(this Translation translation, MessageKind kind, string words)
     {
-        Assert.Contains(translation.Messages, message => message.Kind == kind && message.Text.Contains(words, StringComparison.Ordinal));
+        Assert.Contains(translation.Messages, message =>
+            message.Kind == kind && message.Text.Contains(words, StringComparison.Ordinal)
+        );
         return translation;
     }
 }

@@ -18,7 +18,10 @@ public sealed class RestrictionTests
     [InlineData("tmpfs: /run", "tmpfs \"/run\" noexec")]
     [InlineData("tmpfs: /run:exec,nosuid,mode=700,uid=70,gid=71", "tmpfs \"/run\" mode 0700 owner \"70:71\"")]
     [InlineData("tmpfs: /run:ro", "tmpfs \"/run\" noexec read-only")]
-    [InlineData("volumes: [{type: tmpfs, target: /run, read_only: true, tmpfs: {mode: 0750}}]", "tmpfs \"/run\" mode 0750 noexec read-only")]
+    [InlineData(
+        "volumes: [{type: tmpfs, target: /run, read_only: true, tmpfs: {mode: 0750}}]",
+        "tmpfs \"/run\" mode 0750 noexec read-only"
+    )]
     [InlineData("", "restart on-failure attempts 1")]
     [InlineData("restart: on-failure:3", "restart on-failure attempts 4")]
     [InlineData("restart: on-failure", "restart on-failure")]
@@ -39,12 +42,21 @@ public sealed class RestrictionTests
     [InlineData("sysctls: {net.ipv4.ip_unprivileged_port_start: 1024}", "Crux sets no")]
     [InlineData("cpu_quota: 50000\ncpus: 2", "can't go with")]
     [InlineData("pids_limit: few", "a whole number")]
-    public void What_can_not_be_enforced_is_refused(string keys, string words) => TranslateWeb(keys).Says(MessageKind.Error, words);
+    public void What_can_not_be_enforced_is_refused(string keys, string words) =>
+        TranslateWeb(keys).Says(MessageKind.Error, words);
 
     [Theory]
     [InlineData("", "data:/d:ro", "volume data at \"/d\" read-only from image")]
-    [InlineData("driver_opts: {type: none, o: 'bind,ro', device: /srv/d}", "data:/d", "mount \"/srv/d\" at \"/d\" read-only")]
-    [InlineData("driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=70'}", "data:/d", "tmpfs \"/d\" 1MiB owner \"70:0\"")]
+    [InlineData(
+        "driver_opts: {type: none, o: 'bind,ro', device: /srv/d}",
+        "data:/d",
+        "mount \"/srv/d\" at \"/d\" read-only"
+    )]
+    [InlineData(
+        "driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=70'}",
+        "data:/d",
+        "tmpfs \"/d\" 1MiB owner \"70:0\""
+    )]
     public void A_volume_keeps_its_restrictions_also_for_its_owner(string declared, string entry, string line) =>
         WithVolume(declared, entry).Has(line);
 
@@ -52,7 +64,8 @@ public sealed class RestrictionTests
     [InlineData("driver_opts: {type: none, o: 'bind,noexec', device: /srv/d}")]
     [InlineData("driver_opts: {type: none, o: bind, device: /srv/d, size: 1G}")]
     [InlineData("driver: vault, driver_opts: {type: tmpfs}")]
-    public void Other_options_of_a_volume_are_refused(string declared) => Assert.True(WithVolume(declared, "data:/d").HasErrors);
+    public void Other_options_of_a_volume_are_refused(string declared) =>
+        Assert.True(WithVolume(declared, "data:/d").HasErrors);
 
     [Theory]
     [InlineData("mode: 0400", " mode 0400")]
@@ -60,28 +73,49 @@ public sealed class RestrictionTests
     [InlineData("mode: 256", " mode 0400")]
     [InlineData("mode: 0o640", " mode 0640")]
     [InlineData("uid: '9'", " owner \"9:0\"")]
-    public void A_secret_and_a_config_get_their_mode_and_owner(string keys, string words) => WithGrants(keys).Has(
-        $"file \"/run/secrets/key\" = \"${{secret.key}}\"{words}", $"file \"/site\" from \"site.conf\" verbatim{words}", "file-links off");
+    public void A_secret_and_a_config_get_their_mode_and_owner(string keys, string words) =>
+        WithGrants(keys)
+            .Has(
+                $"file \"/run/secrets/key\" = \"${{secret.key}}\"{words}",
+                $"file \"/site\" from \"site.conf\" verbatim{words}",
+                "file-links off"
+            );
 
     [Theory]
     [InlineData("mode: 600", "octal with a leading zero")]
     [InlineData("mode: u=r", "octal with a leading zero")]
     [InlineData("uid: app", "a number up to 65535")]
-    public void A_mode_or_an_owner_that_makes_no_sense_is_refused(string keys, string words) => WithGrants(keys).Says(MessageKind.Error, words);
+    public void A_mode_or_an_owner_that_makes_no_sense_is_refused(string keys, string words) =>
+        WithGrants(keys).Says(MessageKind.Error, words);
 
     [Fact]
-    public void A_read_only_container_can_have_secrets_below_a_tmpfs() => Translate(
-        "services: {web: {image: a, read_only: true, tmpfs: /run, secrets: [key]}}\nsecrets: {key: {file: key.txt}}", ("key.txt", "plum"))
-        .Has("read-only", "tmpfs \"/run\" noexec", "file-links off");
+    public void A_read_only_container_can_have_secrets_below_a_tmpfs() =>
+        Translate(
+                "services: {web: {image: a, read_only: true, tmpfs: /run, secrets: [key]}}\nsecrets: {key: {file: key.txt}}",
+                ("key.txt", "plum")
+            )
+            .Has("read-only", "tmpfs \"/run\" noexec", "file-links off");
 
     [Fact]
     public void A_folder_with_a_password_in_one_file_is_read_only_as_a_whole() =>
-        TranslateWeb("volumes: [./etc-app:/etc/app]", ("etc-app/db.conf", "password = plum\n"), ("etc-app/a.conf", "a"), ("etc-app/empty/", ""))
-            .Has("folder \"/etc/app\"", "folder \"/etc/app/empty\"", "file \"/etc/app/db.conf\" = \"${secret.db.conf}\"");
+        TranslateWeb(
+                "volumes: [./etc-app:/etc/app]",
+                ("etc-app/db.conf", "password = plum\n"),
+                ("etc-app/a.conf", "a"),
+                ("etc-app/empty/", "")
+            )
+            .Has(
+                "folder \"/etc/app\"",
+                "folder \"/etc/app/empty\"",
+                "file \"/etc/app/db.conf\" = \"${secret.db.conf}\""
+            );
 
     [Fact]
-    public void Files_stay_links_where_a_signal_announces_their_changes() => Assert.DoesNotContain(
-        "file-links off", TranslateWeb("volumes: [./a.conf:/etc/a.conf]\nx-crux: on change signal HUP", ("a.conf", "a")).Lines());
+    public void Files_stay_links_where_a_signal_announces_their_changes() =>
+        Assert.DoesNotContain(
+            "file-links off",
+            TranslateWeb("volumes: [./a.conf:/etc/a.conf]\nx-crux: on change signal HUP", ("a.conf", "a")).Lines()
+        );
 
     [Fact]
     public void A_folder_with_a_name_that_is_not_UTF8_is_not_shipped() =>
@@ -90,16 +124,18 @@ public sealed class RestrictionTests
     private static Translation WithVolume(string declared, string entry) =>
         Translate($"services: {{web: {{image: a, volumes: ['{entry}']}}}}\nvolumes: {{data: {{{declared}}}}}");
 
-    private static Translation WithGrants(string keys) => Translate(
-        $$"""
-        services:
-          web:
-            image: a
-            secrets: [{source: key, {{keys}} }]
-            configs: [{source: site, {{keys}} }]
-        secrets: {key: {file: key.txt} }
-        configs: {site: {file: site.conf} }
-        """,
-        ("key.txt", "plum"),
-        ("site.conf", "plain"));
+    private static Translation WithGrants(string keys) =>
+        Translate(
+            $$"""
+            services:
+              web:
+                image: a
+                secrets: [{source: key, {{keys}} }]
+                configs: [{source: site, {{keys}} }]
+            secrets: {key: {file: key.txt} }
+            configs: {site: {file: site.conf} }
+            """,
+            ("key.txt", "plum"),
+            ("site.conf", "plain")
+        );
 }

@@ -9,7 +9,9 @@ public sealed class SecretTests
     private static readonly (string, string)[] Files =
     [
         (".env", $"DB_PASSWORD={Value}\nDERIVED=x${{DB_PASSWORD}}\nLINK=postgres://u:{Value}@db/x\n"),
-        ("app.conf", $"login {Value}\n"), ("conf/a.conf", $"login {Value}\n"), ("conf/b.conf", "plain\n"),
+        ("app.conf", $"login {Value}\n"),
+        ("conf/a.conf", $"login {Value}\n"),
+        ("conf/b.conf", "plain\n"),
     ];
 
     [Theory]
@@ -32,7 +34,9 @@ public sealed class SecretTests
 
         Assert.Contains(translation.Secrets, secret => secret.Value!.Contains(Value, StringComparison.Ordinal));
         Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
-        Assert.DoesNotContain(translation.Lines(), line => line.Contains(" from \"", StringComparison.Ordinal) && !line.Contains("b.conf", StringComparison.Ordinal));
+        Assert.DoesNotContain(translation.Lines(), line =>
+            line.Contains(" from \"", StringComparison.Ordinal) && !line.Contains("b.conf", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -94,7 +98,9 @@ public sealed class SecretTests
         var first = new MemoryFiles(Compose, (".env", "BIND=127.0.0.1\nTAG=2\n"));
         var applied = Translation.Of(ComposeProject.Load(options, first), first).Has().Text;
 
-        var messages = ComposeProject.Load(options, new MemoryFiles(Compose, (".env", env))).Variables.FindLostSince(applied);
+        var messages = ComposeProject
+            .Load(options, new MemoryFiles(Compose, (".env", env)))
+            .Variables.FindLostSince(applied);
 
         Assert.Equal(lost, string.Join(' ', messages.Select(message => message.Text.Split(' ')[0])));
     }
@@ -102,8 +108,19 @@ public sealed class SecretTests
     [Fact]
     public void So_is_one_from_the_shell_while_it_may_still_name_an_image()
     {
-        var files = new MemoryFiles("services: {web: {image: 'a:${TAG}', environment: [LDAP_BINDPW, MODE=on]}, b: {build: {args: [LDAP_BINDPW]}}}");
-        var options = new ComposeOptions([$"{Folder}/compose.yaml"]) { Variable = name => name switch { "TAG" => "2", "LDAP_BINDPW" => Value, _ => null } };
+        var files = new MemoryFiles(
+            "services: {web: {image: 'a:${TAG}', environment: [LDAP_BINDPW, MODE=on]}, b: {build: {args: [LDAP_BINDPW]}}}"
+        );
+        var options = new ComposeOptions([$"{Folder}/compose.yaml"])
+        {
+            Variable = name =>
+                name switch
+                {
+                    "TAG" => "2",
+                    "LDAP_BINDPW" => Value,
+                    _ => null,
+                },
+        };
 
         var translation = Translation.Of(ComposeProject.Load(options, files), files);
 
@@ -139,7 +156,8 @@ public sealed class SecretTests
     [Fact]
     public void Secrets_and_configs_become_files_and_a_missing_value_is_no_error()
     {
-        var translation = Translate("""
+        var translation = Translate(
+            """
             services:
               web:
                 image: a
@@ -148,10 +166,21 @@ public sealed class SecretTests
                 configs: [{source: motd, target: /etc/motd}, site]
             secrets: {db: {file: app.conf}, mail: {environment: DB_PASSWORD}, outside: {external: true}}
             configs: {motd: {content: hello}, site: {file: conf/b.conf}}
-            """, Files);
+            """,
+            Files
+        );
 
-        translation.Has("file \"/run/secrets/db\" = \"${secret.db}\"", "file \"/etc/motd\" = \"hello\"", "file \"/site\" from \"conf/b.conf\" verbatim");
-        translation.Says(MessageKind.Todo, "crux secret set shop-web outside").Says(MessageKind.Todo, "crux secret set shop-web SESSION");
-        Assert.Equal([("SESSION", null), ("db", $"login {Value}\n"), ("mail", Value), ("outside", null)], translation.Secrets.Select(it => (it.Key, it.Value)));
+        translation.Has(
+            "file \"/run/secrets/db\" = \"${secret.db}\"",
+            "file \"/etc/motd\" = \"hello\"",
+            "file \"/site\" from \"conf/b.conf\" verbatim"
+        );
+        translation
+            .Says(MessageKind.Todo, "crux secret set shop-web outside")
+            .Says(MessageKind.Todo, "crux secret set shop-web SESSION");
+        Assert.Equal(
+            [("SESSION", null), ("db", $"login {Value}\n"), ("mail", Value), ("outside", null)],
+            translation.Secrets.Select(it => (it.Key, it.Value))
+        );
     }
 }

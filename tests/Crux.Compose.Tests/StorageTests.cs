@@ -17,16 +17,36 @@ public sealed class StorageTests
     [InlineData("./pg/data:/db", "", "", "volume pg-data at \"/db\"")]
     [InlineData("./data:/db", "data/.gitkeep", "", "volume data at \"/db\"")]
     [InlineData("./data:/db", "data/table", "rows", "mount \"/srv/shop/data\" at \"/db\" snapshot")]
-    [InlineData("{type: bind, source: ./data, target: /db, x-crux: no-snapshot}", "data/table", "rows", "mount \"/srv/shop/data\" at \"/db\" snapshot never")]
+    [InlineData(
+        "{type: bind, source: ./data, target: /db, x-crux: no-snapshot}",
+        "data/table",
+        "rows",
+        "mount \"/srv/shop/data\" at \"/db\" snapshot never"
+    )]
     [InlineData("/srv/films:/films", "", "", "mount \"/srv/films\" at \"/films\"")]
-    [InlineData("{type: bind, source: /srv/db, target: /db, x-crux: snapshot}", "", "", "mount \"/srv/db\" at \"/db\" snapshot")]
+    [InlineData(
+        "{type: bind, source: /srv/db, target: /db, x-crux: snapshot}",
+        "",
+        "",
+        "mount \"/srv/db\" at \"/db\" snapshot"
+    )]
     [InlineData("./app.db:/app.db", "app.db", "rows", "mount \"/srv/shop/app.db\" at \"/app.db\" snapshot")]
     [InlineData("./app.conf:/etc/app.conf", "", "", "mount \"/srv/shop/app.conf\" at \"/etc/app.conf\" snapshot")]
-    [InlineData("./app.conf:/etc/app.conf", "app.conf", "root ${dir};", "file \"/etc/app.conf\" from \"app.conf\" verbatim")]
+    [InlineData(
+        "./app.conf:/etc/app.conf",
+        "app.conf",
+        "root ${dir};",
+        "file \"/etc/app.conf\" from \"app.conf\" verbatim"
+    )]
     [InlineData("../app.conf:/app.conf", "../app.conf", "a=${b}\n", "file \"/app.conf\" = \"a=$${b}\\n\"")]
     [InlineData("./conf:/etc/app", "conf/a/b.conf", "x", "files \"/etc/app\" from \"conf\"")]
     [InlineData("./site:/srv:ro", "site/index.html", "x", "files \"/srv\" from \"site\"")]
-    [InlineData("{type: bind, source: ./data, target: /db, x-crux: volume}", "data/table", "rows", "volume data at \"/db\"")]
+    [InlineData(
+        "{type: bind, source: ./data, target: /db, x-crux: volume}",
+        "data/table",
+        "rows",
+        "volume data at \"/db\""
+    )]
     [InlineData("{type: tmpfs, target: /run, tmpfs: {size: 1m}}", "", "", "tmpfs \"/run\" 1MiB noexec")]
     public void What_a_mount_becomes_depends_on_what_is_there(string entry, string file, string text, string line) =>
         TranslateWeb($"volumes:\n  - {entry}", file.Length == 0 ? [] : [(file, text)]).Has(line);
@@ -35,26 +55,32 @@ public sealed class StorageTests
     public void The_choice_for_a_writable_bind_mount_is_always_told()
     {
         TranslateWeb("volumes: [./data:/db]").Says(MessageKind.Note, "is a volume on a node");
-        TranslateWeb("volumes: [./data:/db]", ("data/table", "rows")).Says(MessageKind.Todo, "may be data").Says(MessageKind.Todo, "/etc/crux/consent");
+        TranslateWeb("volumes: [./data:/db]", ("data/table", "rows"))
+            .Says(MessageKind.Todo, "may be data")
+            .Says(MessageKind.Todo, "/etc/crux/consent");
         TranslateWeb("volumes: [./conf:/etc/app]", ("conf/a", "x")).Says(MessageKind.Note, "taken for configuration");
-        TranslateWeb("volumes: [./site:/srv:ro]", ("site/a", new string('x', 300_000))).Says(MessageKind.Todo, "too large");
+        TranslateWeb("volumes: [./site:/srv:ro]", ("site/a", new string('x', 300_000)))
+            .Says(MessageKind.Todo, "too large");
     }
 
     [Fact]
     public void Services_that_share_a_volume_run_together_with_networks_of_their_own()
     {
-        var translation = Translate(Shared).Has(
-            "run shop-web beside shop-app after shop-app",
-            "volume uploads of shop-app at \"/srv\" read-only from image",
-            "volume cache of shop-app at \"/cache\" from image",
-            "volume uploads at \"/up\" from image",
-            "volume cache");
+        var translation = Translate(Shared)
+            .Has(
+                "run shop-web beside shop-app after shop-app",
+                "volume uploads of shop-app at \"/srv\" read-only from image",
+                "volume cache of shop-app at \"/cache\" from image",
+                "volume uploads at \"/up\" from image",
+                "volume cache"
+            );
         Assert.All(KhanList.Read(translation.Text).Services, service => Assert.True(service.Program.Network.IsPrivate));
     }
 
     [Fact]
     public void Replicas_are_not_given_separate_copies_of_a_named_volume() =>
-        Translate("services: {web: {image: a, scale: 2, volumes: ['data:/d']}}\nvolumes: {data: }").Says(MessageKind.Error, "not share one");
+        Translate("services: {web: {image: a, scale: 2, volumes: ['data:/d']}}\nvolumes: {data: }")
+            .Says(MessageKind.Error, "not share one");
 
     [Theory]
     [InlineData("shop-db.0.data", "", true)]
@@ -64,8 +90,12 @@ public sealed class StorageTests
     [InlineData("shop-db.0.logs", "", false)]
     public void Data_of_a_deleted_list_is_found_after_a_rename(string id, string own, bool isFound)
     {
-        var next = KhanList.Read(Translate("services: {sql: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text);
-        var other = KhanList.Read(Translate("name: shop-eu\nservices: {db: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text);
+        var next = KhanList.Read(
+            Translate("services: {sql: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text
+        );
+        var other = KhanList.Read(
+            Translate("name: shop-eu\nservices: {db: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text
+        );
 
         var found = VolumeChanges.FindUnused("shop", next, [id, own], [other]).ToList();
 
@@ -85,27 +115,40 @@ public sealed class StorageTests
     [Fact]
     public void The_volume_of_an_image_changes_no_owner_and_each_replica_has_its_own()
     {
-        WithImageVolume("services: {app: {image: a, volumes: ['up:/u']}, web: {image: a, volumes: ['up:/u']}}\nvolumes: {up: }")
+        WithImageVolume(
+                "services: {app: {image: a, volumes: ['up:/u']}, web: {image: a, volumes: ['up:/u']}}\nvolumes: {up: }"
+            )
             .Has("run shop-web beside shop-app", "volume web-var-db of shop-app at \"/var/db\" from image");
-        WithImageVolume("services: {web: {image: a, scale: 2}}").Has("run shop-web x2", "volume web-var-db at \"/var/db\" from image");
+        WithImageVolume("services: {web: {image: a, scale: 2}}")
+            .Has("run shop-web x2", "volume web-var-db at \"/var/db\" from image");
     }
 
     [Fact]
     public void A_shared_file_system_and_the_order_of_an_update_reach_the_list() =>
-        TranslateWeb("volumes: [{type: bind, source: /srv/nfs, target: /up, x-crux: shared}]\ndeploy: {update_config: {order: stop-first}}")
+        TranslateWeb(
+                "volumes: [{type: bind, source: /srv/nfs, target: /up, x-crux: shared}]\ndeploy: {update_config: {order: stop-first}}"
+            )
             .Has("mount \"/srv/nfs\" at \"/up\" shared", "stop-first");
 
     [Fact]
-    public void A_missing_colon_is_pointed_out() => TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");
+    public void A_missing_colon_is_pointed_out() =>
+        TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");
 
     [Fact]
     public void A_volume_can_name_its_owner() =>
-        Translate("services: {a: {image: a, volumes: ['vol:/d']}, b: {image: a, volumes: ['vol:/d']}}\nvolumes: {vol: {x-crux: {owner: b}}}").Has("run shop-a beside shop-b");
+        Translate(
+                "services: {a: {image: a, volumes: ['vol:/d']}, b: {image: a, volumes: ['vol:/d']}}\nvolumes: {vol: {x-crux: {owner: b}}}"
+            )
+            .Has("run shop-a beside shop-b");
 
     private static Translation WithImageVolume(string compose)
     {
         var files = new MemoryFiles(compose);
         var declared = new Dictionary<string, List<string>> { ["shop-web"] = ["/var/db"] };
-        return Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]), files), files, imageVolumes: declared);
+        return Translation.Of(
+            ComposeProject.Load(new([$"{Folder}/compose.yaml"]), files),
+            files,
+            imageVolumes: declared
+        );
     }
 }

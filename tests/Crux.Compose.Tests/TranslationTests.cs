@@ -8,7 +8,8 @@ public sealed class TranslationTests
     [Fact]
     public void A_project_becomes_a_list_in_the_order_of_its_file()
     {
-        var translation = Translate("""
+        var translation = Translate(
+            """
             services:
               web:
                 image: registry.example/shop:2
@@ -26,9 +27,12 @@ public sealed class TranslationTests
                 volumes: ["data:/var/lib/db"]
                 healthcheck: {test: pg_isready, interval: 5s}
             volumes: {data: }
-            """, (".env", "DB_PASSWORD=pear"));
+            """,
+            (".env", "DB_PASSWORD=pear")
+        );
 
-        Assert.Equal("""
+        Assert.Equal(
+            """
             # From compose.yaml. Keep it in that folder as shop.khan.
 
             run shop-web after shop-migrate {
@@ -66,8 +70,13 @@ public sealed class TranslationTests
               restart on-failure attempts 1 # restarted only once it has been up
             }
 
-            """, translation.Text);
-        Assert.Equal([("shop-db", "POSTGRES_PASSWORD", "pear")], translation.Secrets.Select(it => (it.Api, it.Key, it.Value)));
+            """,
+            translation.Text
+        );
+        Assert.Equal(
+            [("shop-db", "POSTGRES_PASSWORD", "pear")],
+            translation.Secrets.Select(it => (it.Api, it.Key, it.Value))
+        );
         Assert.Equal(translation.Text, KhanFormatter.Format(translation.Text));
         Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[7]);
     }
@@ -77,7 +86,10 @@ public sealed class TranslationTests
     [InlineData("ports: ['9000-9009:7000-7009/udp']", "port udp7000 = 7000-7009 udp publish 9000-9009")]
     [InlineData("ports: [80]", "port tcp80 = 80 publish")]
     [InlineData("ports: ['80:80', '8080:80']", "port tcp80b = 80 publish 8080")]
-    [InlineData("ports: [{target: 53, published: 5353, protocol: udp, mode: host}]", "port udp53 = 53 udp publish 5353")]
+    [InlineData(
+        "ports: [{target: 53, published: 5353, protocol: udp, mode: host}]",
+        "port udp53 = 53 udp publish 5353"
+    )]
     [InlineData("expose: [9000]", "port tcp9000 = 9000")]
     [InlineData("entrypoint: /run.sh -v\ncommand: [a b]", "exec \"/run.sh\" \"-v\" \"a b\"")]
     [InlineData("entrypoint: ''\ncommand: serve", "exec \"serve\"")]
@@ -88,7 +100,10 @@ public sealed class TranslationTests
     [InlineData("network_mode: none", "outbound off")]
     [InlineData("restart: 'no'", "restart never")]
     [InlineData("stop_signal: SIGINT\nstop_grace_period: 1m30s", "stop signal INT within 90s")]
-    [InlineData("healthcheck: {test: [CMD, ok, -q], timeout: 2s, retries: 9}", "check exec \"ok\" \"-q\" every 30s timeout 2s failures 9")]
+    [InlineData(
+        "healthcheck: {test: [CMD, ok, -q], timeout: 2s, retries: 9}",
+        "check exec \"ok\" \"-q\" every 30s timeout 2s failures 9"
+    )]
     [InlineData("healthcheck: {disable: true}", "check none")]
     [InlineData("tmpfs: /tmp:size=64m", "tmpfs \"/tmp\" 64MiB noexec")]
     [InlineData("shm_size: 1gb", "shm 1GiB")]
@@ -100,14 +115,26 @@ public sealed class TranslationTests
     [InlineData("mem_limit: 512m", "memory 512MiB")]
     [InlineData("deploy: {resources: {limits: {cpus: '0.5'}}}", "cpu 0.5")]
     [InlineData("deploy: {update_config: {parallelism: 2, delay: 10s}}", "update 2 for 10s")]
-    [InlineData("deploy: {replicas: 3, placement: {max_replicas_per_node: 1, constraints: [node.labels.zone == a]}}", "run shop-web x3 where zone == \"a\" apart node")]
+    [InlineData(
+        "deploy: {replicas: 3, placement: {max_replicas_per_node: 1, constraints: [node.labels.zone == a]}}",
+        "run shop-web x3 where zone == \"a\" apart node"
+    )]
     [InlineData("deploy: {mode: global}\nplatform: linux/arm64", "run shop-web on arch == \"arm64\"")]
     [InlineData("x-crux: [apart rack, restart unhealthy for 30s]", "run shop-web apart rack")]
     [InlineData("x-crux: restart never", "restart never")]
-    [InlineData("expose: [3000]\nlabels: ['traefik.http.routers.a.rule=Host(`shop.example`) && PathPrefix(`/api`)']", "route \"shop.example/api\" to tcp3000")]
-    [InlineData("labels: {traefik.http.routers.a.rule: 'Host(`a.example`) || Host(`b.example`)', traefik.http.routers.a.entrypoints: web, "
-        + "traefik.http.services.s.loadbalancer.server.port: 81}", "route \"http://b.example\" to tcp81")]
-    [InlineData("labels: {caddy: shop.example, caddy.reverse_proxy: '{{upstreams 8080}}'}", "route \"shop.example\" to tcp8080")]
+    [InlineData(
+        "expose: [3000]\nlabels: ['traefik.http.routers.a.rule=Host(`shop.example`) && PathPrefix(`/api`)']",
+        "route \"shop.example/api\" to tcp3000"
+    )]
+    [InlineData(
+        "labels: {traefik.http.routers.a.rule: 'Host(`a.example`) || Host(`b.example`)', traefik.http.routers.a.entrypoints: web, "
+            + "traefik.http.services.s.loadbalancer.server.port: 81}",
+        "route \"http://b.example\" to tcp81"
+    )]
+    [InlineData(
+        "labels: {caddy: shop.example, caddy.reverse_proxy: '{{upstreams 8080}}'}",
+        "route \"shop.example\" to tcp8080"
+    )]
     public void A_key_becomes_a_line(string keys, string line) => TranslateWeb(keys).Has(line);
 
     [Theory]
@@ -136,8 +163,14 @@ public sealed class TranslationTests
     [InlineData("user: 'a b'", "is not a user")]
     [InlineData("command: ${MODE:?choose one}", "MODE needs a value (choose one)")]
     [InlineData("env_file: absent.env", "can't be read")]
-    [InlineData("labels: {traefik.http.routers.a.rule: Host(`a.example`), traefik.http.routers.a.middlewares: login@file}", "might expose")]
-    [InlineData("labels: {traefik.http.routers.a.rule: '(Host(`a.example`) || Host(`b.example`)) && PathPrefix(`/p`)'}", "a host and a path prefix")]
+    [InlineData(
+        "labels: {traefik.http.routers.a.rule: Host(`a.example`), traefik.http.routers.a.middlewares: login@file}",
+        "might expose"
+    )]
+    [InlineData(
+        "labels: {traefik.http.routers.a.rule: '(Host(`a.example`) || Host(`b.example`)) && PathPrefix(`/p`)'}",
+        "a host and a path prefix"
+    )]
     [InlineData("labels: {caddy: a.example, caddy.basic_auth: x}", "has no counterpart")]
     public void A_refusal_has_its_line_and_its_reason(string keys, string words)
     {
@@ -148,8 +181,13 @@ public sealed class TranslationTests
     [Fact]
     public void All_problems_come_at_once_with_the_names_of_their_services()
     {
-        var translation = Translate("services:\n  my_web:\n    image: a\n    privileged: true\n    ports: [x]\n  db:\n    image: b\n    user: 'a b'\nvolums: {}");
-        Assert.Equal([(4, "my_web"), (5, "my_web"), (8, "db"), (9, "")], translation.Messages.Select(it => (it.Place.Line, it.Service)));
+        var translation = Translate(
+            "services:\n  my_web:\n    image: a\n    privileged: true\n    ports: [x]\n  db:\n    image: b\n    user: 'a b'\nvolums: {}"
+        );
+        Assert.Equal(
+            [(4, "my_web"), (5, "my_web"), (8, "db"), (9, "")],
+            translation.Messages.Select(it => (it.Place.Line, it.Service))
+        );
     }
 
     [Theory]
@@ -171,17 +209,24 @@ public sealed class TranslationTests
     [Fact]
     public void Services_know_all_names_of_their_own_networks_and_no_others()
     {
-        var list = KhanList.Read(Translate("""
-            services:
-              proxy: {image: a, networks: [front], links: ["app:upstream"]}
-              app: {image: a, networks: {front: , back: {aliases: [api]}}}
-              db_1: {image: a, container_name: shop.db, networks: [back]}
-            networks: {front: , back: {internal: true}}
-            """).Text);
+        var list = KhanList.Read(
+            Translate(
+                """
+                services:
+                  proxy: {image: a, networks: [front], links: ["app:upstream"]}
+                  app: {image: a, networks: {front: , back: {aliases: [api]}}}
+                  db_1: {image: a, container_name: shop.db, networks: [back]}
+                networks: {front: , back: {internal: true}}
+                """
+            ).Text
+        );
         var networks = list.Services.ToDictionary(service => service.Name, service => service.Program.Network);
 
         Assert.Equal([("shop-app", "upstream"), ("shop-app", "app")], networks["shop-proxy"].Names);
-        Assert.Equal([("shop-proxy", "proxy"), ("shop-db-1", "db_1"), ("shop-db-1", "shop.db")], networks["shop-app"].Names);
+        Assert.Equal(
+            [("shop-proxy", "proxy"), ("shop-db-1", "db_1"), ("shop-db-1", "shop.db")],
+            networks["shop-app"].Names
+        );
         Assert.Equal([("shop-app", "app"), ("shop-app", "api")], networks["shop-db-1"].Names);
         Assert.Equal(["shop-db-1"], networks.Where(it => it.Value.IsOutboundOff).Select(it => it.Key));
     }
@@ -189,19 +234,31 @@ public sealed class TranslationTests
     [Theory]
     [InlineData("blog", "run blog-db")]
     [InlineData("2nd_Shop", "run app-2nd-shop-db")]
-    public void The_project_is_part_of_each_name(string name, string head) => Translate($"name: {name}\nservices: {{db: {{image: a}}}}").Has(head);
+    public void The_project_is_part_of_each_name(string name, string head) =>
+        Translate($"name: {name}\nservices: {{db: {{image: a}}}}").Has(head);
 
     [Fact]
     public void A_service_in_the_network_of_another_runs_beside_it() =>
-        Translate("services: {app: {image: a, network_mode: 'service:vpn'}, vpn: {image: b}}").Has("run shop-app beside shop-vpn", "run shop-vpn");
+        Translate("services: {app: {image: a, network_mode: 'service:vpn'}, vpn: {image: b}}")
+            .Has("run shop-app beside shop-vpn", "run shop-vpn");
 
     [Fact]
     public void A_build_keeps_secret_arguments_off_the_command_line()
     {
-        var translation = TranslateWeb("build: {context: app, target: prod, args: [MODE=fast, NPM_TOKEN]}", (".env", "NPM_TOKEN=plum"));
+        var translation = TranslateWeb(
+            "build: {context: app, target: prod, args: [MODE=fast, NPM_TOKEN]}",
+            (".env", "NPM_TOKEN=plum")
+        );
         var build = Assert.Single(translation.Has("image \"./shop-web.image.tar\"").Builds);
 
-        string[] options = ["--tag=localhost/shop-web", "--build-arg=MODE=fast", "--build-arg=NPM_TOKEN", "--target=prod", "--tag=web"];
+        string[] options =
+        [
+            "--tag=localhost/shop-web",
+            "--build-arg=MODE=fast",
+            "--build-arg=NPM_TOKEN",
+            "--target=prod",
+            "--tag=web",
+        ];
         Assert.Equal([.. options, $"{Folder}/app"], build.Arguments);
         Assert.Equal("plum", Assert.Single(build.Variables).Value);
     }

@@ -8,7 +8,9 @@ namespace Crux.Daemon.Tests;
 /// <summary>The image's fulcrum on a node whose state names an overlay. Each build is a script.</summary>
 public sealed class SupervisorTests : IDisposable
 {
-    private const string Ready = "echo READY=1 >&$CRUX_OVERLAY_PIPE", Daemon = "exec \"$CRUX_OVERLAY_IMAGE\" \"$@\"", Serves = " serves on ";
+    private const string Ready = "echo READY=1 >&$CRUX_OVERLAY_PIPE",
+        Daemon = "exec \"$CRUX_OVERLAY_IMAGE\" \"$@\"",
+        Serves = " serves on ";
     private const int LongMs = 600_000;
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
@@ -31,10 +33,22 @@ public sealed class SupervisorTests : IDisposable
     [InlineData("sleep 600", 1000, LongMs, LongMs, "did not start within 1 s")]
     [InlineData(Ready + "; sleep 600", LongMs, 1000, LongMs, "did not reach the flock")]
     [InlineData(Ready + "; sleep 600", LongMs, LongMs, 400, "hung for 0.4 s")]
-    public async Task A_trial_that_fails_gives_way_to_the_build_before_it(string script, int startMs, int confirmMs, int watchdogMs, string reason)
+    public async Task A_trial_that_fails_gives_way_to_the_build_before_it(
+        string script,
+        int startMs,
+        int confirmMs,
+        int watchdogMs,
+        string reason
+    )
     {
         var (good, bad) = (Build(1, "echo the old build; cat"), Build(2, $"echo last words >&2; {script}"));
-        _store.Write(new OverlayState { Current = good, Trial = new OverlayOrder(bad) { StartLimitMs = startMs, ConfirmLimitMs = confirmMs } });
+        _store.Write(
+            new OverlayState
+            {
+                Current = good,
+                Trial = new OverlayOrder(bad) { StartLimitMs = startMs, ConfirmLimitMs = confirmMs },
+            }
+        );
         await using var fulcrum = Start(("WATCHDOG_USEC", $"{watchdogMs}000"));
         await fulcrum.Says("the old build");
         var state = _store.Read(out _);
@@ -45,7 +59,14 @@ public sealed class SupervisorTests : IDisposable
     [Fact]
     public async Task An_interrupted_trial_and_a_build_that_keeps_crashing_lead_back_to_the_image()
     {
-        _store.Write(new OverlayState { Current = Build(1, "echo crash; exit 1"), Trial = Build(2, "cat"), TrialStarts = 2 });
+        _store.Write(
+            new OverlayState
+            {
+                Current = Build(1, "echo crash; exit 1"),
+                Trial = Build(2, "cat"),
+                TrialStarts = 2,
+            }
+        );
         await using var fulcrum = Start();
         await fulcrum.Says(Serves);
         Assert.Equal(3, fulcrum.Output.AsSpan().Count("crash\n"));
@@ -84,8 +105,14 @@ public sealed class SupervisorTests : IDisposable
 
         async Task HearsAsync(params HashSet<string> words)
         {
-            for (var buffer = new byte[4096]; words.Count > 0;)
-                words.Remove(Encoding.UTF8.GetString(buffer, 0, await systemd.ReceiveAsync(buffer, Cancel).AsTask().WaitAsync(FulcrumProcess.Patience, Cancel)));
+            for (var buffer = new byte[4096]; words.Count > 0; )
+                words.Remove(
+                    Encoding.UTF8.GetString(
+                        buffer,
+                        0,
+                        await systemd.ReceiveAsync(buffer, Cancel).AsTask().WaitAsync(FulcrumProcess.Patience, Cancel)
+                    )
+                );
         }
     }
 
@@ -123,18 +150,29 @@ public sealed class SupervisorTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private FulcrumProcess Start(params (string, string)[] environment) => FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1), environment);
+    private FulcrumProcess Start(params (string, string)[] environment) =>
+        FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1), environment);
 
     private async Task RunAsync(string script)
     {
-        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", script]) { WorkingDirectory = _files.Directory })!;
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-c", script]) { WorkingDirectory = _files.Directory }
+        )!;
         await shell.WaitForExitAsync(Cancel);
         Assert.Equal(0, shell.ExitCode);
     }
 
     private OverlayOrder Build(int number, string script)
     {
-        var order = new OverlayOrder { Sequence = number, Instance = $"fulcrum_{number}", Checksum = $"sha256:{number:x64}", Exec = "fulcrum", StartLimitMs = LongMs, ConfirmLimitMs = LongMs };
+        var order = new OverlayOrder
+        {
+            Sequence = number,
+            Instance = $"fulcrum_{number}",
+            Checksum = $"sha256:{number:x64}",
+            Exec = "fulcrum",
+            StartLimitMs = LongMs,
+            ConfirmLimitMs = LongMs,
+        };
         var program = _store.ProgramOf(order);
         Directory.CreateDirectory(Path.GetDirectoryName(program)!);
         File.WriteAllText(program, $"#!/bin/bash\n{script}\n");

@@ -19,12 +19,24 @@ public sealed class TelemetryTests : IDisposable
         using var collector = new HttpListener { Prefixes = { url } };
         collector.Start();
         await using var fulcrum = FulcrumProcess.Start(
-            _files.Directory, _files.Flags("run", 1), ("OTEL_EXPORTER_OTLP_ENDPOINT", url), ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"), ("OTEL_EXPORTER_OTLP_HEADERS", "tenant=blue"),
-            ("OTEL_METRIC_EXPORT_INTERVAL", "200"), ("OTEL_BSP_SCHEDULE_DELAY", "100"), ("OTEL_SERVICE_NAME", "edge-daemon"), ("no_proxy", _files.AddressOf(5)));
+            _files.Directory,
+            _files.Flags("run", 1),
+            ("OTEL_EXPORTER_OTLP_ENDPOINT", url),
+            ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"),
+            ("OTEL_EXPORTER_OTLP_HEADERS", "tenant=blue"),
+            ("OTEL_METRIC_EXPORT_INTERVAL", "200"),
+            ("OTEL_BSP_SCHEDULE_DELAY", "100"),
+            ("OTEL_SERVICE_NAME", "edge-daemon"),
+            ("no_proxy", _files.AddressOf(5))
+        );
         await fulcrum.Says("serves on");
 
         using var limit = new CancellationTokenSource(FulcrumProcess.Patience);
-        List<(string Path, string Word)> missing = [("/v1/metrics", "crux.flock.members"), ("/v1/traces", "crux.v1.Operator/GetStatus")];
+        List<(string Path, string Word)> missing =
+        [
+            ("/v1/metrics", "crux.flock.members"),
+            ("/v1/traces", "crux.v1.Operator/GetStatus"),
+        ];
         while (missing.Count > 0)
         {
             await AskStatusAsync();
@@ -48,7 +60,9 @@ public sealed class TelemetryTests : IDisposable
     public async Task The_telemetry_library_is_loaded_only_for_an_exporter(bool exports)
     {
         var collector = _files.AddressOf(5);
-        (string, string)[] variables = exports ? [("OTEL_EXPORTER_OTLP_ENDPOINT", $"http://{collector}:24319/"), ("no_proxy", collector)] : [];
+        (string, string)[] variables = exports
+            ? [("OTEL_EXPORTER_OTLP_ENDPOINT", $"http://{collector}:24319/"), ("no_proxy", collector)]
+            : [];
         await using var fulcrum = FulcrumProcess.StartPlain(_files.Directory, _files.Flags("run", 1), variables);
         await fulcrum.Says("serves on");
         await AskStatusAsync();
@@ -60,7 +74,10 @@ public sealed class TelemetryTests : IDisposable
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
-        await using var fulcrum = FulcrumProcess.Start(_files.Directory, [.. _files.Flags("run", 1), "--metrics", $"{other.LocalEndpoint}"]);
+        await using var fulcrum = FulcrumProcess.Start(
+            _files.Directory,
+            [.. _files.Flags("run", 1), "--metrics", $"{other.LocalEndpoint}"]
+        );
         Assert.Equal(ExitCode.Refused, await fulcrum.Exit());
         Assert.Contains("Give --metrics a free port", fulcrum.Output);
     }
@@ -71,7 +88,11 @@ public sealed class TelemetryTests : IDisposable
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(Path.Combine(_files.Directory, "1.sock")), Cancel);
-        using var handler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => new(new NetworkStream(socket)) };
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = (_, _) => new(new NetworkStream(socket)),
+        };
         using var channel = GrpcChannel.ForAddress("http://localhost", new() { HttpHandler = handler });
         await new Operator.OperatorClient(channel).GetStatusAsync(new(), cancellationToken: Cancel);
     }

@@ -22,6 +22,8 @@ public sealed class TrimScheduleTests
     {
         var schedule = new TrimSchedule();
 
-        Assert.All(Enumerable.Range(0, 5), _ => Assert.False(schedule.IsDue(900 * Megabyte, TrimSchedule.MaxHeapBytes + 1)));
+        Assert.All(Enumerable.Range(0, 5), _ =>
+            Assert.False(schedule.IsDue(900 * Megabyte, TrimSchedule.MaxHeapBytes + 1))
+        );
     }
 }

@@ -29,12 +29,15 @@ internal sealed class SiteKeys
         while (keys.Count < nodes)
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            keys[NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo())] = Convert.ToBase64String(key.ExportPkcs8PrivateKey());
+            keys[NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo())] = Convert.ToBase64String(
+                key.ExportPkcs8PrivateKey()
+            );
         }
         File.WriteAllLines(files.Keys, keys.Select(it => $"{it.Key} {it.Value}"));
     }
 
-    public static NodeId ParseId(string text) => NodeId.TryParse(text, out var id) ? id : throw new FormatException($"'{text}' is no id.");
+    public static NodeId ParseId(string text) =>
+        NodeId.TryParse(text, out var id) ? id : throw new FormatException($"'{text}' is no id.");
 
     public static NetAddress ParseAddress(string text) => NetAddress.From(IPEndPoint.Parse(text));
 
@@ -45,13 +48,14 @@ internal sealed class SiteKeys
         return key;
     }
 
-    private Member MemberOf(int node) => new()
-    {
-        Id = ParseId(_lines[node][0]),
-        Name = SiteLayout.NameOf(node),
-        Address = NetAddress.From(Layout.AddressOf(node), CruxNodeOptions.DefaultPort),
-        Incarnation = 1,
-        Rack = Layout.RackNameOf(node),
-        Version = RunningBuild.Version,
-    };
+    private Member MemberOf(int node) =>
+        new()
+        {
+            Id = ParseId(_lines[node][0]),
+            Name = SiteLayout.NameOf(node),
+            Address = NetAddress.From(Layout.AddressOf(node), CruxNodeOptions.DefaultPort),
+            Incarnation = 1,
+            Rack = Layout.RackNameOf(node),
+            Version = RunningBuild.Version,
+        };
 }

@@ -11,7 +11,9 @@ namespace Crux.Ingress.Tests;
 /// <summary>When certificates are ordered, which one is shown, and what an operator is told.</summary>
 public sealed class CertificateTests
 {
-    private const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour;
+    private const long Minute = 60_000,
+        Hour = 60 * Minute,
+        Day = 24 * Hour;
 
     private static readonly DateTimeOffset Start = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -25,7 +27,10 @@ public sealed class CertificateTests
     [InlineData("shop", "https://acme.example/", false)]
     [InlineData("shop.notexample", "", true)]
     public void Only_a_name_that_an_authority_can_check_is_ordered(string host, string acme, bool isOrdered) =>
-        Assert.Equal(isOrdered, new CertificateNeeds(new() { Settings = new() { Acme = acme } }, new()).IsDue(host, Start));
+        Assert.Equal(
+            isOrdered,
+            new CertificateNeeds(new() { Settings = new() { Acme = acme } }, new()).IsDue(host, Start)
+        );
 
     [Fact]
     public void Whatever_fails_and_however_often_an_operator_asks_the_limits_of_the_authority_hold()
@@ -33,7 +38,8 @@ public sealed class CertificateTests
         for (var seed = 0; seed < 20; seed++)
         {
             var (random, record) = (new Random(seed), OrderRules.For(null, "d"));
-            List<long> attempts = [], issued = [];
+            List<long> attempts = [],
+                issued = [];
             for (var now = Day; now < 15 * Day; now += Minute)
             {
                 if (random.Next(10) == 0)
@@ -57,10 +63,17 @@ public sealed class CertificateTests
     public void Failures_back_off_to_twelve_hours_and_an_interrupted_order_is_taken_over_at_once()
     {
         var record = OrderRules.Begin(OrderRules.For(null, "d"), "n1", isAstray: false, Day);
-        Assert.Equal((Day + OrderRules.OrderMs, 0), (OrderRules.NextTry(record, isOrdering: true), OrderRules.NextTry(record, isOrdering: false)));
+        Assert.Equal(
+            (Day + OrderRules.OrderMs, 0),
+            (OrderRules.NextTry(record, isOrdering: true), OrderRules.NextTry(record, isOrdering: false))
+        );
 
         var pauses = new List<long>();
-        for (var now = Day; pauses.Count < 9; record = OrderRules.Begin(record, "n1", isAstray: false, now += pauses[^1]))
+        for (
+            var now = Day;
+            pauses.Count < 9;
+            record = OrderRules.Begin(record, "n1", isAstray: false, now += pauses[^1])
+        )
             pauses.Add(OrderRules.NextTry(record = OrderRules.End(record, "refused", now), isOrdering: false) - now);
         Assert.Equal([1, 5, 20, 60, 120, 240, 480, 720, 720], pauses.Select(pause => pause / Minute));
     }
@@ -68,12 +81,17 @@ public sealed class CertificateTests
     [Fact]
     public void Names_that_lead_elsewhere_leave_orders_for_the_others()
     {
-        var all = Enumerable.Range(0, 50).ToDictionary(n => $"h{n}.shop.example", _ => OrderRules.Begin(new(), "n1", isAstray: true, Day));
+        var all = Enumerable
+            .Range(0, 50)
+            .ToDictionary(n => $"h{n}.shop.example", _ => OrderRules.Begin(new(), "n1", isAstray: true, Day));
 
         Assert.NotNull(OrderRules.FindBar(all, "a.shop.example", isNew: true, isAstray: true, Day));
         Assert.Null(OrderRules.FindBar(all, "a.shop.example", isNew: true, isAstray: false, Day));
         var issued = all.ToDictionary(it => it.Key, it => OrderRules.End(it.Value, problem: null, Day));
-        Assert.Contains("this week", OrderRules.FindBar(issued, "a.shop.example", isNew: true, isAstray: false, 2 * Day));
+        Assert.Contains(
+            "this week",
+            OrderRules.FindBar(issued, "a.shop.example", isNew: true, isAstray: false, 2 * Day)
+        );
         Assert.Null(OrderRules.FindBar(issued, "h1.shop.example", isNew: false, isAstray: false, 2 * Day));
     }
 
@@ -83,13 +101,31 @@ public sealed class CertificateTests
     [InlineData(61, "It was refused.", true, "expires on 2027-04-01")]
     [InlineData(64, "", true, "expires on 2027-04-01")]
     [InlineData(91, "It was refused.", true, "expired on 2027-04-01")]
-    public void A_certificate_is_renewed_after_two_thirds_of_its_life_and_stays_in_use_until_then(int day, string problem, bool isDue, string? warning)
+    public void A_certificate_is_renewed_after_two_thirds_of_its_life_and_stays_in_use_until_then(
+        int day,
+        string problem,
+        bool isDue,
+        string? warning
+    )
     {
-        const string Host = "shop.example", Directory = "https://acme.example/";
+        const string Host = "shop.example",
+            Directory = "https://acme.example/";
         var stored = Stored(Host, days: 90, Directory);
-        var order = new OrderRecord { Version = 1, Directory = Directory, Problem = problem };
-        var records = IngressRecords.Of([Entry(IngressKeys.Ordered + Host, stored), Entry(IngressKeys.Orders + Host, order)]);
-        var table = new IngressTable { Settings = new() { Acme = Directory }, Certificates = { new TableCertificate { Stored = stored } } };
+        var order = new OrderRecord
+        {
+            Version = 1,
+            Directory = Directory,
+            Problem = problem,
+        };
+        var records = IngressRecords.Of([
+            Entry(IngressKeys.Ordered + Host, stored),
+            Entry(IngressKeys.Orders + Host, order),
+        ]);
+        var table = new IngressTable
+        {
+            Settings = new() { Acme = Directory },
+            Certificates = { new TableCertificate { Stored = stored } },
+        };
         var states = new CertificateStates(table, records, _ => false, Start.AddDays(day));
 
         Assert.Equal((isDue, stored.NotAfterUnixMs), (states.Of(Host).Ordering, states.Of(Host).NotAfterUnixMs));
@@ -100,14 +136,31 @@ public sealed class CertificateTests
     [Fact]
     public void An_operators_certificate_counts_until_it_expires()
     {
-        TableCertificate given = new() { Key = IngressKeys.Given + "*.shop.example", Stored = Stored("*.shop.example", days: 10) };
-        TableCertificate ordered = new() { Key = IngressKeys.Ordered + "a.shop.example", Stored = Stored("a.shop.example", days: 90, "d") };
+        TableCertificate given = new()
+        {
+            Key = IngressKeys.Given + "*.shop.example",
+            Stored = Stored("*.shop.example", days: 10),
+        };
+        TableCertificate ordered = new()
+        {
+            Key = IngressKeys.Ordered + "a.shop.example",
+            Stored = Stored("a.shop.example", days: 90, "d"),
+        };
         var choice = new CertificateChoice([given, ordered]);
-        var needs = new CertificateNeeds(new() { Settings = new() { Acme = "d" } }, IngressRecords.Of([Entry(given.Key, given.Stored)]));
+        var needs = new CertificateNeeds(
+            new() { Settings = new() { Acme = "d" } },
+            IngressRecords.Of([Entry(given.Key, given.Stored)])
+        );
 
-        Assert.Equal((given, ordered), (choice.Find("a.shop.example", Start.AddDays(9)), choice.Find("a.shop.example", Start.AddDays(11))));
+        Assert.Equal(
+            (given, ordered),
+            (choice.Find("a.shop.example", Start.AddDays(9)), choice.Find("a.shop.example", Start.AddDays(11)))
+        );
         Assert.Null(choice.Find("shop.example", Start));
-        Assert.Equal((false, true), (needs.IsDue("b.shop.example", Start.AddDays(9)), needs.IsDue("b.shop.example", Start.AddDays(11))));
+        Assert.Equal(
+            (false, true),
+            (needs.IsDue("b.shop.example", Start.AddDays(9)), needs.IsDue("b.shop.example", Start.AddDays(11)))
+        );
     }
 
     [Fact]
@@ -122,8 +175,14 @@ public sealed class CertificateTests
         Assert.Equal(["*.shop.example"], stored.Names);
         Assert.Equal($"{leaf.ExportCertificatePem()}\n{root.Chain}", stored.Chain);
         Assert.True(PemCertificate.Fits(stored.Chain, read));
-        Assert.Contains("expired on", Assert.Throws<FormatException>(() => PemCertificate.Read(text, key, Start.AddYears(1))).Message);
-        Assert.Contains("no host name", Assert.Throws<FormatException>(() => PemCertificate.Read(text, rootKey, Start)).Message);
+        Assert.Contains(
+            "expired on",
+            Assert.Throws<FormatException>(() => PemCertificate.Read(text, key, Start.AddYears(1))).Message
+        );
+        Assert.Contains(
+            "no host name",
+            Assert.Throws<FormatException>(() => PemCertificate.Read(text, rootKey, Start)).Message
+        );
 
         var random = new Random(105);
         for (var round = 0; round < 500; round++)
@@ -146,27 +205,34 @@ public sealed class CertificateTests
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
         using var leaf = request.CreateSelfSigned(Start.AddDays(days), Start.AddDays(90));
 
-        var problem = Assert.Throws<FormatException>(() => PemCertificate.Read(leaf.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem(), Start));
+        var problem = Assert.Throws<FormatException>(() =>
+            PemCertificate.Read(leaf.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem(), Start)
+        );
         Assert.Contains(reason, problem.Message);
     }
 
     [Fact]
-    public void The_reason_of_a_failed_order_is_the_authoritys() => Assert.Equal(
-        "connection: Get \"http://shop.example/\": refused",
-        Lego.FindReason("""
-            2027/01/01 10:00:00 [INFO] [shop.example] acme: Trying to solve HTTP-01
-            2027/01/01 10:00:01 Could not obtain certificates:
-            [shop.example] acme: error: 400 :: urn:ietf:params:acme:error:connection :: Get "http://shop.example/": refused
-            """));
+    public void The_reason_of_a_failed_order_is_the_authoritys() =>
+        Assert.Equal(
+            "connection: Get \"http://shop.example/\": refused",
+            Lego.FindReason(
+                """
+                2027/01/01 10:00:00 [INFO] [shop.example] acme: Trying to solve HTTP-01
+                2027/01/01 10:00:01 Could not obtain certificates:
+                [shop.example] acme: error: 400 :: urn:ietf:params:acme:error:connection :: Get "http://shop.example/": refused
+                """
+            )
+        );
 
     private static InfoEntry Entry(string key, IMessage record) => new(key, record.ToByteArray(), 1);
 
-    private static StoredCertificate Stored(string name, int days, string directory = "") => new()
-    {
-        Version = 1,
-        Names = { name },
-        Directory = directory,
-        NotBeforeUnixMs = Start.ToUnixTimeMilliseconds(),
-        NotAfterUnixMs = Start.AddDays(days).ToUnixTimeMilliseconds(),
-    };
+    private static StoredCertificate Stored(string name, int days, string directory = "") =>
+        new()
+        {
+            Version = 1,
+            Names = { name },
+            Directory = directory,
+            NotBeforeUnixMs = Start.ToUnixTimeMilliseconds(),
+            NotAfterUnixMs = Start.AddDays(days).ToUnixTimeMilliseconds(),
+        };
 }

@@ -15,7 +15,9 @@ internal sealed class Nginx : IDisposable
     public Nginx()
     {
         string[] folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
-        File.WriteAllText($"{_folder}/nginx.conf", $$"""
+        File.WriteAllText(
+            $"{_folder}/nginx.conf",
+            $$"""
             daemon off;
             master_process off;
             pid {{_folder}}/pid;
@@ -28,7 +30,8 @@ internal sealed class Nginx : IDisposable
                 return 200 $uri;
               }
             }
-            """);
+            """
+        );
         _process = Process.Start("nginx", ["-p", _folder, "-c", "nginx.conf", "-e", $"{_folder}/error.log"]);
         // It writes that file once it listens.
         Assert.True(SpinWait.SpinUntil(() => File.Exists($"{_folder}/pid"), StartLimit), "nginx did not start.");

@@ -5,10 +5,10 @@ namespace Crux.Ingress.Tests;
 /// <summary>A service gets only paths that its route covers, however it reads them.</summary>
 public sealed class PathTests
 {
-    private const string Refused = "400", Unrouted = "404";
+    private const string Refused = "400",
+        Unrouted = "404";
 
-    private static readonly RouteTable<string> Table = new(
-    [
+    private static readonly RouteTable<string> Table = new([
         ("one.example", "/public", "public"),
         ("two.example", "", "root"),
         ("two.example", "/admin", "admin"),
@@ -42,15 +42,33 @@ public sealed class PathTests
     [InlineData("whole.example", "/fetch/..%2F..%2Fa//b", "whole /fetch/..%2F..%2Fa//b")]
     [InlineData("whole.example", "/debian/./Packages", "whole /debian/Packages")]
     [InlineData("whole.example", "http://whole.example?a", "whole /?a")]
-    public void The_service_gets_the_path_that_was_judged_or_the_client_gets_400(string host, string target, string expected) =>
-        Assert.Equal(expected, Decide(host, target));
+    public void The_service_gets_the_path_that_was_judged_or_the_client_gets_400(
+        string host,
+        string target,
+        string expected
+    ) => Assert.Equal(expected, Decide(host, target));
 
     [Theory]
     [InlineData("one.example")]
     [InlineData("two.example")]
     public void Nginx_as_the_service_never_reads_a_path_of_another_route(string host)
     {
-        string[] names = ["public", "public", "admin", "%61dmin", "x", "", ".", "..", "%2e", ".%2E", "%2e%2e", "%252e%252e", "..;"];
+        string[] names =
+        [
+            "public",
+            "public",
+            "admin",
+            "%61dmin",
+            "x",
+            "",
+            ".",
+            "..",
+            "%2e",
+            ".%2E",
+            "%2e%2e",
+            "%252e%252e",
+            "..;",
+        ];
         string[] slashes = ["/", "/", "/", "/", "/", "//", "%2F", "%2f", "\\", "%5c"];
         var random = new Random(115);
         var passed = 0;
@@ -62,7 +80,10 @@ public sealed class PathTests
             if (Decide(host, target).Split(' ') is not [var route, var forwarded])
                 continue;
             var read = nginx.Read(forwarded);
-            Assert.True(read is not null && Table.Find(host, read) == route, $"{target} goes to {route}, which reads {read}.");
+            Assert.True(
+                read is not null && Table.Find(host, read) == route,
+                $"{target} goes to {route}, which reads {read}."
+            );
             passed++;
         }
 

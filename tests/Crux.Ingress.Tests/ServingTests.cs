@@ -9,8 +9,15 @@ namespace Crux.Ingress.Tests;
 public sealed class ServingTests
 {
     private static readonly RouteTable<string> Table = new(
-        new[] { "shop.example", "shop.example/api", "shop.example/api/v2", "*.shop.example", "eu.shop.example/admin" }
-            .Select(route => (route.Split('/')[0], route[route.Split('/')[0].Length..], route)));
+        new[]
+        {
+            "shop.example",
+            "shop.example/api",
+            "shop.example/api/v2",
+            "*.shop.example",
+            "eu.shop.example/admin",
+        }.Select(route => (route.Split('/')[0], route[route.Split('/')[0].Length..], route))
+    );
 
     [Theory]
     [InlineData("SHOP.example.:8443", "/", "shop.example")]
@@ -31,11 +38,25 @@ public sealed class ServingTests
     [InlineData("10.0.0.1", "1.1.1.1, 192.0.2.9:4000, 10.0.0.2", "192.0.2.9", true)]
     [InlineData("10.0.0.1", "1.1.1.1, <script>", "10.0.0.1", true)]
     [InlineData("10.0.0.1", "", "10.0.0.1", true)]
-    public void Only_a_listed_proxy_is_believed_and_only_about_its_own_client(string peer, string said, string client, bool isSecure)
+    public void Only_a_listed_proxy_is_believed_and_only_about_its_own_client(
+        string peer,
+        string said,
+        string client,
+        bool isSecure
+    )
     {
-        var headers = new HeaderDictionary { ["x-forwarded-for"] = said, ["X-Forwarded-Proto"] = "https", ["X_Real_IP"] = "1", ["Proxy"] = "x" };
+        var headers = new HeaderDictionary
+        {
+            ["x-forwarded-for"] = said,
+            ["X-Forwarded-Proto"] = "https",
+            ["X_Real_IP"] = "1",
+            ["Proxy"] = "x",
+        };
 
-        Assert.Equal((client, isSecure), new ForwardedHeaders(["10.0.0.0/24"]).Rewrite(headers, IPAddress.Parse(peer), peer, isTls: false));
+        Assert.Equal(
+            (client, isSecure),
+            new ForwardedHeaders(["10.0.0.0/24"]).Rewrite(headers, IPAddress.Parse(peer), peer, isTls: false)
+        );
         Assert.Equal(client, headers["X-Forwarded-For"]);
         Assert.DoesNotContain(headers.Keys, name => name is "X_Real_IP" or "Proxy");
     }
@@ -50,19 +71,25 @@ public sealed class ServingTests
         Assert.Equal(ClientLimits.HandshakesPerSecond, Flood("2001:db8::1", nowMs: 1_000));
         Assert.Equal(ClientLimits.HandshakeBurst, Flood("192.0.2.1", nowMs: 1_000));
 
-        int Flood(string address, long nowMs) => Enumerable.Range(0, 1_000).Count(_ =>
-        {
-            var isAdmitted = limits.TryEnter(IPAddress.Parse(address), isTls: true, nowMs);
-            if (isAdmitted)
-                limits.Leave(IPAddress.Parse(address));
-            return isAdmitted;
-        });
+        int Flood(string address, long nowMs) =>
+            Enumerable
+                .Range(0, 1_000)
+                .Count(_ =>
+                {
+                    var isAdmitted = limits.TryEnter(IPAddress.Parse(address), isTls: true, nowMs);
+                    if (isAdmitted)
+                        limits.Leave(IPAddress.Parse(address));
+                    return isAdmitted;
+                });
     }
 
     [Fact]
     public void A_canary_gets_its_share_and_a_busy_or_failed_instance_is_spared()
     {
-        Backend near = Create(new()), far = Create(new() { Tier = 1 }), canary = Create(new() { Tier = 2, Share = 0.25 }), gone = Create(new());
+        Backend near = Create(new()),
+            far = Create(new() { Tier = 1 }),
+            canary = Create(new() { Tier = 2, Share = 0.25 }),
+            gone = Create(new());
         var (choice, random) = (new BackendChoice([near, far, canary], [gone], isComplete: false), new Random(105));
 
         var picks = Enumerable.Range(0, 4_000).CountBy(_ => choice.Pick(null, 0, random)!).ToDictionary();
@@ -85,7 +112,10 @@ public sealed class ServingTests
     {
         var folder = new GatewayFolder(Directory.CreateTempSubdirectory("crux").FullName);
         var (log, random) = (new AccessLog(folder), new Random(105));
-        var paths = Enumerable.Range(0, 1_500).Select(_ => random.GetString("/\"\\\n\u001bé{}", random.Next(400))).ToList();
+        var paths = Enumerable
+            .Range(0, 1_500)
+            .Select(_ => random.GetString("/\"\\\n\u001bé{}", random.Next(400)))
+            .ToList();
         paths.ForEach(path => log.Add(new("192.0.2.1", "GET", "shop.example", path, 200, 1, "team--web1", "")));
         using (var end = new CancellationTokenSource())
         {
@@ -93,13 +123,23 @@ public sealed class ServingTests
             await end.CancelAsync();
             await running;
         }
-        await File.AppendAllTextAsync(AccessLog.FilesIn(folder)[0], "{\"unixMs\":1", TestContext.Current.CancellationToken);
+        await File.AppendAllTextAsync(
+            AccessLog.FilesIn(folder)[0],
+            "{\"unixMs\":1",
+            TestContext.Current.CancellationToken
+        );
 
         var later = DateTimeOffset.UtcNow.AddMinutes(1).ToUnixTimeMilliseconds();
         var reply = Operations.AccessLogReader.Read(folder, "n1", new() { Tail = 2_000, Horde = "team" }, later);
         Assert.Equal(paths, reply.Entries.Select(entry => entry.Path));
-        Assert.Empty(Operations.AccessLogReader.Read(folder, "n1", new() { Tail = 10, After = { reply.Positions } }, later).Entries);
-        Assert.Empty(Operations.AccessLogReader.Read(folder, "n1", new() { Tail = 10, Horde = "other" }, later).Entries);
+        Assert.Empty(
+            Operations
+                .AccessLogReader.Read(folder, "n1", new() { Tail = 10, After = { reply.Positions } }, later)
+                .Entries
+        );
+        Assert.Empty(
+            Operations.AccessLogReader.Read(folder, "n1", new() { Tail = 10, Horde = "other" }, later).Entries
+        );
         Directory.Delete(folder.Root, recursive: true);
     }
 }

@@ -39,14 +39,37 @@ public sealed class ContainerTests
         var program = KhanList.Read(List).Services[0].Program;
         var container = program.Container;
 
-        Assert.True(container is { User: "1000:video", Directory: "/srv", SharedMemoryBytes: 1 << 30, HasInit: true, HasSeccomp: false });
-        Assert.True(container is { HasFileCapabilities: false, HasImageCheck: true, CheckPeriod.TotalSeconds: 2, Capabilities: ["NET_ADMIN", "IPC_LOCK"] });
+        Assert.True(
+            container
+                is {
+                    User: "1000:video",
+                    Directory: "/srv",
+                    SharedMemoryBytes: 1 << 30,
+                    HasInit: true,
+                    HasSeccomp: false
+                }
+        );
+        Assert.True(
+            container
+                is {
+                    HasFileCapabilities: false,
+                    HasImageCheck: true,
+                    CheckPeriod.TotalSeconds: 2,
+                    Capabilities: ["NET_ADMIN", "IPC_LOCK"]
+                }
+        );
         Assert.Equal([new("/tmp", 256L << 20), new TmpfsLine("/run", 0)], container.Tmpfs);
         Assert.Equal([new("/srv/films", "/films", true), new("/srv/new", "/srv/new", false)], container.Mounts);
         Assert.Equal([("/dev/dri", "/dev/dri"), ("/dev/ttyUSB1", "/dev/ttyUSB0")], container.Devices);
         Assert.Equal(
-            [new("nofile", 1024, 65536), new("stack", 8 << 20, ProcessLimit.Unlimited), new("core", 0, 0), new ProcessLimit("cpu", 120, 120)],
-            program.Ulimits);
+            [
+                new("nofile", 1024, 65536),
+                new("stack", 8 << 20, ProcessLimit.Unlimited),
+                new("core", 0, 0),
+                new ProcessLimit("cpu", 120, 120),
+            ],
+            program.Ulimits
+        );
         Assert.Equal(List, KhanFormatter.Format(List));
         Assert.Equal("/", KhanList.Read("run a1 { WORKDIR \"/\" }").Services[0].Program.Container.Directory);
     }
@@ -78,6 +101,8 @@ public sealed class ContainerTests
     [InlineData("/dev/dri", "/etc", "not below /dev")]
     [InlineData("NET_ADMIN", "NET_ADMN", "the name of a capability")]
     [InlineData("NET_ADMIN", "IPC_LOCK", "already has 'capability IPC_LOCK'")]
-    public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
-        KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error => error.Message.Contains(message, StringComparison.Ordinal));
+    public void A_mistake_is_named(string right, string wrong, string message) =>
+        Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>
+            error.Message.Contains(message, StringComparison.Ordinal)
+        );
 }

@@ -7,7 +7,11 @@ public sealed class FileLineTests
     [Fact]
     public void A_file_may_have_a_mode_and_a_folder_is_named_like_a_file()
     {
-        var program = Read("file \"/a/key\" from \"k\" mode 0600\nfile \"b\" from \"k\"\nfiles \"/a/conf.d/\" from \"./c\"").Services[0].Program;
+        var program = Read(
+            "file \"/a/key\" from \"k\" mode 0600\nfile \"b\" from \"k\"\nfiles \"/a/conf.d/\" from \"./c\""
+        )
+            .Services[0]
+            .Program;
 
         Assert.Equal([new FileLine("/a/key", "k", 0x180), new FileLine("b", "k", null)], program.Files);
         Assert.Equal([("/a/conf.d", "c")], program.Folders);
@@ -26,7 +30,8 @@ public sealed class FileLineTests
     [InlineData("env A = \"${secret.db1/}\"", "no valid key")]
     [InlineData("env A = \"${manifest.db1/host}\"", "no valid key")]
     [InlineData("args \"${secret.db1/password}\"", "can't be used here")]
-    public void A_mistake_is_named(string lines, string expected) => Assert.Contains(expected, Assert.Single(Read(lines).Errors).Message);
+    public void A_mistake_is_named(string lines, string expected) =>
+        Assert.Contains(expected, Assert.Single(Read(lines).Errors).Message);
 
     private static KhanList Read(string lines) => KhanList.Read($"run web1 {{\n{lines}\n}}");
 }

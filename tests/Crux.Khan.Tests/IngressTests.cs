@@ -31,12 +31,32 @@ public sealed class IngressTests
         var list = KhanList.Read(List);
 
         Assert.Equal(
-            [new("shop.example", "", false, "http"), new("shop.example", "/api", false, "http"), new RouteLine("*.xn--bcher-kva.example", "", true, "")],
-            list.Services[0].Program.Routes);
-        Assert.True(list.Ingress is { HttpPort: 8080, HttpsPort: 443, Proxies: ["10.0.0.0/24", "fd00::1/128"], Timeout.Seconds: 30 });
-        var node = new PlanNode(default, "n1", "", 0, 0, new Dictionary<string, string> { ["edge"] = "", ["cores"] = "2" }) { IsDraining = true };
+            [
+                new("shop.example", "", false, "http"),
+                new("shop.example", "/api", false, "http"),
+                new RouteLine("*.xn--bcher-kva.example", "", true, ""),
+            ],
+            list.Services[0].Program.Routes
+        );
+        Assert.True(
+            list.Ingress
+                is { HttpPort: 8080, HttpsPort: 443, Proxies: ["10.0.0.0/24", "fd00::1/128"], Timeout.Seconds: 30 }
+        );
+        var node = new PlanNode(
+            default,
+            "n1",
+            "",
+            0,
+            0,
+            new Dictionary<string, string> { ["edge"] = "", ["cores"] = "2" }
+        )
+        {
+            IsDraining = true,
+        };
         Assert.True(list.Ingress.Includes(node));
-        Assert.False(list.Ingress.Includes(node with { Attributes = new Dictionary<string, string> { ["cores"] = "2" } }));
+        Assert.False(
+            list.Ingress.Includes(node with { Attributes = new Dictionary<string, string> { ["cores"] = "2" } })
+        );
         Assert.Equal(List, KhanFormatter.Format(List));
     }
 
@@ -57,13 +77,18 @@ public sealed class IngressTests
     [InlineData("ops@", "--ops@", "email address")]
     [InlineData("10.0.0.0/24", "10.1", "address or a range")]
     [InlineData("run shop1", "ingress on all\nrun shop1", "already has an 'ingress'")]
-    public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
-        KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors,
-        error => error.Message.Contains(message, StringComparison.Ordinal));
+    public void A_mistake_is_named(string right, string wrong, string message) =>
+        Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>
+            error.Message.Contains(message, StringComparison.Ordinal)
+        );
 
     [Fact]
     public void A_horde_has_routes_and_no_ingress() =>
-        Assert.Contains("horde's list", Assert.Single(KhanList.Read(List, "shop").Errors).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "horde's list",
+            Assert.Single(KhanList.Read(List, "shop").Errors).Message,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void A_damaged_list_never_throws_and_what_is_accepted_has_plain_host_names()

@@ -26,8 +26,14 @@ public sealed class NetworkTests
     {
         var program = KhanList.Read(List).Services[0].Program;
 
-        Assert.True(program.Network is { IsPrivate: true, DrainWithin.Ticks: 0, Names: [("db1", "db"), ("crux://bank/db1", "db.bank")] });
-        Assert.Equal([new("dns", false, 5353), new("stats", true, 5353), new PortOptions("any", false, 0)], program.Network.Ports);
+        Assert.True(
+            program.Network
+                is { IsPrivate: true, DrainWithin.Ticks: 0, Names: [("db1", "db"), ("crux://bank/db1", "db.bank")] }
+        );
+        Assert.Equal(
+            [new("dns", false, 5353), new("stats", true, 5353), new PortOptions("any", false, 0)],
+            program.Network.Ports
+        );
         Assert.Equal([5353], program.FixedPorts);
         Assert.Equal(List, KhanFormatter.Format(List));
     }
@@ -45,8 +51,10 @@ public sealed class NetworkTests
     [InlineData("\"db.bank\"", "db", "conflicts")]
     [InlineData("on http", "on stats", "can't use a UDP port")]
     [InlineData("within 0s", "30s", "within")]
-    public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
-        KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error => error.Message.Contains(message, StringComparison.Ordinal));
+    public void A_mistake_is_named(string right, string wrong, string message) =>
+        Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>
+            error.Message.Contains(message, StringComparison.Ordinal)
+        );
 
     [Fact]
     public void Without_a_private_network_each_setting_that_needs_one_says_so()

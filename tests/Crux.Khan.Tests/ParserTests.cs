@@ -42,12 +42,18 @@ public sealed class ParserTests
     public void The_two_restart_lines_stand_together_and_each_only_once()
     {
         var program = One("run a1 {\nrestart on-failure\nrestart unhealthy for 30s\ndisk 10GiB\nwatch 0s\n}").Program;
-        Assert.Equal((RestartRule.OnFailure, TimeSpan.FromSeconds(30)), (program.Restart, program.RestartUnhealthyAfter));
+        Assert.Equal(
+            (RestartRule.OnFailure, TimeSpan.FromSeconds(30)),
+            (program.Restart, program.RestartUnhealthyAfter)
+        );
         Assert.Equal((10L << 30, TimeSpan.Zero), (program.DiskBytes, program.Update.Watch));
 
         var twice = KhanList.Read("run a1 {\nrestart unhealthy for 1s\nrestart unhealthy for 2s\n}");
         Assert.Equal("The block already has 'restart unhealthy'.", Assert.Single(twice.Errors).Message);
-        Assert.Contains("restart unhealthy for 30s", $"{Assert.Single(KhanList.Read("run a1 { restart unhealthy 30s }").Errors)}");
+        Assert.Contains(
+            "restart unhealthy for 30s",
+            $"{Assert.Single(KhanList.Read("run a1 { restart unhealthy 30s }").Errors)}"
+        );
     }
 
     [Fact]
@@ -60,13 +66,22 @@ public sealed class ParserTests
         Assert.Equal("ntp2_4", services["ntp2"].Instance!.ToString());
         Assert.Equal([new("db3", 2, false), new("cache1", 50, true)], services["api3"].After);
         Assert.Equal([50, -20], services["worker1"].Preferences.Select(preference => preference.Weight));
-        Assert.Equal(["name ~ \"w-*\"", "zone == \"a\" or zone in [\"b\", \"c\"]"], services["worker1"].Where.Select(set => set.Text));
+        Assert.Equal(
+            ["name ~ \"w-*\"", "zone == \"a\" or zone in [\"b\", \"c\"]"],
+            services["worker1"].Where.Select(set => set.Text)
+        );
         Assert.True(services["ledger1"].Program.IsExclusive);
         var web = services["web1"].Program;
-        Assert.Equal(("/usr/bin/python3", 500, 128L << 20, RestartRule.OnFailure, 30.0), (web.Executable, web.CpuMillis, web.MemoryBytes, web.Restart, web.StopWithin.TotalSeconds));
+        Assert.Equal(
+            ("/usr/bin/python3", 500, 128L << 20, RestartRule.OnFailure, 30.0),
+            (web.Executable, web.CpuMillis, web.MemoryBytes, web.Restart, web.StopWithin.TotalSeconds)
+        );
         Assert.Equal([("port.http", true)], web.Arguments[2].Parts);
         Assert.Equal([("http", 0), ("https", 443)], web.Ports);
-        Assert.Equal(("http", "http", "/", 5.0), (web.Check!.Kind, web.Check.Port, web.Check.Path, web.Check.Period.TotalSeconds));
+        Assert.Equal(
+            ("http", "http", "/", 5.0),
+            (web.Check!.Kind, web.Check.Port, web.Check.Path, web.Check.Period.TotalSeconds)
+        );
     }
 
     [Theory]
@@ -76,7 +91,8 @@ public sealed class ParserTests
     [InlineData("128MB")]
     [InlineData("128 mb")]
     [InlineData("0.125G")]
-    public void Every_spelling_of_a_size_means_the_same(string size) => Assert.Equal(128L << 20, One($"run a1 {{ memory {size} }}").Program.MemoryBytes);
+    public void Every_spelling_of_a_size_means_the_same(string size) =>
+        Assert.Equal(128L << 20, One($"run a1 {{ memory {size} }}").Program.MemoryBytes);
 
     [Theory]
     [InlineData("30s")]
@@ -84,7 +100,8 @@ public sealed class ParserTests
     [InlineData("0.5m")]
     [InlineData("29s1000ms")]
     [InlineData("00:00:30")]
-    public void Every_spelling_of_a_duration_means_the_same(string text) => Assert.Equal(30, One($"run a1 {{ stop within {text} }}").Program.StopWithin.TotalSeconds);
+    public void Every_spelling_of_a_duration_means_the_same(string text) =>
+        Assert.Equal(30, One($"run a1 {{ stop within {text} }}").Program.StopWithin.TotalSeconds);
 
     [Fact]
     public void A_file_as_editors_save_it_reads_like_a_clean_one()
@@ -102,7 +119,10 @@ public sealed class ParserTests
         foreach (var file in files)
         {
             Assert.True(KhanText.TryDecode(file, out var text, out var problem), problem);
-            Assert.Equal(KhanList.Read(Everything).Services.SelectMany(it => it.Lines), KhanList.Read(text).Services.SelectMany(it => it.Lines));
+            Assert.Equal(
+                KhanList.Read(Everything).Services.SelectMany(it => it.Lines),
+                KhanList.Read(text).Services.SelectMany(it => it.Lines)
+            );
         }
     }
 
@@ -118,14 +138,22 @@ public sealed class ParserTests
     [Fact]
     public void All_errors_are_reported_at_once_with_place_caret_and_suggestion()
     {
-        const string Text = "run web1 wehre edge {\n  memroy 1G\n  cpu 1\n  env A = \"${port.htpp}\"\n  port http\n}\nrun db1 where edeg\nlet edge = all\n";
+        const string Text =
+            "run web1 wehre edge {\n  memroy 1G\n  cpu 1\n  env A = \"${port.htpp}\"\n  port http\n}\nrun db1 where edeg\nlet edge = all\n";
         var errors = KhanList.Read(Text).Errors;
         Assert.Equal(
-            [(1, 10, "Did you mean 'where'?"), (2, 3, "Did you mean 'memory'?"), (4, 19, "Did you mean 'http'?"), (7, 15, "Did you mean 'edge'?")],
-            errors.Select(error => (error.Line, error.Column, error.Suggestion)));
+            [
+                (1, 10, "Did you mean 'where'?"),
+                (2, 3, "Did you mean 'memory'?"),
+                (4, 19, "Did you mean 'http'?"),
+                (7, 15, "Did you mean 'edge'?"),
+            ],
+            errors.Select(error => (error.Line, error.Column, error.Suggestion))
+        );
         Assert.Equal(
             "shop.khan:7:15: No set is called 'edeg'.\n  7 | run db1 where edeg\n    |               ^^^^\n  Did you mean 'edge'?",
-            errors[3].Render("shop.khan", Text));
+            errors[3].Render("shop.khan", Text)
+        );
     }
 
     [Theory]
@@ -154,7 +182,8 @@ public sealed class ParserTests
     [InlineData("run crux.steward", "can't be the name")]
     [InlineData("let a = all\n{ cpu 1 }", "Only a 'run' statement")]
     [InlineData("}", "Expected 'run', 'once', 'every' or 'let'")]
-    public void A_mistake_is_named(string text, string expected) => Assert.Contains(expected, Assert.Single(KhanList.Read(text).Errors).Message);
+    public void A_mistake_is_named(string text, string expected) =>
+        Assert.Contains(expected, Assert.Single(KhanList.Read(text).Errors).Message);
 
     [Fact]
     public void Lists_beyond_the_limits_are_refused()
@@ -164,11 +193,17 @@ public sealed class ParserTests
             "run a1 where " + new string('(', 100_000),
             "run a1 where " + string.Concat(Enumerable.Repeat("not ", 50_000)) + "all",
             "run a1 x(1" + string.Concat(Enumerable.Repeat("+1", 100_000)) + ")",
-            "let s0 = all\n" + string.Concat(Enumerable.Range(1, 5_000).Select(i => $"let s{i} = s{i - 1} or s{i - 1}\n")),
+            "let s0 = all\n"
+                + string.Concat(Enumerable.Range(1, 5_000).Select(i => $"let s{i} = s{i - 1} or s{i - 1}\n")),
         ];
         Assert.All(lists, text => Assert.Contains("deep", Assert.Single(KhanList.Read(text).Errors).Message));
         Assert.Contains("256 KiB", Assert.Single(KhanList.Read(new string(' ', 300_000)).Errors).Message);
-        Assert.Contains("at most 1000", Assert.Single(KhanList.Read(string.Concat(Enumerable.Range(0, 1_001).Select(i => $"run s{i}\n"))).Errors).Message);
+        Assert.Contains(
+            "at most 1000",
+            Assert
+                .Single(KhanList.Read(string.Concat(Enumerable.Range(0, 1_001).Select(i => $"run s{i}\n"))).Errors)
+                .Message
+        );
         Assert.Equal(KhanList.MaxErrors, KhanList.Read(string.Concat(Enumerable.Repeat("?\n", 100_000))).Errors.Count);
     }
 
@@ -178,6 +213,9 @@ public sealed class ParserTests
         Assert.Equal(Everything, KhanFormatter.Format(Everything));
         Assert.Equal(
             "run a1 x(size(all) - 1) where z in [\"a  b\", 2] {\n  # why\n  cpu 1\n\n  port p\n}\n",
-            KhanFormatter.Format("\n\n  run\ta1 x ( size ( all )-1 ) where z in[\"a  b\" ,2]{\r\n# why  \ncpu   1\n\n\n     port p\n  }"));
+            KhanFormatter.Format(
+                "\n\n  run\ta1 x ( size ( all )-1 ) where z in[\"a  b\" ,2]{\r\n# why  \ncpu   1\n\n\n     port p\n  }"
+            )
+        );
     }
 }

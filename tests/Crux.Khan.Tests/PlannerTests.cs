@@ -5,8 +5,19 @@ namespace Crux.Khan.Tests;
 public sealed class PlannerTests
 {
     /// <summary>n1, n2, … with 4 cores and 8 GiB, in three racks; the even ones have an nvme disk.</summary>
-    public static List<PlanNode> Nodes(int count) => [.. Enumerable.Range(1, count).Select(i => new PlanNode(
-        new NodeId(0, (ulong)i), $"n{i}", $"r{i % 3}", 4_000, 8L << 30, new Dictionary<string, string> { ["cores"] = $"{i}", [i % 2 == 0 ? "nvme" : "hdd"] = "yes" }))];
+    public static List<PlanNode> Nodes(int count) =>
+        [
+            .. Enumerable
+                .Range(1, count)
+                .Select(i => new PlanNode(
+                    new NodeId(0, (ulong)i),
+                    $"n{i}",
+                    $"r{i % 3}",
+                    4_000,
+                    8L << 30,
+                    new Dictionary<string, string> { ["cores"] = $"{i}", [i % 2 == 0 ? "nvme" : "hdd"] = "yes" }
+                )),
+        ];
 
     private static PlanInput Input(string text, List<PlanNode> nodes, IEnumerable<ServicePlan>? before = null)
     {
@@ -18,7 +29,10 @@ public sealed class PlannerTests
     private static List<Slot> Slots(IEnumerable<ServicePlan> plans) => [.. plans.SelectMany(plan => plan.Slots)];
 
     private static string Where(IEnumerable<ServicePlan> plans, string service) =>
-        string.Join(' ', plans.Single(plan => plan.Service.Name == service).Slots.Select(slot => slot.Node.Low).Order());
+        string.Join(
+            ' ',
+            plans.Single(plan => plan.Service.Name == service).Slots.Select(slot => slot.Node.Low).Order()
+        );
 
     [Theory]
     [InlineData("run a1", "1")]
@@ -39,7 +53,8 @@ public sealed class PlannerTests
     [InlineData("run a1 x5 apart rack", "1 2 3")]
     [InlineData("run a1 x9 where cores < 3 { cpu 2 }", "1 1 2 2")]
     [InlineData("run a1 x3 where cores < 3 { port web = 80 }", "1 2")]
-    public void A_statement_selects_the_nodes_that_it_describes(string text, string nodes) => Assert.Equal(nodes, Where(Planner.Plan(Input(text, Nodes(6))), "a1"));
+    public void A_statement_selects_the_nodes_that_it_describes(string text, string nodes) =>
+        Assert.Equal(nodes, Where(Planner.Plan(Input(text, Nodes(6))), "a1"));
 
     [Fact]
     public void The_plan_tells_how_many_nodes_each_rule_removed()
@@ -50,8 +65,20 @@ public sealed class PlannerTests
         var input = Input("run a1 x3 where label(nvme) and cores > 2 apart node { memory 2GiB }", nodes);
         var plan = Planner.Plan(input).Single();
         Assert.Equal(2, plan.Unplaced);
-        Assert.Equal([("draining", 1), ("where label(nvme)", 5), ("where cores > 2", 1), ("not enough free memory", 1), ("apart node", 1)], plan.Rules);
-        Assert.Contains(("refused by the node: disk full", 1), Planner.Plan(input with { Refusals = [("a1", nodes[5].Id, "disk full")] }).Single().Rules);
+        Assert.Equal(
+            [
+                ("draining", 1),
+                ("where label(nvme)", 5),
+                ("where cores > 2", 1),
+                ("not enough free memory", 1),
+                ("apart node", 1),
+            ],
+            plan.Rules
+        );
+        Assert.Contains(
+            ("refused by the node: disk full", 1),
+            Planner.Plan(input with { Refusals = [("a1", nodes[5].Id, "disk full")] }).Single().Rules
+        );
     }
 
     [Fact]
@@ -90,8 +117,10 @@ public sealed class PlannerTests
         Assert.Equal(SlotsOf(count: 12).Take(8), SlotsOf(count: 8));
 
         IEnumerable<Slot> SlotsOf(int count) =>
-            Planner.Plan(Input($"run z1 x7 where cores < 12 {{ cpu 3 }}\nrun a1 x{count} {rules}", Nodes(20), before))
-            .Single(plan => plan.Service.Name == "a1").Slots;
+            Planner
+                .Plan(Input($"run z1 x7 where cores < 12 {{ cpu 3 }}\nrun a1 x{count} {rules}", Nodes(20), before))
+                .Single(plan => plan.Service.Name == "a1")
+                .Slots;
     }
 
     [Fact]
@@ -101,18 +130,42 @@ public sealed class PlannerTests
         for (var round = 0; round < 200; round++)
         {
             var nodes = Nodes(random.Next(2, 20));
-            var text = string.Concat(Enumerable.Range(0, random.Next(1, 8)).Select(i =>
-                $"run s{i} x{random.Next(12)} where cores > {random.Next(4)} {(random.Next(3) == 0 ? "apart rack" : "")} {{ cpu {random.Next(1, 3)} }}\n"));
+            var text = string.Concat(
+                Enumerable
+                    .Range(0, random.Next(1, 8))
+                    .Select(i =>
+                        $"run s{i} x{random.Next(12)} where cores > {random.Next(4)} {(random.Next(3) == 0 ? "apart rack" : "")} {{ cpu {random.Next(1, 3)} }}\n"
+                    )
+            );
             var input = Input(text, nodes);
             var plans = Planner.Plan(input);
-            Assert.Equal(Slots(plans), Slots(Planner.Plan(input with { Services = [.. input.Services.Reverse()], Nodes = [.. nodes.OrderBy(_ => random.Next())] })));
+            Assert.Equal(
+                Slots(plans),
+                Slots(
+                    Planner.Plan(
+                        input with
+                        {
+                            Services = [.. input.Services.Reverse()],
+                            Nodes = [.. nodes.OrderBy(_ => random.Next())],
+                        }
+                    )
+                )
+            );
             Assert.Equal(Slots(plans), Slots(Planner.Plan(Input(text, nodes, plans))));
 
             var lost = nodes[random.Next(nodes.Count)];
             var after = Planner.Plan(Input(text, [.. nodes.Except([lost])], plans));
             Assert.All(Slots(plans).Except(Slots(after)), slot => Assert.Equal(lost.Id, slot.Node));
-            Assert.All(after.Where(plan => plan.Service.Apart.Count > 0), plan => Assert.Distinct(plan.Slots.Select(slot => slot.Node.Low % 3)));
-            Assert.All(nodes, node => Assert.InRange(after.Sum(plan => plan.Service.Program.CpuMillis * plan.Slots.Count(slot => slot.Node == node.Id)), 0, 4_000));
+            Assert.All(after.Where(plan => plan.Service.Apart.Count > 0), plan =>
+                Assert.Distinct(plan.Slots.Select(slot => slot.Node.Low % 3))
+            );
+            Assert.All(nodes, node =>
+                Assert.InRange(
+                    after.Sum(plan => plan.Service.Program.CpuMillis * plan.Slots.Count(slot => slot.Node == node.Id)),
+                    0,
+                    4_000
+                )
+            );
         }
     }
 }

@@ -16,7 +16,9 @@ public sealed class ProjectSettingTests
     [Fact]
     public void A_verbatim_file_has_no_variables_and_a_line_may_hold_its_text()
     {
-        var service = Assert.Single(Read("file \"a\" from \"a.in\" verbatim mode 0600\nfile \"b\" = \"${secret.key}\"").Services);
+        var service = Assert.Single(
+            Read("file \"a\" from \"a.in\" verbatim mode 0600\nfile \"b\" = \"${secret.key}\"").Services
+        );
 
         Assert.Equal(["a.in"], service.Program.TemplateSources);
         Assert.Equal([("${x}", false)], FileTemplate.Of(service.Program.Files[0], "${x}", service).Text.Parts);
@@ -33,11 +35,15 @@ public sealed class ProjectSettingTests
     [InlineData("uses db1 as db\nhost \"db\"", "conflicts")]
     [InlineData("rerun on change", "Only a job")]
     [InlineData("file \"a\" = \"${port.none}\"", "declares no port")]
-    public void A_mistake_is_named(string lines, string message) => Assert.Contains(message, Assert.Single(Read(lines).Errors).Message);
+    public void A_mistake_is_named(string lines, string message) =>
+        Assert.Contains(message, Assert.Single(Read(lines).Errors).Message);
 
     [Fact]
     public void All_ports_needs_a_private_network() =>
-        Assert.Contains("needs a private network", Assert.Single(KhanList.Read("run web1 { ports all }").Errors).Message);
+        Assert.Contains(
+            "needs a private network",
+            Assert.Single(KhanList.Read("run web1 { ports all }").Errors).Message
+        );
 
     private static KhanList Read(string lines) => KhanList.Read($"run web1 {{\nnetwork private\n{lines}\n}}");
 }

@@ -31,9 +31,20 @@ public sealed class RestrictionTests
 
         Assert.Empty(list.Errors);
         Assert.True(program is { MaxProcesses: 100, Restart: RestartRule.OnFailure, StartAttempts: 1 });
-        Assert.True(program.Container is { IsReadOnly: true, HasFileLinks: false, ReadOnlyVolumes: ["data"], FileFolders: ["/etc/app"] });
+        Assert.True(
+            program.Container
+                is { IsReadOnly: true, HasFileLinks: false, ReadOnlyVolumes: ["data"], FileFolders: ["/etc/app"] }
+        );
         Assert.Equal(["CHOWN", "SETUID"], CapabilityNames.Default.Except(program.Container.DroppedCapabilities));
-        Assert.Equal(new("/run", 1 << 20) { Mode = 0b111_101_000, Owner = new(70, 71), IsNoExec = true }, program.Container.Tmpfs[0]);
+        Assert.Equal(
+            new("/run", 1 << 20)
+            {
+                Mode = 0b111_101_000,
+                Owner = new(70, 71),
+                IsNoExec = true,
+            },
+            program.Container.Tmpfs[0]
+        );
         Assert.Equal(new("/hidden", 0) { IsReadOnly = true }, program.Container.Tmpfs[1]);
         Assert.Equal(new FileOwner(0, 71), program.Files[0].Owner);
         Assert.Equal(List, KhanFormatter.Format(List));
@@ -54,9 +65,10 @@ public sealed class RestrictionTests
     [InlineData("processes 100", "on change signal HUP", "would not see")]
     [InlineData("attempts 1", "attempts 0", "a number of attempts")]
     [InlineData("on-failure attempts", "always attempts", "the end of the line")]
-    public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
-        KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors,
-        error => $"{error.Message} {error.Suggestion}".Contains(message, StringComparison.Ordinal));
+    public void A_mistake_is_named(string right, string wrong, string message) =>
+        Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>
+            $"{error.Message} {error.Suggestion}".Contains(message, StringComparison.Ordinal)
+        );
 
     [Fact]
     public void Any_shuffle_of_their_words_is_read_or_refused()

@@ -22,7 +22,14 @@ public sealed class SidecarTests
     {
         var program = KhanList.Read(List, "shop").Services[1].Program;
 
-        Assert.True(program is { Beside: "shop--db1", Volumes: [], SharedVolumes: [{ Name: "data", Path: "/data", IsReadOnly: true }] });
+        Assert.True(
+            program
+                is {
+                    Beside: "shop--db1",
+                    Volumes: [],
+                    SharedVolumes: [{ Name: "data", Path: "/data", IsReadOnly: true }]
+                }
+        );
         Assert.Equal(List, KhanFormatter.Format(List));
     }
 
@@ -40,7 +47,8 @@ public sealed class SidecarTests
     [InlineData("port stats = 9100", "network host", "or in a private one")]
     [InlineData("db1 x2", "db1 after shipper1", "depend on each other")]
     [InlineData("run shipper1", "once shipper1", "A job can neither")]
-    public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
-        KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors,
-        error => error.Message.Contains(message, StringComparison.Ordinal));
+    public void A_mistake_is_named(string right, string wrong, string message) =>
+        Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>
+            error.Message.Contains(message, StringComparison.Ordinal)
+        );
 }

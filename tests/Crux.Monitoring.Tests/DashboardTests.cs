@@ -23,7 +23,13 @@ public sealed class DashboardTests
         await page.GoToAsync(link);
         await dashboard.ShowsAsync("Nodes 10,000 1 unreachable.*Instances 100,000 20 failing.*Healthy 9,979");
         Assert.DoesNotContain("token", await page.EvaluateExpressionAsync<string>("location.href"));
-        Assert.InRange(await page.EvaluateExpressionAsync<int>("Math.max(...performance.getEntriesByType('resource').map(it => it.decodedBodySize))"), 1, 1_500_000);
+        Assert.InRange(
+            await page.EvaluateExpressionAsync<int>(
+                "Math.max(...performance.getEntriesByType('resource').map(it => it.decodedBodySize))"
+            ),
+            1,
+            1_500_000
+        );
 
         await page.FocusAsync(".node[tabindex='0']");
         await page.Keyboard.PressAsync("ArrowDown");
@@ -55,7 +61,11 @@ public sealed class DashboardTests
     public async Task It_listens_only_on_a_loopback_address(string address, string advice)
     {
         using var directory = new LabDirectory();
-        await using var crux = LabProcess.Start(directory.FullName, "crux", [Programs.CruxCli, "dashboard", "--listen", address, "--socket", directory.In("none.sock")]);
+        await using var crux = LabProcess.Start(
+            directory.FullName,
+            "crux",
+            [Programs.CruxCli, "dashboard", "--listen", address, "--socket", directory.In("none.sock")]
+        );
         Assert.Equal(2, await crux.WaitForExitAsync(DashboardRun.Limit, Cancel));
         Assert.Contains(advice, crux.Error);
     }
@@ -63,14 +73,42 @@ public sealed class DashboardTests
     private static async Task RefuseOthersAsync(string usedLink, string session)
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(usedLink) };
-        async Task<HttpStatusCode> AskAsync(HttpMethod method, string path, string secret, string header = "Accept", string value = "*/*") =>
-            (await client.SendAsync(new(method, path) { Headers = { { "Authorization", $"Bearer {secret}" }, { header, value } } }, Cancel)).StatusCode;
+        async Task<HttpStatusCode> AskAsync(
+            HttpMethod method,
+            string path,
+            string secret,
+            string header = "Accept",
+            string value = "*/*"
+        ) =>
+            (
+                await client.SendAsync(
+                    new(method, path) { Headers = { { "Authorization", $"Bearer {secret}" }, { header, value } } },
+                    Cancel
+                )
+            ).StatusCode;
 
         Assert.Equal(HttpStatusCode.OK, await AskAsync(HttpMethod.Get, "/api/v1/views/status", session));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/api/v1/views/status", "guess"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Post, "/api/session", usedLink.Split('=')[1]));
-        Assert.Equal(HttpStatusCode.NotFound, await AskAsync(HttpMethod.Post, "/api/rollout?service=s1&action=revert", session));
-        foreach (var (header, value) in new[] { ("Origin", "http://127.0.0.1:1"), ("Origin", "null"), ("Host", "other.example"), ("Sec-Fetch-Site", "same-site") })
-            Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(HttpMethod.Get, "/api/v1/views/status", session, header, value));
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await AskAsync(HttpMethod.Post, "/api/session", usedLink.Split('=')[1])
+        );
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            await AskAsync(HttpMethod.Post, "/api/rollout?service=s1&action=revert", session)
+        );
+        foreach (
+            var (header, value) in new[]
+            {
+                ("Origin", "http://127.0.0.1:1"),
+                ("Origin", "null"),
+                ("Host", "other.example"),
+                ("Sec-Fetch-Site", "same-site"),
+            }
+        )
+            Assert.Equal(
+                HttpStatusCode.Forbidden,
+                await AskAsync(HttpMethod.Get, "/api/v1/views/status", session, header, value)
+            );
     }
 }

@@ -4,10 +4,15 @@ namespace Crux.Monitoring.Tests;
 
 public sealed class HistoryBookTests
 {
-    private const long Step = HistoryPoints.StepMs, Start = 1_000 * Step;
+    private const long Step = HistoryPoints.StepMs,
+        Start = 1_000 * Step;
 
-    private static ProcessReading Web(string process, long startedUnixMs, double cpuSeconds, (long, long)? calls = null) =>
-        new("web1", process, startedUnixMs, cpuSeconds, MemoryBytes: 100, calls);
+    private static ProcessReading Web(
+        string process,
+        long startedUnixMs,
+        double cpuSeconds,
+        (long, long)? calls = null
+    ) => new("web1", process, startedUnixMs, cpuSeconds, MemoryBytes: 100, calls);
 
     [Fact]
     public void A_step_has_what_was_used_in_it_also_across_a_restart_of_the_process()
@@ -20,7 +25,8 @@ public sealed class HistoryBookTests
         book.EndStep(Start + (3 * Step), [Web("new", Start + (2 * Step) + 1, 3, (4, 0))]);
         Assert.Equal(
             [(0.5f, 0L, 0L, 0L), (0f, 30L, 2L, 7L), (0.2f, 4L, 0L, 0L)],
-            book.Of("web1").Select(it => (it.Cpu, it.Served, it.ServedErrors, it.Routed)));
+            book.Of("web1").Select(it => (it.Cpu, it.Served, it.ServedErrors, it.Routed))
+        );
     }
 
     [Fact]
@@ -53,7 +59,14 @@ public sealed class HistoryBookTests
     public void A_node_keeps_a_limited_number_of_services()
     {
         var book = new HistoryBook();
-        book.EndStep(Start, [.. Enumerable.Range(0, HistoryBook.MaxServices + 5).Select(i => new ProcessReading($"s{i}", $"{i}", 0, 0, 0))]);
+        book.EndStep(
+            Start,
+            [
+                .. Enumerable
+                    .Range(0, HistoryBook.MaxServices + 5)
+                    .Select(i => new ProcessReading($"s{i}", $"{i}", 0, 0, 0)),
+            ]
+        );
         Assert.Equal(HistoryBook.MaxServices, book.Export().Services.Count);
     }
 }

@@ -24,7 +24,14 @@ public sealed class HistoryTests
         var store = Open();
         store.Add(new() { Kind = "leader", Text = "first" });
         for (var i = 1; i <= 3_000; i++)
-            store.Add(new() { Kind = "instance", Service = "web1", Text = $"crash {i}" });
+            store.Add(
+                new()
+                {
+                    Kind = "instance",
+                    Service = "web1",
+                    Text = $"crash {i}",
+                }
+            );
         store.Save();
 
         var kept = Open().List();
@@ -47,10 +54,17 @@ public sealed class HistoryTests
         using var levels = new ServiceLevels(new MonotonicClock(TimeProvider.System));
         levels.Set("web1", "Shop", LogLevel.Debug, TimeSpan.FromHours(1));
         var updates = levels.FollowAsync(["web1_7"], TestContext.Current.CancellationToken);
-        Assert.Equal(LogLevel.Debug, Assert.Single(await updates.FirstAsync(TestContext.Current.CancellationToken)).Level);
+        Assert.Equal(
+            LogLevel.Debug,
+            Assert.Single(await updates.FirstAsync(TestContext.Current.CancellationToken)).Level
+        );
         Assert.Empty(levels.List(["web10_7"]));
 
         levels.Set("web1", "shop", LogLevel.Trace, TimeSpan.FromMilliseconds(20));
-        await Eventually.HoldsAsync(TimeSpan.FromSeconds(30), () => levels.List(["web1_7"]).Count == 0 ? null : "it is still set", TestContext.Current.CancellationToken);
+        await Eventually.HoldsAsync(
+            TimeSpan.FromSeconds(30),
+            () => levels.List(["web1_7"]).Count == 0 ? null : "it is still set",
+            TestContext.Current.CancellationToken
+        );
     }
 }

@@ -19,15 +19,45 @@ internal sealed class RecordedNode : Operator.OperatorBase
 
     public RecordedNode(int nodes)
     {
-        _members = new() { Members = { Enumerable.Range(0, nodes).Select(i => new MemberInfo { Name = $"n{i}", Rack = $"r{i / 40}", Address = $"10.0.{i / 256}.{i % 256}:23123", Unreachable = i == 85 }) } };
-        var instances = Enumerable.Range(0, 10 * nodes).Select(i => new InstanceState
+        _members = new()
         {
-            Name = $"s{i % 100}",
-            Node = $"n{i / 10}",
-            State = i % 5_000 == 4_999 ? InstanceStates.Backoff : InstanceStates.Serving,
-            Status = new() { Id = $"i{i}", Instance = $"s{i % 100}_1", Index = i / 100, Pid = i + 2, Ports = { ["http"] = 20_000 } },
-        });
-        _state = new PlacementState { Services = { Enumerable.Range(0, 100).Select(i => new ServiceState { Name = $"s{i}", Wanted = nodes / 10 }) }, Instances = { instances } }.ToByteArray();
+            Members =
+            {
+                Enumerable
+                    .Range(0, nodes)
+                    .Select(i => new MemberInfo
+                    {
+                        Name = $"n{i}",
+                        Rack = $"r{i / 40}",
+                        Address = $"10.0.{i / 256}.{i % 256}:23123",
+                        Unreachable = i == 85,
+                    }),
+            },
+        };
+        var instances = Enumerable
+            .Range(0, 10 * nodes)
+            .Select(i => new InstanceState
+            {
+                Name = $"s{i % 100}",
+                Node = $"n{i / 10}",
+                State = i % 5_000 == 4_999 ? InstanceStates.Backoff : InstanceStates.Serving,
+                Status = new()
+                {
+                    Id = $"i{i}",
+                    Instance = $"s{i % 100}_1",
+                    Index = i / 100,
+                    Pid = i + 2,
+                    Ports = { ["http"] = 20_000 },
+                },
+            });
+        _state = new PlacementState
+        {
+            Services =
+            {
+                Enumerable.Range(0, 100).Select(i => new ServiceState { Name = $"s{i}", Wanted = nodes / 10 }),
+            },
+            Instances = { instances },
+        }.ToByteArray();
     }
 
     public StewardState Steward { get; set; } = StewardState.Ready;
@@ -35,7 +65,11 @@ internal sealed class RecordedNode : Operator.OperatorBase
     public async Task<WebApplication> ServeAsync(string socket)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(socket, listen => listen.Protocols = HttpProtocols.Http2));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                kestrel.ListenUnixSocket(socket, listen => listen.Protocols = HttpProtocols.Http2)
+            );
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton(this).AddRoutingCore().AddGrpc();
         var app = builder.Build();
         app.MapGrpcService<RecordedNode>();
@@ -44,14 +78,26 @@ internal sealed class RecordedNode : Operator.OperatorBase
         return app;
     }
 
-    public override Task<GetStatusReply> GetStatus(GetStatusRequest request, ServerCallContext context) => Task.FromResult(
-        new GetStatusReply { Node = new() { Name = "n0" }, FlockId = "tests/large", MembersAlive = (uint)_members.Members.Count - 1, MembersUnreachable = 1, LeaderName = "n0", Steward = Steward });
+    public override Task<GetStatusReply> GetStatus(GetStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(
+            new GetStatusReply
+            {
+                Node = new() { Name = "n0" },
+                FlockId = "tests/large",
+                MembersAlive = (uint)_members.Members.Count - 1,
+                MembersUnreachable = 1,
+                LeaderName = "n0",
+                Steward = Steward,
+            }
+        );
 
-    public override Task<ListMembersReply> ListMembers(ListMembersRequest request, ServerCallContext context) => Task.FromResult(_members);
+    public override Task<ListMembersReply> ListMembers(ListMembersRequest request, ServerCallContext context) =>
+        Task.FromResult(_members);
 
     // Like the leader, it builds the whole state for an answer, and then reduces it.
     private sealed class Desk(RecordedNode node) : MonitorDesk.MonitorDeskBase
     {
-        public override Task<Overview> GetOverview(StateRequest request, ServerCallContext context) => Task.FromResult(Overviews.Of(PlacementState.Parser.ParseFrom(node._state), request));
+        public override Task<Overview> GetOverview(StateRequest request, ServerCallContext context) =>
+            Task.FromResult(Overviews.Of(PlacementState.Parser.ParseFrom(node._state), request));
     }
 }

@@ -14,7 +14,8 @@ public sealed class TelemetryOptionsTests
     [InlineData(Endpoint + " OTEL_SDK_DISABLED=TRUE", false, false)]
     [InlineData("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=https://collector/v1/traces", false, true)]
     [InlineData("OTEL_METRICS_EXPORTER=otlp", true, false)]
-    public void The_standard_variables_choose_the_signals(string variables, bool metrics, bool traces) => Assert.Equal(new(null, metrics, traces), Read(null, variables));
+    public void The_standard_variables_choose_the_signals(string variables, bool metrics, bool traces) =>
+        Assert.Equal(new(null, metrics, traces), Read(null, variables));
 
     [Theory]
     [InlineData("9464", "", "an IP address and a port")]
@@ -24,5 +25,7 @@ public sealed class TelemetryOptionsTests
         Assert.Contains(advice, Assert.Throws<NodeStartException>(() => Read(listen, variables)).Message);
 
     private static TelemetryOptions Read(string? listen, string variables) =>
-        TelemetryOptions.Read(listen, name => variables.Split(' ').Select(it => it.Split('=')).FirstOrDefault(pair => pair[0] == name)?[1]);
+        TelemetryOptions.Read(listen, name =>
+            variables.Split(' ').Select(it => it.Split('=')).FirstOrDefault(pair => pair[0] == name)?[1]
+        );
 }

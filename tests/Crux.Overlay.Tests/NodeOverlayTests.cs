@@ -10,7 +10,15 @@ public sealed class NodeOverlayTests
     private OverlayState _disk = new();
 
     internal static OverlayOrder Order(int sequence, int build) =>
-        new() { Sequence = sequence, Instance = $"fulcrum_{build}", Checksum = $"sha256:{build:x64}", Exec = "fulcrum", StartLimitMs = 1, ConfirmLimitMs = 1 };
+        new()
+        {
+            Sequence = sequence,
+            Instance = $"fulcrum_{build}",
+            Checksum = $"sha256:{build:x64}",
+            Exec = "fulcrum",
+            StartLimitMs = 1,
+            ConfirmLimitMs = 1,
+        };
 
     internal static ByteString Signed(OverlayOrder order, string kind = OverlayRules.Kind)
     {
@@ -26,7 +34,9 @@ public sealed class NodeOverlayTests
         Assert.Contains("root key", Problem(signed, OperatorRole.Trust));
         Assert.NotNull(Problem(signed, flock: "hall/other"));
         Assert.NotNull(Problem(Signed(Order(1, 1), "muster v1")));
-        Assert.All(["../fulcrum", "/bin/fulcrum", "sh"], exec => Assert.NotNull(Problem(Signed(new OverlayOrder(Order(1, 1)) { Exec = exec }))));
+        Assert.All(["../fulcrum", "/bin/fulcrum", "sh"], exec =>
+            Assert.NotNull(Problem(Signed(new OverlayOrder(Order(1, 1)) { Exec = exec })))
+        );
         for (var index = 0; index < signed.Length; index++)
         {
             var changed = signed.ToByteArray();
@@ -35,7 +45,8 @@ public sealed class NodeOverlayTests
             Assert.NotNull(Problem(ByteString.CopyFrom(signed.Span[..index])));
         }
 
-        static string? Problem(ByteString order, OperatorRole role = OperatorRole.Root, string flock = "hall/mill") => OverlayRules.FindProblem(order, flock, _ => role);
+        static string? Problem(ByteString order, OperatorRole role = OperatorRole.Root, string flock = "hall/mill") =>
+            OverlayRules.FindProblem(order, flock, _ => role);
     }
 
     [Fact]
@@ -70,7 +81,12 @@ public sealed class NodeOverlayTests
     {
         var program = Path.GetTempFileName();
         File.WriteAllText(program, content);
-        var problem = await BuildCheck.FindProblemAsync(program, Order(1, 1), "0.10.0+fulcrum_7", TestContext.Current.CancellationToken);
+        var problem = await BuildCheck.FindProblemAsync(
+            program,
+            Order(1, 1),
+            "0.10.0+fulcrum_7",
+            TestContext.Current.CancellationToken
+        );
         File.Delete(program);
         Assert.Contains(cause, problem);
     }

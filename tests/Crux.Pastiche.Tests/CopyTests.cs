@@ -48,7 +48,12 @@ public sealed class CopyTests
 
         foreach (var sum in new[] { SumOf(sent), SumOf(held) })
         {
-            var request = new KeepRequest { Checksum = $"{sum}", Content = ByteString.CopyFrom(sent), Sources = { flock.HolderOf(1) } };
+            var request = new KeepRequest
+            {
+                Checksum = $"{sum}",
+                Content = ByteString.CopyFrom(sent),
+                Sources = { flock.HolderOf(1) },
+            };
             await flock.On(2).Parts.Fetcher.KeepAsync(request, Cancel);
         }
 
@@ -93,14 +98,25 @@ public sealed class CopyTests
         Assert.Equal(["n1"], (await flock.PutAsync(1, [])).Holders);
         string[] onlyEmpty = [SumOf([]).Hex];
 
-        var wrong = await Assert.ThrowsAsync<RpcException>(() => flock.PutAsync(1, Content(1), claimed: SumOf(Content(2))));
+        var wrong = await Assert.ThrowsAsync<RpcException>(() =>
+            flock.PutAsync(1, Content(1), claimed: SumOf(Content(2)))
+        );
         Assert.Contains("do not match", wrong.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(onlyEmpty, flock.NamesOn(1));
 
         using (var call = flock.Desk(1).Put(cancellationToken: Cancel))
         {
-            await call.RequestStream.WriteAsync(new PutRequest { Header = new HeldFile { Checksum = SumOf(Content(1)).ToString(), SizeBytes = Content(1).Length } }, Cancel);
-            await call.RequestStream.WriteAsync(new PutRequest { Data = ByteString.CopyFrom(Content(1), 0, 1000) }, Cancel);
+            await call.RequestStream.WriteAsync(
+                new PutRequest
+                {
+                    Header = new HeldFile { Checksum = SumOf(Content(1)).ToString(), SizeBytes = Content(1).Length },
+                },
+                Cancel
+            );
+            await call.RequestStream.WriteAsync(
+                new PutRequest { Data = ByteString.CopyFrom(Content(1), 0, 1000) },
+                Cancel
+            );
             await UntilAsync(() => flock.NamesOn(1).Count() == 2, "a temporary file");
             Assert.Single((await flock.On(1).ListAsync([], Cancel)).Files);
         }

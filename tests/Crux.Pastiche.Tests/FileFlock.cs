@@ -19,18 +19,27 @@ internal sealed class FileFlock : IAsyncDisposable
     private readonly ConcurrentDictionary<string, string> _folders = new();
 
     /// <param name="racks">One letter for each node.</param>
-    public FileFlock(TimeSpan repairDelay, string racks = "", Action<int, FileCacheOptions>? configure = null) => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
-    {
-        _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
-        return new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay, MaintenancePeriod = TimeSpan.FromHours(1), FanOut = 2 });
-    }))
-    {
-        Configure = (number, options) =>
+    public FileFlock(TimeSpan repairDelay, string racks = "", Action<int, FileCacheOptions>? configure = null) =>
+        Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
+            {
+                _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
+                return new PasticheSystem(
+                    context,
+                    new PasticheOptions
+                    {
+                        RepairDelay = repairDelay,
+                        MaintenancePeriod = TimeSpan.FromHours(1),
+                        FanOut = 2,
+                    }
+                );
+            }))
         {
-            options.Rack = number <= racks.Length ? $"{racks[number - 1]}" : "";
-            configure?.Invoke(number, options.Files);
-        },
-    };
+            Configure = (number, options) =>
+            {
+                options.Rack = number <= racks.Length ? $"{racks[number - 1]}" : "";
+                configure?.Invoke(number, options.Files);
+            },
+        };
 
     public SystemsFlock Nodes { get; }
 
@@ -45,17 +54,27 @@ internal sealed class FileFlock : IAsyncDisposable
 
     public static Checksum SumOf(byte[] content) => Checksum.FromHash(SHA256.HashData(content));
 
-    public static Task UntilAsync(Func<bool> holds, string what) => Eventually.HoldsAsync(Limit, () => holds() ? null : what, Cancel);
+    public static Task UntilAsync(Func<bool> holds, string what) =>
+        Eventually.HoldsAsync(Limit, () => holds() ? null : what, Cancel);
 
     public string FolderOf(int node) => _folders[$"n{node}"];
 
     public string PathOf(int node, Checksum sum) => Path.Join(FolderOf(node), "v1", sum.Hex);
 
-    public IEnumerable<string> NamesOn(int node) => Directory.GetFiles(Path.Join(FolderOf(node), "v1")).Select(path => Path.GetFileName(path));
+    public IEnumerable<string> NamesOn(int node) =>
+        Directory.GetFiles(Path.Join(FolderOf(node), "v1")).Select(path => Path.GetFileName(path));
 
     /// <summary>The running nodes with exactly these bytes on their disks.</summary>
     public List<int> HoldersOf(byte[] content) =>
-        [.. Nodes.Nodes.Select(node => Nodes.NumberOf(node.Id)).Where(node => PathOf(node, SumOf(content)) is var path && File.Exists(path) && File.ReadAllBytes(path).SequenceEqual(content))];
+        [
+            .. Nodes
+                .Nodes.Select(node => Nodes.NumberOf(node.Id))
+                .Where(node =>
+                    PathOf(node, SumOf(content)) is var path
+                    && File.Exists(path)
+                    && File.ReadAllBytes(path).SequenceEqual(content)
+                ),
+        ];
 
     public PasticheSystem On(int node) => Nodes[node].GetSystem<PasticheSystem>();
 
@@ -65,7 +84,13 @@ internal sealed class FileFlock : IAsyncDisposable
     public async Task<PutReply> PutAsync(int node, byte[] content, Checksum? claimed = null)
     {
         using var call = Desk(node).Put(cancellationToken: Cancel);
-        await call.RequestStream.WriteAsync(new PutRequest { Header = new HeldFile { Checksum = (claimed ?? SumOf(content)).ToString(), SizeBytes = content.Length } }, Cancel);
+        await call.RequestStream.WriteAsync(
+            new PutRequest
+            {
+                Header = new HeldFile { Checksum = (claimed ?? SumOf(content)).ToString(), SizeBytes = content.Length },
+            },
+            Cancel
+        );
         await call.ResponseStream.MoveNext(Cancel);
         foreach (var chunk in call.ResponseStream.Current.SendContent ? content.Chunk(PasticheLimits.ChunkBytes) : [])
             await call.RequestStream.WriteAsync(new PutRequest { Data = ByteString.CopyFrom(chunk) }, Cancel);
@@ -92,9 +117,23 @@ internal sealed class FileFlock : IAsyncDisposable
     /// <summary>Runs a task through node 1, and returns each node's problem or else its outcome, by name.</summary>
     public async Task<List<string>> RunAsync(FileAction action, Checksum sum, params IEnumerable<Holder> nodes)
     {
-        using var call = Desk(1).Run(new FileTask { Checksum = sum.ToString(), Action = action, Nodes = { nodes } }, cancellationToken: Cancel);
-        return await call.ResponseStream.ReadAllAsync(Cancel).SelectMany(progress => progress.Nodes).Where(node => node.Outcome.Length > 0)
-            .OrderBy(node => node.Name).Select(node => node.Problem.Length > 0 ? node.Problem : node.Outcome).ToListAsync(Cancel);
+        using var call = Desk(1)
+            .Run(
+                new FileTask
+                {
+                    Checksum = sum.ToString(),
+                    Action = action,
+                    Nodes = { nodes },
+                },
+                cancellationToken: Cancel
+            );
+        return await call
+            .ResponseStream.ReadAllAsync(Cancel)
+            .SelectMany(progress => progress.Nodes)
+            .Where(node => node.Outcome.Length > 0)
+            .OrderBy(node => node.Name)
+            .Select(node => node.Problem.Length > 0 ? node.Problem : node.Outcome)
+            .ToListAsync(Cancel);
     }
 
     public ValueTask DisposeAsync() => Nodes.DisposeAsync();

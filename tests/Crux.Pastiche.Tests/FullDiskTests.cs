@@ -21,12 +21,21 @@ public sealed class FullDiskTests
         var copied = await flock.PutAsync(1, during);
         var fetched = await Assert.ThrowsAnyAsync<IOException>(() => flock.On(3).FetchAsync(SumOf(during), Cancel));
 
-        Assert.All([direct.Warning, copied.Warning, fetched.Message], message => Assert.Contains("The disk of node n3 is full", message, StringComparison.Ordinal));
-        Assert.All([direct, copied], reply => Assert.StartsWith("The file has only 2 of its 3 copies", reply.Warning, StringComparison.Ordinal));
+        Assert.All([direct.Warning, copied.Warning, fetched.Message], message =>
+            Assert.Contains("The disk of node n3 is full", message, StringComparison.Ordinal)
+        );
+        Assert.All([direct, copied], reply =>
+            Assert.StartsWith("The file has only 2 of its 3 copies", reply.Warning, StringComparison.Ordinal)
+        );
         Assert.All([Content(3), during], content => Assert.Equal([1, 2], flock.HoldersOf(content)));
         Assert.Equal([SumOf(before).Hex], flock.NamesOn(3));
         Assert.Equal(before, await File.ReadAllBytesAsync(await flock.On(3).FetchAsync(SumOf(before), Cancel), Cancel));
-        bool Warns() => Enumerable.Range(1, 3).Any(node => flock.On(node).Warnings.Any(warning => warning.Contains("n3 is full", StringComparison.Ordinal)));
+        bool Warns() =>
+            Enumerable
+                .Range(1, 3)
+                .Any(node =>
+                    flock.On(node).Warnings.Any(warning => warning.Contains("n3 is full", StringComparison.Ordinal))
+                );
         await UntilAsync(Warns, "the leader's warning");
 
         disk.Free();
@@ -36,7 +45,9 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_put_fails_if_only_one_of_three_nodes_has_room()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, files) => files.Quota = node > 1 ? "100KB" : "10MB");
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, files) =>
+            files.Quota = node > 1 ? "100KB" : "10MB"
+        );
         await flock.Nodes.StartAsync(3);
 
         foreach (var node in new[] { 1, 2 })
@@ -55,7 +66,11 @@ public sealed class FullDiskTests
         var content = Content(1, 3 * PasticheLimits.PieceBytes);
         var sum = await flock.SeedAsync(content, 1);
         var partial = Path.Join(Directory.CreateDirectory(flock.On(2).Parts.Store.Layout.Partials).FullName, sum.Hex);
-        await File.WriteAllBytesAsync(partial, [.. content[..^PasticheLimits.PieceBytes], .. new byte[PasticheLimits.PieceBytes]], Cancel);
+        await File.WriteAllBytesAsync(
+            partial,
+            [.. content[..^PasticheLimits.PieceBytes], .. new byte[PasticheLimits.PieceBytes]],
+            Cancel
+        );
         disk.Fill();
 
         await flock.On(2).FetchAsync(sum, Cancel);

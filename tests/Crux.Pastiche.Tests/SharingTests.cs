@@ -14,7 +14,13 @@ public sealed class SharingTests
         var started = 0;
         var shared = new SharedCall<int>(() => calls[started++].Task);
         using var gone = new CancellationTokenSource();
-        Task<int>[] asked = [shared.RunAsync(Cancel), shared.RunAsync(gone.Token), shared.RunAsync(Cancel), shared.RunAsync(Cancel)];
+        Task<int>[] asked =
+        [
+            shared.RunAsync(Cancel),
+            shared.RunAsync(gone.Token),
+            shared.RunAsync(Cancel),
+            shared.RunAsync(Cancel),
+        ];
         await gone.CancelAsync();
 
         calls[0].SetResult(0);
@@ -39,17 +45,23 @@ public sealed class SharingTests
             Volatile.Write(ref flushed, ++flushes % 5 == 0 ? throw new IOException("Input/output error") : seen);
         });
 
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Disk.RunAsync(() =>
-        {
-            for (var round = 0; round < 100; round++)
-            {
-                var own = Interlocked.Increment(ref changes);
-                if (Record.Exception(shared.Run) is IOException)
-                    Interlocked.Increment(ref failures);
-                else
-                    Assert.True(Volatile.Read(ref flushed) >= own);
-            }
-        })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(_ =>
+                    Disk.RunAsync(() =>
+                    {
+                        for (var round = 0; round < 100; round++)
+                        {
+                            var own = Interlocked.Increment(ref changes);
+                            if (Record.Exception(shared.Run) is IOException)
+                                Interlocked.Increment(ref failures);
+                            else
+                                Assert.True(Volatile.Read(ref flushed) >= own);
+                        }
+                    })
+                )
+        );
 
         Assert.InRange(failures, flushes / 5, changes - 1);
     }

@@ -15,7 +15,8 @@ internal sealed class SmallDisk : IDisposable
 
     private string Filler => Path.Join(_path, "filler");
 
-    public void Fill(int leftBytes = 0) => File.WriteAllBytes(Filler, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
+    public void Fill(int leftBytes = 0) =>
+        File.WriteAllBytes(Filler, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
 
     public void Free() => File.Delete(Filler);
 

@@ -13,10 +13,15 @@ public sealed class ArtifactTests
     public async Task Bytes_that_do_not_match_their_checksum_never_run()
     {
         await using var lab = await StartAsync();
-        var good = lab.Pack(("a=b", "#!/bin/sh\necho good; cat data\n"u8.ToArray()), ("data", "beside it\n"u8.ToArray()));
+        var good = lab.Pack(
+            ("a=b", "#!/bin/sh\necho good; cat data\n"u8.ToArray()),
+            ("data", "beside it\n"u8.ToArray())
+        );
         var bad = lab.Pack(("a=b", "#!/bin/sh\necho bad\n"u8.ToArray()));
         var spec = Exec("a", "a=b").With(it => (it.Artifact, it.Restart) = (ChecksumOf(good), RestartPolicy.Never));
-        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, [bad], Cancel));
+        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() =>
+            lab.Picket.StartAsync(spec, [bad], Cancel)
+        );
         Assert.Contains($"has the checksum {ChecksumOf(bad)}", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(lab.LauncherFolder, "artifacts")));
         Assert.Equal("good\nbeside it\n", (await lab.RunAsync(spec, InstancePhase.Exited, good)).LastOutput);
@@ -27,12 +32,21 @@ public sealed class ArtifactTests
     {
         await using var lab = await StartAsync();
         var program = await File.ReadAllBytesAsync("/bin/sh", Cancel);
-        var ended = await Task.WhenAll(Enumerable.Range(0, 24).Select(async i =>
-        {
-            var archive = lab.Pack(("sh", program), ($"file{i}", []));
-            await lab.Picket.StartAsync(Exec($"a{i}", "sh", "-c", "true").With(it => (it.Artifact, it.Restart) = (ChecksumOf(archive), RestartPolicy.Never)), [archive], Cancel);
-            return await lab.WhenAsync($"a{i}", status => status.LastExit.Length > 0);
-        }));
+        var ended = await Task.WhenAll(
+            Enumerable
+                .Range(0, 24)
+                .Select(async i =>
+                {
+                    var archive = lab.Pack(("sh", program), ($"file{i}", []));
+                    await lab.Picket.StartAsync(
+                        Exec($"a{i}", "sh", "-c", "true")
+                            .With(it => (it.Artifact, it.Restart) = (ChecksumOf(archive), RestartPolicy.Never)),
+                        [archive],
+                        Cancel
+                    );
+                    return await lab.WhenAsync($"a{i}", status => status.LastExit.Length > 0);
+                })
+        );
         Assert.All(ended, status => Assert.Equal(("exit code 0", ""), (status.LastExit, status.LastOutput)));
     }
 
@@ -42,7 +56,9 @@ public sealed class ArtifactTests
         var root = Directory.CreateTempSubdirectory("crux-");
         string[] names = ["old", "old-but-running", "recent", "interrupted.partial"];
         foreach (var name in names)
-            root.CreateSubdirectory(name).LastWriteTimeUtc = DateTime.UtcNow - (name.StartsWith("old", StringComparison.Ordinal) ? 2 * ArtifactStore.KeepUnused : TimeSpan.Zero);
+            root.CreateSubdirectory(name).LastWriteTimeUtc =
+                DateTime.UtcNow
+                - (name.StartsWith("old", StringComparison.Ordinal) ? 2 * ArtifactStore.KeepUnused : TimeSpan.Zero);
         new ArtifactStore(root.FullName).Sweep(new HashSet<string> { Path.Combine(root.FullName, "old-but-running") });
         var left = root.GetDirectories().Select(it => it.Name).Order(StringComparer.Ordinal).ToList();
         root.Delete(recursive: true);
@@ -54,8 +70,12 @@ public sealed class ArtifactTests
     {
         await using var lab = await StartAsync();
         var tests = new DirectoryInfo(AppContext.BaseDirectory);
-        var build = Path.GetFullPath($"../../../../../samples/Galumph/Galumph.Server2_3/bin/{tests.Parent!.Name}/{tests.Name}", tests.FullName);
-        var spec = Exec("a", "Galumph.Server2_3.dll").With(it => (it.Instance, it.SelfRegistering) = ("galumph2_3", true));
+        var build = Path.GetFullPath(
+            $"../../../../../samples/Galumph/Galumph.Server2_3/bin/{tests.Parent!.Name}/{tests.Name}",
+            tests.FullName
+        );
+        var spec = Exec("a", "Galumph.Server2_3.dll")
+            .With(it => (it.Instance, it.SelfRegistering) = ("galumph2_3", true));
         var before = await lab.RunAsync(spec, archive: lab.PackFiles(Directory.GetFiles(build)));
         var entry = Assert.Single(await lab.EntriesAsync());
         Assert.Equal((false, spec.Artifact), (entry.KeyHash.IsNone, entry.Artifact));
@@ -70,13 +90,29 @@ public sealed class ArtifactTests
     {
         await using var lab = await StartAsync();
         var archive = lab.PackFiles(typeof(GalumphPlugin.Plugin).Assembly.Location);
-        var status = await lab.RunAsync(Exec("a", "Galumph.Plugin.dll").With(it => (it.Instance, it.Function) = ("galumph2_5", "GalumphPlugin.Plugin.RunAsync")), archive: archive);
-        Assert.Contains("\0plugin-host\0", await File.ReadAllTextAsync($"/proc/{status.Pid}/cmdline", Cancel), StringComparison.Ordinal);
-        await UntilAsync(async () => await lab.EntriesAsync() is [{ KeyHash.IsNone: false }], "the plugin's own entry alone");
+        var status = await lab.RunAsync(
+            Exec("a", "Galumph.Plugin.dll")
+                .With(it => (it.Instance, it.Function) = ("galumph2_5", "GalumphPlugin.Plugin.RunAsync")),
+            archive: archive
+        );
+        Assert.Contains(
+            "\0plugin-host\0",
+            await File.ReadAllTextAsync($"/proc/{status.Pid}/cmdline", Cancel),
+            StringComparison.Ordinal
+        );
+        await UntilAsync(
+            async () => await lab.EntriesAsync() is [{ KeyHash.IsNone: false }],
+            "the plugin's own entry alone"
+        );
         await lab.Picket.StopAsync("a", Cancel);
         Assert.Equal("exit code 0", (await lab.WhenAsync("a", InstancePhase.Stopped)).LastExit);
 
-        var wrong = await lab.RunAsync(Exec("b", "Galumph.Plugin.dll").With(it => (it.Function, it.Restart) = ("No.Such.Method", RestartPolicy.Never)), InstancePhase.Failed, archive);
+        var wrong = await lab.RunAsync(
+            Exec("b", "Galumph.Plugin.dll")
+                .With(it => (it.Function, it.Restart) = ("No.Such.Method", RestartPolicy.Never)),
+            InstancePhase.Failed,
+            archive
+        );
         Assert.Contains("has no static method No.Such.Method", wrong.LastOutput, StringComparison.Ordinal);
     }
 }

@@ -24,7 +24,11 @@ public sealed class CheckTests
     {
         await using var lab = await StartAsync();
         var listen = $"{(address == "node" ? "{{node.address}}" : address)}:$CRUX_PORT_HTTP";
-        var port = await StartCheckedAsync(lab, CheckKind.Tcp, $"until [ -e go ]; do sleep 0.05; done; /bin/busybox httpd -f -p {listen}");
+        var port = await StartCheckedAsync(
+            lab,
+            CheckKind.Tcp,
+            $"until [ -e go ]; do sleep 0.05; done; /bin/busybox httpd -f -p {listen}"
+        );
         await lab.WhenAsync("a", status => status.Reason == $"check tcp on port {port}: connection refused");
         Assert.Empty(await lab.EntriesAsync());
         await File.WriteAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "go"), "", Cancel);
@@ -47,10 +51,18 @@ public sealed class CheckTests
         await lab.WhenAsync("a", InstancePhase.Serving);
 
         Volatile.Write(ref code, 503);
-        await lab.WhenAsync("a", status => status.Phase == InstancePhase.Unhealthy && status.Reason == $"check http /ready on port {port}: status 503");
-        await UntilAsync(async () => await lab.EntriesAsync() is [{ Status: ServiceStatus.Unhealthy }], "an unhealthy entry");
+        await lab.WhenAsync("a", status =>
+            status.Phase == InstancePhase.Unhealthy && status.Reason == $"check http /ready on port {port}: status 503"
+        );
+        await UntilAsync(
+            async () => await lab.EntriesAsync() is [{ Status: ServiceStatus.Unhealthy }],
+            "an unhealthy entry"
+        );
         Volatile.Write(ref code, 204);
-        await UntilAsync(async () => await lab.EntriesAsync() is [{ Status: ServiceStatus.Serving }], "a serving entry");
+        await UntilAsync(
+            async () => await lab.EntriesAsync() is [{ Status: ServiceStatus.Serving }],
+            "a serving entry"
+        );
     }
 
     [Fact]
@@ -65,7 +77,9 @@ public sealed class CheckTests
         server.MapGrpcService<HealthServiceImpl>();
         await server.StartAsync(Cancel);
         await StartCheckedAsync(lab, CheckKind.Grpc, RelayTo(server));
-        await lab.WhenAsync("a", status => status.Reason.EndsWith("health status NotServing", StringComparison.Ordinal));
+        await lab.WhenAsync("a", status =>
+            status.Reason.EndsWith("health status NotServing", StringComparison.Ordinal)
+        );
         health.SetStatus("", HealthCheckResponse.Types.ServingStatus.Serving);
         await lab.WhenAsync("a", InstancePhase.Serving);
     }
@@ -74,8 +88,23 @@ public sealed class CheckTests
     public async Task An_exec_check_runs_as_the_instance_in_its_folder()
     {
         await using var lab = await StartAsync();
-        var archive = lab.Pack(("ok.sh", Encoding.ASCII.GetBytes("#!/bin/sh\n[ -e ready ] && [ \"$(id -u)\" = \"$(cat uid)\" ] || { echo not yet; exit 2; }\n")));
-        var spec = Script("a", "id -u >uid; exec sleep 600").With(it => it.Check = new() { Kind = CheckKind.Exec, Command = { Text("./ok.sh") }, PeriodMs = 200 });
+        var archive = lab.Pack(
+            (
+                "ok.sh",
+                Encoding.ASCII.GetBytes(
+                    "#!/bin/sh\n[ -e ready ] && [ \"$(id -u)\" = \"$(cat uid)\" ] || { echo not yet; exit 2; }\n"
+                )
+            )
+        );
+        var spec = Script("a", "id -u >uid; exec sleep 600")
+            .With(it =>
+                it.Check = new()
+                {
+                    Kind = CheckKind.Exec,
+                    Command = { Text("./ok.sh") },
+                    PeriodMs = 200,
+                }
+            );
         await lab.RunAsync(spec, InstancePhase.Starting, archive);
         await lab.WhenAsync("a", status => status.Reason == "check exec: exit code 2: not yet");
         await File.WriteAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "ready"), "", Cancel);
@@ -86,14 +115,40 @@ public sealed class CheckTests
     public async Task An_exec_check_that_hangs_is_killed_and_fails()
     {
         await using var lab = await StartAsync();
-        await lab.RunAsync(Sleeper("a").With(it => it.Check = new() { Kind = CheckKind.Exec, Command = { Text("/bin/sleep"), Text("600") }, PeriodMs = 200 }), InstancePhase.Starting);
+        await lab.RunAsync(
+            Sleeper("a")
+                .With(it =>
+                    it.Check = new()
+                    {
+                        Kind = CheckKind.Exec,
+                        Command = { Text("/bin/sleep"), Text("600") },
+                        PeriodMs = 200,
+                    }
+                ),
+            InstancePhase.Starting
+        );
         await lab.WhenAsync("a", status => status.Reason == "check exec: no result within 2 s");
         await lab.Picket.StopAsync("a", Cancel);
         await lab.WhenAsync("a", InstancePhase.Stopped);
     }
 
     private static async Task<int> StartCheckedAsync(PicketLab lab, CheckKind kind, string script) =>
-        (await lab.RunAsync(Script("a", script).WithPort().With(it => it.Check = new() { Kind = kind, Port = "http", Path = "/ready", PeriodMs = 100 }), InstancePhase.Starting)).Ports["http"];
+        (
+            await lab.RunAsync(
+                Script("a", script)
+                    .WithPort()
+                    .With(it =>
+                        it.Check = new()
+                        {
+                            Kind = kind,
+                            Port = "http",
+                            Path = "/ready",
+                            PeriodMs = 100,
+                        }
+                    ),
+                InstancePhase.Starting
+            )
+        ).Ports["http"];
 
     private static string RelayTo(WebApplication server) =>
         $"exec /bin/busybox nc -ll -p $CRUX_PORT_HTTP -e /bin/busybox nc 127.0.0.1 {new Uri(server.Urls.Single()).Port}";
@@ -101,7 +156,9 @@ public sealed class CheckTests
     private static WebApplicationBuilder Server(HttpProtocols protocols)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         builder.Services.AddRouting();
         return builder;
     }

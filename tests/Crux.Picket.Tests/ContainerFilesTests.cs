@@ -12,23 +12,37 @@ namespace Crux.Picket.Tests;
 public sealed class ContainerFilesTests
 {
     /// <summary>Adds a row at each start, and crashes on request.</summary>
-    private const string Database = "echo row >>/app/app.db; echo started; until rm /dev/shm/crash 2>/dev/null; do sleep 0.02; done; exit 3";
+    private const string Database =
+        "echo row >>/app/app.db; echo started; until rm /dev/shm/crash 2>/dev/null; do sleep 0.02; done; exit 3";
 
-    public ContainerFilesTests() => Assert.SkipUnless(IsIsolated && UserBlocks.AreAvailable, "Containers need the machine's root.");
+    public ContainerFilesTests() =>
+        Assert.SkipUnless(IsIsolated && UserBlocks.AreAvailable, "Containers need the machine's root.");
 
     [Fact]
     public async Task They_last_through_crashes_and_reboots_until_the_instance_is_stopped()
     {
         await using var launcher = await LauncherLab.StartAsync();
         var lab = launcher.Node;
-        var image = new TestImage($"{lab.Flock.Folder}/image", "{}", [["app/gone"]]);
-        var spec = Script("db", Database).In(image).WithFile("/etc/conf", "one\n").WithVariable("KEY", "hunter2").With(it => it.StopWithinMs = 1);
+        var image = new TestImage(
+            $"{lab.Flock.Folder}/image",
+            "{}",
+            [
+                ["app/gone"],
+            ]
+        );
+        var spec = Script("db", Database)
+            .In(image)
+            .WithFile("/etc/conf", "one\n")
+            .WithVariable("KEY", "hunter2")
+            .With(it => it.StopWithinMs = 1);
         await lab.Picket.StartAsync(spec, image.Files, Cancel);
         await lab.WhenAsync("db", InstancePhase.Serving);
         Assert.Equal("", await lab.ShellAsync("db", "sed -i s/one/edited/ /etc/conf; rm /app/gone"));
 
         await CrashAsync(lab);
-        Assert.True((await lab.WhenAsync("db", status => status is { Restarts: 1, Phase: InstancePhase.Serving })).HasOwnFiles);
+        Assert.True(
+            (await lab.WhenAsync("db", status => status is { Restarts: 1, Phase: InstancePhase.Serving })).HasOwnFiles
+        );
         Assert.Equal("row row edited app.db", await lab.ShellAsync("db", "cat /app/app.db /etc/conf; ls /app"));
         // On a volatile mount fsync does nothing, so a power cut would tear the database.
         Assert.Equal("0!1", await lab.ShellAsync("db", "grep -c volatile /proc/mounts"));
@@ -38,7 +52,12 @@ public sealed class ContainerFilesTests
         // The mark that the kernel leaves in a layer of release 0.3.0.
         Directory.CreateDirectory($"{lab.FolderOf("db")}/scratch/layer/work/work/incompat/volatile");
         // Neither a start that fails nor a prune takes them.
-        var tooHigh = new UlimitSpec { Resource = "nofile", Soft = 1, Hard = int.MaxValue };
+        var tooHigh = new UlimitSpec
+        {
+            Resource = "nofile",
+            Soft = 1,
+            Hard = int.MaxValue,
+        };
         await lab.RefusesAsync("set LimitNOFILE", spec.Clone().With(it => it.Ulimits.Add(tooHigh)));
         await lab.Picket.MeasureDiskAsync(prune: true, Cancel);
         await lab.RunAsync(spec);
@@ -53,7 +72,10 @@ public sealed class ContainerFilesTests
     {
         await using var lab = await StartAsync();
         var image = new TestImage($"{lab.Flock.Folder}/image", "{}", []);
-        var job = Script("job", "echo x >>/tries; [ $(wc -l </tries) = 3 ]").In(image).With(it => it.Job = true).With(it => it.Retries = 5);
+        var job = Script("job", "echo x >>/tries; [ $(wc -l </tries) = 3 ]")
+            .In(image)
+            .With(it => it.Job = true)
+            .With(it => it.Retries = 5);
         await lab.Picket.StartAsync(job, image.Files, Cancel);
         var ended = await lab.WhenAsync("job", status => status.Phase is InstancePhase.Exited or InstancePhase.Failed);
         Assert.Equal((InstancePhase.Exited, 2), (ended.Phase, ended.Restarts));
@@ -67,17 +89,29 @@ public sealed class ContainerFilesTests
     {
         await using var small = await SmallDiskLab.StartAsync("32m");
         var lab = small.Lab;
-        var image = new TestImage($"{lab.Flock.Folder}/image", "{}", [["app/"]]);
+        var image = new TestImage(
+            $"{lab.Flock.Folder}/image",
+            "{}",
+            [
+                ["app/"],
+            ]
+        );
         await lab.Picket.StartAsync(Script("db", Database).In(image), image.Files, Cancel);
         await lab.WhenAsync("db", InstancePhase.Serving);
 
         small.Disk.Fill();
         await CrashAsync(lab);
-        await lab.WhenAsync("db", status => status.Restarts > 1 || status is { Restarts: 1, Phase: InstancePhase.Serving });
+        await lab.WhenAsync("db", status =>
+            status.Restarts > 1 || status is { Restarts: 1, Phase: InstancePhase.Serving }
+        );
         small.Disk.Free();
 
         await lab.WhenAsync("db", InstancePhase.Serving);
-        Assert.StartsWith("row row", await lab.ShellAsync("db", "echo more >/app/new && cat /app/app.db"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "row row",
+            await lab.ShellAsync("db", "echo more >/app/new && cat /app/app.db"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

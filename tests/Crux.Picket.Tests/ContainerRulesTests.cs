@@ -29,15 +29,23 @@ public sealed class ContainerRulesTests
 
     [Theory]
     [InlineData("""{"Healthcheck":{"Test":["CMD","a","b c"]}}""", "a|b c 30000 30000 3")]
-    [InlineData("""{"Healthcheck":{"Test":["CMD-SHELL","a b"],"Interval":1,"Timeout":900000000000,"Retries":1}}""", "/bin/sh|-c|a b 100 60000 1")]
-    [InlineData("""{"Healthcheck":{"Test":["CMD-SHELL","a"],"Interval":-1},"Shell":["bash","-ec"]}""", "bash|-ec|a 30000 30000 3")]
+    [InlineData(
+        """{"Healthcheck":{"Test":["CMD-SHELL","a b"],"Interval":1,"Timeout":900000000000,"Retries":1}}""",
+        "/bin/sh|-c|a b 100 60000 1"
+    )]
+    [InlineData(
+        """{"Healthcheck":{"Test":["CMD-SHELL","a"],"Interval":-1},"Shell":["bash","-ec"]}""",
+        "bash|-ec|a 30000 30000 3"
+    )]
     [InlineData("""{"Healthcheck":{"Test":["NONE"]}}""", null)]
     [InlineData("""{"Healthcheck":null}""", null)]
-    public void An_images_check_becomes_an_exec_check(string json, string? expected) => Assert.Equal(
-        expected,
-        ImageCheck.Read(JsonNode.Parse(json), new()) is { } it
-            ? $"{string.Join('|', it.Command.Select(word => word.Parts[0].Literal))} {it.PeriodMs} {it.TimeoutMs} {it.MaxFailures}"
-            : null);
+    public void An_images_check_becomes_an_exec_check(string json, string? expected) =>
+        Assert.Equal(
+            expected,
+            ImageCheck.Read(JsonNode.Parse(json), new()) is { } it
+                ? $"{string.Join('|', it.Command.Select(word => word.Parts[0].Literal))} {it.PeriodMs} {it.TimeoutMs} {it.MaxFailures}"
+                : null
+        );
 
     [Theory]
     [InlineData("""{"Test":["CMD"]}""")]
@@ -46,5 +54,7 @@ public sealed class ContainerRulesTests
     [InlineData("""{"Test":["CMD","a"],"Interval":"5s"}""")]
     [InlineData("7")]
     public void A_malformed_check_is_refused(string json) =>
-        Assert.Throws<InstanceRefusedException>(() => ImageCheck.Read(JsonNode.Parse($$"""{"Healthcheck":{{json}} }"""), new()));
+        Assert.Throws<InstanceRefusedException>(() =>
+            ImageCheck.Read(JsonNode.Parse($$"""{"Healthcheck":{{json}} }"""), new())
+        );
 }

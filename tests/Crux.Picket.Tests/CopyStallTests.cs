@@ -19,8 +19,22 @@ public sealed class CopyStallTests
     {
         await using var lab = await PicketLab.StartAsync();
         var access = new VolumeAccess(lab.Picket);
-        var duty = new MoveDuty { Owner = "db1.0", Id = 7, Volumes = { "data" } };
-        await access.ChangeAsync(new() { Kind = VolumeChangeKind.Prepare, Owner = duty.Owner, Id = duty.Id, Names = { "data" } }, PicketLab.Cancel);
+        var duty = new MoveDuty
+        {
+            Owner = "db1.0",
+            Id = 7,
+            Volumes = { "data" },
+        };
+        await access.ChangeAsync(
+            new()
+            {
+                Kind = VolumeChangeKind.Prepare,
+                Owner = duty.Owner,
+                Id = duty.Id,
+                Names = { "data" },
+            },
+            PicketLab.Cancel
+        );
         var time = new FakeTimeProvider();
         var peer = new HangingPeer();
         using var watch = new ProgressWatch(Limit, time, PicketLab.Cancel);

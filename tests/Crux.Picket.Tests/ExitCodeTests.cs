@@ -14,8 +14,16 @@ public sealed class ExitCodeTests
     [InlineData(false)]
     public async Task Jobs_that_end_while_no_launcher_runs_keep_their_results(bool mayTrace)
     {
-        await using var lab = await LauncherLab.StartAsync(mayTrace || !IsIsolated ? [] : ["setpriv", "--bounding-set=-sys_ptrace", "--"]);
-        (string Id, string End)[] jobs = [("good", "exit 0"), ("bad", "exit 3"), ("killed", "kill -9 $$"), ("lost", "exit 4")];
+        await using var lab = await LauncherLab.StartAsync(
+            mayTrace || !IsIsolated ? [] : ["setpriv", "--bounding-set=-sys_ptrace", "--"]
+        );
+        (string Id, string End)[] jobs =
+        [
+            ("good", "exit 0"),
+            ("bad", "exit 3"),
+            ("killed", "kill -9 $$"),
+            ("lost", "exit 4"),
+        ];
         foreach (var (id, end) in jobs)
             await lab.Node.RunAsync(Job(id, end), InstancePhase.Starting);
         var keepers = jobs.Select(job => lab.StateOf(job.Id).KeeperPid).ToList();
@@ -28,7 +36,10 @@ public sealed class ExitCodeTests
 
         Assert.Equal("exit code 0", (await lab.Node.WhenAsync("good", InstancePhase.Exited)).LastExit);
         Assert.Equal("exit code 3", (await lab.Node.WhenAsync("bad", InstancePhase.Failed)).LastExit);
-        Assert.Equal("killed by signal 9 (SIGKILL)", (await lab.Node.WhenAsync("killed", InstancePhase.Failed)).LastExit);
+        Assert.Equal(
+            "killed by signal 9 (SIGKILL)",
+            (await lab.Node.WhenAsync("killed", InstancePhase.Failed)).LastExit
+        );
         // It is known only where the machine's init is slow to reap.
         Assert.Matches("exit code (4|unknown)$", (await lab.Node.WhenAsync("lost", InstancePhase.Failed)).LastExit);
         Assert.Equal("", await lab.Node.LogAsync("killed"));
@@ -48,7 +59,8 @@ public sealed class ExitCodeTests
         await UntilAsync(() => ProcessStat.Of(keeper) is null, "the keeper to be reaped");
     }
 
-    private static InstanceSpec Job(string id, string end) => Script(id, $"until [ -e quit ]; do sleep 0.05; done; {end}").With(it => it.Job = true);
+    private static InstanceSpec Job(string id, string end) =>
+        Script(id, $"until [ -e quit ]; do sleep 0.05; done; {end}").With(it => it.Job = true);
 
     private static async Task EndAsync(LauncherLab lab, string id)
     {

@@ -8,9 +8,11 @@ namespace Crux.Picket.Tests;
 /// <summary>What a private network may reach, and who may reach it. These tests read rules, and send no packet.</summary>
 public sealed class FirewallRulesTests
 {
-    private static readonly IPAddress First = IPAddress.Parse("10.207.0.2"), Second = IPAddress.Parse("10.207.0.3");
+    private static readonly IPAddress First = IPAddress.Parse("10.207.0.2"),
+        Second = IPAddress.Parse("10.207.0.3");
 
-    private static InstanceSpec Confined => Sleeper("a").With(it => it.MergeFrom(new InstanceSpec { PrivateNetwork = true, Confined = true }));
+    private static InstanceSpec Confined =>
+        Sleeper("a").With(it => it.MergeFrom(new InstanceSpec { PrivateNetwork = true, Confined = true }));
 
     [Fact]
     public void Link_local_addresses_are_closed_inside_and_on_the_node_unless_a_line_opens_them()
@@ -27,7 +29,8 @@ public sealed class FirewallRulesTests
         Assert.InRange(refusal, 0, forward.IndexOf("iifgroup 7 counter name outbound_offered accept"));
         Assert.Contains(
             "iifgroup 7 ip daddr 169.254.0.0/16 ip saddr != { 10.207.0.2, 10.207.0.3 } goto refuse",
-            ChainOf(rules with { ReachLinkLocal = [First, Second] }, "before_others"));
+            ChainOf(rules with { ReachLinkLocal = [First, Second] }, "before_others")
+        );
     }
 
     [Theory]
@@ -38,21 +41,44 @@ public sealed class FirewallRulesTests
     [InlineData("publish all\npublish 0-65535\npublish 1-9000", "5432 7000-udp 7001-udp chosen")]
     public void Behind_a_firewall_each_published_port_needs_its_own_consent(string file, string closed)
     {
-        var spec = Confined.With(it => it.Ports.AddRange(
-        [
-            new() { Name = "sql", Number = 5432, Published = 5432 },
-            new() { Name = "a", Udp = true, Published = 7000 },
-            new() { Name = "b", Udp = true, Published = 7001 },
-            new() { Name = "any", Published = 0 },
-            new() { Name = "local", Published = 9090, Address = "127.0.0.1" },
-            new() { Name = "inside", Number = 80 },
-        ]));
+        var spec = Confined.With(it =>
+            it.Ports.AddRange([
+                new()
+                {
+                    Name = "sql",
+                    Number = 5432,
+                    Published = 5432,
+                },
+                new()
+                {
+                    Name = "a",
+                    Udp = true,
+                    Published = 7000,
+                },
+                new()
+                {
+                    Name = "b",
+                    Udp = true,
+                    Published = 7001,
+                },
+                new() { Name = "any", Published = 0 },
+                new()
+                {
+                    Name = "local",
+                    Published = 9090,
+                    Address = "127.0.0.1",
+                },
+                new() { Name = "inside", Number = 80 },
+            ])
+        );
         var grants = ConsentRules.Parse(file, "consent").Grants;
         var lines = PortConsent.FindClosed(spec, grants).Select(it => it.Line["publish ".Length..].Replace(' ', '-'));
         Assert.Equal(closed, string.Join(' ', lines));
 
         var attributes = NodeNeeds.Offered(0, hasInit: false, grants).ToList();
-        var unmet = NodeNeeds.Of(spec).Where(need => need.Text.Contains("firewall") && !need.Attributes.Intersect(attributes).Any());
+        var unmet = NodeNeeds
+            .Of(spec)
+            .Where(need => need.Text.Contains("firewall") && !need.Attributes.Intersect(attributes).Any());
         Assert.Equal(closed.Split(' ').Length, unmet.Count());
         Assert.Empty(PortConsent.FindClosed(spec, [PortConsent.All]));
         Assert.Empty(PortConsent.FindClosed(spec.With(it => it.Confined = false), grants));
@@ -61,7 +87,25 @@ public sealed class FirewallRulesTests
     [Fact]
     public void Any_line_about_ports_grants_what_it_names_or_is_reported()
     {
-        string[] words = ["5432", "0", "65535", "65536", "-1", "7-9", "9-7", "1-2-3", "-", "udp", "tcp", "all", "chosen", "\"1\"", "+1", "1e3"];
+        string[] words =
+        [
+            "5432",
+            "0",
+            "65535",
+            "65536",
+            "-1",
+            "7-9",
+            "9-7",
+            "1-2-3",
+            "-",
+            "udp",
+            "tcp",
+            "all",
+            "chosen",
+            "\"1\"",
+            "+1",
+            "1e3",
+        ];
         var random = new Random(115);
         for (var i = 0; i < 5_000; i++)
         {
@@ -84,7 +128,12 @@ public sealed class FirewallRulesTests
     [InlineData("ip", "forward", "drop", "", false)]
     [InlineData("ip6", "input", "drop", "", false)]
     public void A_firewall_drops_by_default_through_its_policy_or_through_a_rule_for_all(
-        string family, string hook, string policy, string rules, bool drops)
+        string family,
+        string hook,
+        string policy,
+        string rules,
+        bool drops
+    )
     {
         var ruleset = $$"""
             table inet crux_43000001 {
@@ -114,12 +163,20 @@ public sealed class FirewallRulesTests
 
     [Theory]
     [InlineData(":INPUT DROP [0:0]", true)]
-    [InlineData(":INPUT ACCEPT [0:0]\n-A INPUT -i lo -j ACCEPT\n-A INPUT -j REJECT --reject-with icmp-host-prohibited", true)]
+    [InlineData(
+        ":INPUT ACCEPT [0:0]\n-A INPUT -i lo -j ACCEPT\n-A INPUT -j REJECT --reject-with icmp-host-prohibited",
+        true
+    )]
     [InlineData(":INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\n-A INPUT -p tcp -m tcp --dport 25 -j DROP", false)]
-    public void So_does_one_of_the_old_iptables(string table, bool drops) => Assert.Equal(drops, InputChains.IptablesDrops(table));
+    public void So_does_one_of_the_old_iptables(string table, bool drops) =>
+        Assert.Equal(drops, InputChains.IptablesDrops(table));
 
     private static List<string> ChainOf(NodeRules rules, string name) =>
-    [
-        .. rules.Script().Split('\n', StringSplitOptions.TrimEntries).SkipWhile(line => line != $"chain {name} {{").TakeWhile(line => line != "}"),
-    ];
+        [
+            .. rules
+                .Script()
+                .Split('\n', StringSplitOptions.TrimEntries)
+                .SkipWhile(line => line != $"chain {name} {{")
+                .TakeWhile(line => line != "}"),
+        ];
 }

@@ -22,12 +22,13 @@ public sealed class FolderRulesTests
 
         Assert.Contains(expected ?? "accepted", problem ?? "accepted");
 
-        static FolderEntry EntryOf(string text) => text.Split('>') switch
-        {
-            [var path, var target] => new() { Path = path, Link = target },
-            _ when text.EndsWith('/') => new() { Path = text[..^1], Directory = true },
-            _ => new() { Path = text, Content = Google.Protobuf.ByteString.Empty },
-        };
+        static FolderEntry EntryOf(string text) =>
+            text.Split('>') switch
+            {
+                [var path, var target] => new() { Path = path, Link = target },
+                _ when text.EndsWith('/') => new() { Path = text[..^1], Directory = true },
+                _ => new() { Path = text, Content = Google.Protobuf.ByteString.Empty },
+            };
     }
 
     [Fact]
@@ -35,7 +36,10 @@ public sealed class FolderRulesTests
     {
         var spec = Exec("a", "/bin/true").WithFile("conf/a", "");
 
-        Assert.Contains("overlaps", SpecRules.FindProblem(spec.Clone().With(it => it.Folders.Add(new FolderSpec { Path = "conf" }))));
+        Assert.Contains(
+            "overlaps",
+            SpecRules.FindProblem(spec.Clone().With(it => it.Folders.Add(new FolderSpec { Path = "conf" })))
+        );
         Assert.Contains("0777 at most", SpecRules.FindProblem(spec.Clone().With(it => it.Files[0].Mode = 0x9ED)));
     }
 }

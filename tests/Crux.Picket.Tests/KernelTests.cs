@@ -12,12 +12,28 @@ namespace Crux.Picket.Tests;
 public sealed class KernelTests
 {
     [Theory]
-    [InlineData("memory.events", "max 40\noom 3\noom_kill 2\noom_group_kill 1\n", "nr_throttled 9\nthrottled_usec 7000\n")]
-    [InlineData("memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n", "nr_throttled 9\nthrottled_time 7000000\n")]
+    [InlineData(
+        "memory.events",
+        "max 40\noom 3\noom_kill 2\noom_group_kill 1\n",
+        "nr_throttled 9\nthrottled_usec 7000\n"
+    )]
+    [InlineData(
+        "memory.oom_control",
+        "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
+        "nr_throttled 9\nthrottled_time 7000000\n"
+    )]
     public void Counters_are_read_from_cgroups_of_both_versions(string memoryFile, string memory, string cpu)
     {
         var folder = Directory.CreateTempSubdirectory("crux-picket");
-        foreach (var (name, text) in new[] { (memoryFile, memory), ("cpu.stat", cpu), ("pids.events", "max 5\n"), ("pids.max", "8192\n") })
+        foreach (
+            var (name, text) in new[]
+            {
+                (memoryFile, memory),
+                ("cpu.stat", cpu),
+                ("pids.events", "max 5\n"),
+                ("pids.max", "8192\n"),
+            }
+        )
             File.WriteAllText(Path.Combine(folder.FullName, name), text);
         var counts = new Cgroup([folder.FullName]).ReadCounts();
         folder.Delete(recursive: true);
@@ -28,14 +44,17 @@ public sealed class KernelTests
     public void Counters_that_keep_growing_change_the_status_only_when_that_begins_and_ends()
     {
         var history = new KernelHistory(isAdopted: false);
-        var statuses = Enumerable.Range(0, 2000).Select(second =>
-        {
-            var count = Math.Min(second, 1000);
-            return Describe(Update(history, new(), new(count, count, count * 500_000L), second));
-        });
+        var statuses = Enumerable
+            .Range(0, 2000)
+            .Select(second =>
+            {
+                var count = Math.Min(second, 1000);
+                return Describe(Update(history, new(), new(count, count, count * 500_000L), second));
+            });
         Assert.Equal(
             ["", "OomKill! ForkRefused!", "OomKill! ForkRefused! Throttled!", "OomKill ForkRefused Throttled"],
-            statuses.Distinct());
+            statuses.Distinct()
+        );
     }
 
     [Fact]
@@ -43,7 +62,9 @@ public sealed class KernelTests
     {
         var history = new KernelHistory(isAdopted: false);
         foreach (var second in Enumerable.Range(0, 60))
-            Assert.Empty(Update(history, new(), new(0, 0, (Math.Min(second, 5) * 900_000L) + (second * 100_000L)), second));
+            Assert.Empty(
+                Update(history, new(), new(0, 0, (Math.Min(second, 5) * 900_000L) + (second * 100_000L)), second)
+            );
         Assert.Equal(10_400_000, history.Total.ThrottledMicroseconds);
     }
 
@@ -67,7 +88,10 @@ public sealed class KernelTests
         const string Hungry = "dd if=/dev/zero of=/dev/null bs=64M count=1";
         await lab.RunAsync(Script("busy", "while :; do :; done").With(it => it.CpuMillis = 20));
         var parent = await lab.RunAsync(Script("parent", $"{Hungry}; sleep 600").With(it => it.MemoryBytes = 16 << 20));
-        var ended = await lab.RunAsync(Once("ended", $"{Hungry}; exit 3").With(it => it.MemoryBytes = 16 << 20), InstancePhase.Failed);
+        var ended = await lab.RunAsync(
+            Once("ended", $"{Hungry}; exit 3").With(it => it.MemoryBytes = 16 << 20),
+            InstancePhase.Failed
+        );
         Assert.Equal("exit code 3, after one of its processes was killed: out of memory", ended.LastExit);
 
         await lab.RunAsync(Sleeper("forker"));
@@ -75,15 +99,26 @@ public sealed class KernelTests
         Assert.Contains(cgroups, path => Cgroup.TryWrite($"{path}/pids.max", "4"));
         await lab.ShellAsync("forker", "for i in 1 2 3 4 5; do sleep 1 & done");
 
-        (string Id, string Actions)[] expected = [("parent", "OomKill!"), ("ended", "OomKill!"), ("forker", "ForkRefused!"), ("busy", "Throttled!")];
+        (string Id, string Actions)[] expected =
+        [
+            ("parent", "OomKill!"),
+            ("ended", "OomKill!"),
+            ("forker", "ForkRefused!"),
+            ("busy", "Throttled!"),
+        ];
         foreach (var (id, actions) in expected)
             await lab.WhenAsync(id, status => Describe(status.KernelActions) == actions);
         Assert.Equal(parent.Pid, (await lab.WhenAsync("parent", InstancePhase.Serving)).Pid);
         Assert.Equal(1, lab.Picket.KernelTotals["ended"].OomKills);
     }
 
-    private static List<KernelAction> Update(KernelHistory history, InstanceState state, KernelCounts live, int second) =>
-        history.Update(state, live, Instant.Zero + TimeSpan.FromSeconds(second), second * 1000L);
+    private static List<KernelAction> Update(
+        KernelHistory history,
+        InstanceState state,
+        KernelCounts live,
+        int second
+    ) => history.Update(state, live, Instant.Zero + TimeSpan.FromSeconds(second), second * 1000L);
 
-    private static string Describe(IEnumerable<KernelAction> actions) => string.Join(' ', actions.Select(it => $"{it.Kind}{(it.Recent ? "!" : "")}"));
+    private static string Describe(IEnumerable<KernelAction> actions) =>
+        string.Join(' ', actions.Select(it => $"{it.Kind}{(it.Recent ? "!" : "")}"));
 }

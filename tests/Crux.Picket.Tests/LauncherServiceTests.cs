@@ -28,9 +28,15 @@ public sealed class LauncherServiceTests : IDisposable
         Assert.Equal(0, await ExitCodeAsync(first));
 
         Start(Command);
-        await UntilAsync(async () => await Record.ExceptionAsync(() => lab.Picket.StartAsync(Sleeper("b"), [], Cancel)) is null, "the second launcher");
+        await UntilAsync(
+            async () => await Record.ExceptionAsync(() => lab.Picket.StartAsync(Sleeper("b"), [], Cancel)) is null,
+            "the second launcher"
+        );
         Assert.Equal(before.Pid, (await lab.ListAsync())[0].Pid);
-        Assert.False(Directory.Exists(LauncherHost.FolderOf(lab.Context.Options.StateDirectory)), "The node starts no launcher of its own.");
+        Assert.False(
+            Directory.Exists(LauncherHost.FolderOf(lab.Context.Options.StateDirectory)),
+            "The node starts no launcher of its own."
+        );
         Assert.Equal(0, await ExitCodeAsync(Start([.. Command, "--stop-all"])));
         Assert.False(IsAlive(before.Pid));
     }
@@ -42,9 +48,19 @@ public sealed class LauncherServiceTests : IDisposable
         if (!MountView.IsAvailable())
             return;
         var artifacts = Directory.CreateDirectory(Path.Combine(_folder, "artifacts")).FullName;
-        var launcher = Start(["unshare", "--mount", "sh", "-c", "mount -t tmpfs -o size=256k tmpfs \"$0\" && exec \"$@\"", artifacts, .. Command]);
+        var launcher = Start([
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            "mount -t tmpfs -o size=256k tmpfs \"$0\" && exec \"$@\"",
+            artifacts,
+            .. Command,
+        ]);
         await using var lab = await StartNodeAsync();
-        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.RunAsync(Sleeper("a"), archive: lab.Pack(("large", new byte[4 << 20]))));
+        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() =>
+            lab.RunAsync(Sleeper("a"), archive: lab.Pack(("large", new byte[4 << 20])))
+        );
         Assert.Contains("is full", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries($"/proc/{launcher.Id}/root{artifacts}"));
         await lab.RunAsync(Once("a", "test -e small"), InstancePhase.Exited, lab.Pack(("small", [])));
@@ -59,11 +75,20 @@ public sealed class LauncherServiceTests : IDisposable
         Start([.. Command, "--user", "65534"]);
         await using var lab = await StartNodeAsync();
         await lab.ListAsync();
-        var start = new StartCall { Spec = Sleeper("a"), NodeAddress = "127.0.0.1", SocketFolder = "/usr" };
+        var start = new StartCall
+        {
+            Spec = Sleeper("a"),
+            NodeAddress = "127.0.0.1",
+            SocketFolder = "/usr",
+        };
         await using var call = await LauncherCall.OpenAsync(_folder, new Request { Start = start }, Cancel);
         await call.ReceiveAsync(Cancel);
         await call.TrySendAsync(new Request { Proceed = true }, Cancel);
-        Assert.Contains("/usr does not belong", (await Assert.ThrowsAsync<InstanceRefusedException>(() => call.ReceiveAsync(Cancel))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "/usr does not belong",
+            (await Assert.ThrowsAsync<InstanceRefusedException>(() => call.ReceiveAsync(Cancel))).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -102,7 +127,10 @@ public sealed class LauncherServiceTests : IDisposable
     private Process Start(string[] command)
     {
         var info = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true };
-        (info.Environment["DOTNET_ROOT"], info.Environment["DOTNET_EnableDiagnostics"]) = (DotnetRuntime.Find().Root, "0");
+        (info.Environment["DOTNET_ROOT"], info.Environment["DOTNET_EnableDiagnostics"]) = (
+            DotnetRuntime.Find().Root,
+            "0"
+        );
         _launchers.Add(Process.Start(info)!);
         return _launchers[^1];
     }

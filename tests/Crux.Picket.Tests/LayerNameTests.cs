@@ -24,34 +24,44 @@ public sealed class LayerNameTests : IDisposable
     public void A_layer_and_a_volume_that_is_filled_from_it_have_the_same_bytes_as_the_source(string format)
     {
         Assert.SkipUnless(PicketLab.IsIsolated, "Owners need the machine's root.");
-        ShellScript.Run(_folder, $"""
+        ShellScript.Run(
+            _folder,
+            $"""
             {Names}; mkdir -p source/seed image volume; cd source/seed
             echo 1 >$one; echo 2 >$two; echo 3 >$lost; echo 4 >'space '; echo 5 >"$(printf 'a\nb\351')"; ln $one hard
             mkdir $long; echo 6 >$long/$long; ln -s $two link; ln -s "$(printf 'x\ny\351 ')" odd; chown -h 70:71 link
             [ {format} = ustar ] || ln -s $long/$long far
             tar -C .. --format={format} -cf ../../layer.tar seed
-            """);
+            """
+        );
 
         Apply("layer.tar");
         VolumeFiller.Fill(new($"{_folder}/image"), "/seed", $"{_folder}/volume", firstUser: 0);
 
-        const string Compare = "diff -r --no-dereference source image; diff -r --no-dereference source/seed volume; stat -c %u:%g volume/link";
+        const string Compare =
+            "diff -r --no-dereference source image; diff -r --no-dereference source/seed volume; stat -c %u:%g volume/link";
         Assert.Equal("70:71", ShellScript.Run(_folder, Compare));
     }
 
     [Fact]
     public void Whiteouts_and_links_reach_the_name_that_they_spell_and_not_its_twin()
     {
-        ShellScript.Run(_folder, $"""
+        ShellScript.Run(
+            _folder,
+            $"""
             {Names}; mkdir -p 1/$one 1/emptied 2/emptied 2/via image outside
             touch 1/$two 1/emptied/$one 2/.wh.$two 2/emptied/.wh..wh..opq 2/via/new; ln -s $one 1/via; ln -s $PWD/outside 1/$lost
             tar -C 1 -cf 1.tar .; tar -C 2 -cf 2.tar .wh.$two emptied via/new
-            """);
+            """
+        );
 
         Apply("1.tar");
         Apply("2.tar");
 
-        Assert.Equal("new", ShellScript.Run(_folder, $"{Names}; test ! -e image/$two; ls -A image/emptied; ls outside; ls image/$one"));
+        Assert.Equal(
+            "new",
+            ShellScript.Run(_folder, $"{Names}; test ! -e image/$two; ls -A image/emptied; ls outside; ls image/$one")
+        );
     }
 
     [Fact]
@@ -59,14 +69,35 @@ public sealed class LayerNameTests : IDisposable
     {
         ShellScript.Run(_folder, "mkdir image; truncate -s 1M holes; tar --format=posix --sparse -cf layer.tar holes");
 
-        Assert.Contains("sparse", Assert.Throws<InvalidDataException>(() => Apply("layer.tar")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "sparse",
+            Assert.Throws<InvalidDataException>(() => Apply("layer.tar")).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Any_bytes_survive_as_a_path()
     {
         var random = new Random(115);
-        byte[] pieces = [(byte)'a', (byte)'/', 0x80, 0xA0, 0xB2, 0xBD, 0xBF, 0xC0, 0xC3, 0xE9, 0xED, 0xEF, 0xF0, 0x9F, 0xFF];
+        byte[] pieces =
+        [
+            (byte)'a',
+            (byte)'/',
+            0x80,
+            0xA0,
+            0xB2,
+            0xBD,
+            0xBF,
+            0xC0,
+            0xC3,
+            0xE9,
+            0xED,
+            0xEF,
+            0xF0,
+            0x9F,
+            0xFF,
+        ];
         for (var round = 0; round < 20_000; round++)
         {
             var bytes = random.GetItems(pieces, random.Next(9));

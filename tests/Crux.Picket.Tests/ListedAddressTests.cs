@@ -25,7 +25,16 @@ public sealed class ListedAddressTests
     {
         Group = "lab",
         Self = NodeId.FromPublicKey([1]),
-        Members = [new Member { Id = Entry.Node, Name = "n2", Address = Entry.Address, Incarnation = 1 }],
+        Members =
+        [
+            new Member
+            {
+                Id = Entry.Node,
+                Name = "n2",
+                Address = Entry.Address,
+                Incarnation = 1,
+            },
+        ],
         Grade = LeaderGrade.Fenced,
     };
 
@@ -42,7 +51,10 @@ public sealed class ListedAddressTests
     public void An_unhealthy_instance_stays_and_one_that_crashed_outlasts_its_back_off()
     {
         var unhealthy = Entry with { Status = ServiceStatus.Unhealthy };
-        Assert.Equal([Address, Address, Address, Address, ""], [At(0, Entry), At(1, unhealthy), At(900, unhealthy), At(950), At(961)]);
+        Assert.Equal(
+            [Address, Address, Address, Address, ""],
+            [At(0, Entry), At(1, unhealthy), At(900, unhealthy), At(950), At(961)]
+        );
     }
 
     [Fact]
@@ -70,7 +82,12 @@ public sealed class ListedAddressTests
         Assert.Equal([null, null, ""], [At(0), At(59), At(60)]);
     }
 
-    private string? At(int second, ServiceEntry? entry = null, GroupSnapshot? view = null, StewardPhase steward = StewardPhase.Ready)
+    private string? At(
+        int second,
+        ServiceEntry? entry = null,
+        GroupSnapshot? view = null,
+        StewardPhase steward = StewardPhase.Ready
+    )
     {
         var ranked = Ranking.Rank(entry is null ? [] : [entry], view ?? Whole);
         var answer = new ReeveAnswer(Selector.Parse("web1"), ranked, 1, steward, IsComplete: true, "");

@@ -12,16 +12,39 @@ public sealed class NetworkRulesTests
 {
     private static readonly Dictionary<string, int> Assigned = new() { ["web"] = 8080, ["any"] = 21_007 };
 
-    private static InstanceSpec Private => Sleeper("a").With(it => it.MergeFrom(new InstanceSpec
-    {
-        PrivateNetwork = true,
-        Ports =
-        {
-            new PortSpec { Name = "stats", Number = 8125, Udp = true }, new PortSpec { Name = "web", Number = 80, Published = 8080 },
-            new PortSpec { Name = "any", Published = 0 }, new PortSpec { Name = "free" }, new PortSpec { Name = "clash", Number = 20_003 },
-        },
-        Uses = { new UseSpec { Service = "db1", Name = "db" }, new UseSpec { Service = "mq1", Address = "127.0.0.1:9000" } },
-    }));
+    private static InstanceSpec Private =>
+        Sleeper("a")
+            .With(it =>
+                it.MergeFrom(
+                    new InstanceSpec
+                    {
+                        PrivateNetwork = true,
+                        Ports =
+                        {
+                            new PortSpec
+                            {
+                                Name = "stats",
+                                Number = 8125,
+                                Udp = true,
+                            },
+                            new PortSpec
+                            {
+                                Name = "web",
+                                Number = 80,
+                                Published = 8080,
+                            },
+                            new PortSpec { Name = "any", Published = 0 },
+                            new PortSpec { Name = "free" },
+                            new PortSpec { Name = "clash", Number = 20_003 },
+                        },
+                        Uses =
+                        {
+                            new UseSpec { Service = "db1", Name = "db" },
+                            new UseSpec { Service = "mq1", Address = "127.0.0.1:9000" },
+                        },
+                    }
+                )
+            );
 
     [Fact]
     public void Open_connections_delay_the_stop_of_an_instance_whose_ports_are_not_declared()
@@ -38,17 +61,26 @@ public sealed class NetworkRulesTests
         Assert.Equal(["web 8080", "any 0"], PortMap.OnNode(Private).Select(port => $"{port.Name} {port.Number}"));
         Assert.Equal([8125, 80, 21_007, 20_004, 20_003], PortMap.Inside(Private, Assigned).Values);
         Assert.Equal(8080, PortMap.Listed(Private, Assigned));
-        Assert.Equal([80, 80, 21_007, null, null], ((int[])[0, 80, 21_007, 8125, 8080]).Select(port => PortMap.Reached(Private, Assigned, port)));
+        Assert.Equal(
+            [80, 80, 21_007, null, null],
+            ((int[])[0, 80, 21_007, 8125, 8080]).Select(port => PortMap.Reached(Private, Assigned, port))
+        );
 
         // Nobody can know the number that a node has chosen.
-        Assert.Equal(21_000, PortMap.Reached(Sleeper("b").WithPort(), new Dictionary<string, int> { ["http"] = 21_000 }, 80));
+        Assert.Equal(
+            21_000,
+            PortMap.Reached(Sleeper("b").WithPort(), new Dictionary<string, int> { ["http"] = 21_000 }, 80)
+        );
     }
 
     [Fact]
     public void With_all_ports_the_gateway_reaches_each_but_its_own_and_none_of_the_machine()
     {
         var open = Private.With(it => it.AllPorts = true);
-        Assert.Equal([80, 5432, null, null], ((int[])[0, 5432, NetworkLayout.GatewayPort, 70_000]).Select(port => PortMap.Reached(open, Assigned, port)));
+        Assert.Equal(
+            [80, 5432, null, null],
+            ((int[])[0, 5432, NetworkLayout.GatewayPort, 70_000]).Select(port => PortMap.Reached(open, Assigned, port))
+        );
         Assert.Null(PortMap.Reached(Sleeper("b").With(it => it.AllPorts = true), Assigned, 22));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Hosts.Add(new HostSpec { Name = "a\nb" }))));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Ports[1].Address = "127.0.0.1 accept")));
@@ -73,7 +105,11 @@ public sealed class NetworkRulesTests
 
         List<string> Change(params string[] names)
         {
-            NamePlaces.Replace(spec, new() { Uses = { names.Select(name => new UseSpec { Service = "db1", Name = name }) } }, known);
+            NamePlaces.Replace(
+                spec,
+                new() { Uses = { names.Select(name => new UseSpec { Service = "db1", Name = name }) } },
+                known
+            );
             return [.. NetworkLayout.NamesOf(spec).Select(it => $"{it.Use.Name} {it.Address.ToIPAddress()}")];
         }
     }
@@ -81,9 +117,17 @@ public sealed class NetworkRulesTests
     [Fact]
     public void The_names_of_uses_replace_the_machines_and_no_text_of_a_spec_gets_into_a_rule()
     {
-        var hosts = NetworkLayout.Hosts(Private, "box", "10.207.0.2", ["127.0.1.1\tbox.lan BOX", "10.0.0.9 DB # old", "10.0.0.8 nas"]);
+        var hosts = NetworkLayout.Hosts(
+            Private,
+            "box",
+            "10.207.0.2",
+            ["127.0.1.1\tbox.lan BOX", "10.0.0.9 DB # old", "10.0.0.8 nas"]
+        );
         Assert.Equal("127.0.0.1 localhost\n127.77.0.1 db\n10.207.0.2 box\n10.0.0.8 nas\n", hosts);
-        Assert.Equal("nameserver 127.0.0.11\nsearch lan\n", NetworkLayout.ResolverSettings(["nameserver 127.0.0.53", "search lan", "# x"]));
+        Assert.Equal(
+            "nameserver 127.0.0.11\nsearch lan\n",
+            NetworkLayout.ResolverSettings(["nameserver 127.0.0.53", "search lan", "# x"])
+        );
 
         Assert.Null(SpecRules.FindProblem(Private));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Uses[0].Name = "db\n1.2.3.4 bank")));
@@ -98,7 +142,10 @@ public sealed class NetworkRulesTests
     [InlineData("eth0 0010CF0A 00000000 0001 0 0 0 00FFFFFF", false)]
     [InlineData("eth0 000FCF0A 00000000 0001 0 0 0 00FFFFFF", true)]
     [InlineData("tun0 0000000A 00000000 0001 0 0 0 000000FF", true)]
-    public void A_range_conflicts_with_the_routes_that_overlap_it_but_not_with_a_default_route(string route, bool conflicts)
+    public void A_range_conflicts_with_the_routes_that_overlap_it_but_not_with_a_default_route(
+        string route,
+        bool conflicts
+    )
     {
         Assert.Null(InstanceRange.TryParse(InstanceRange.Default, out var range));
         Assert.Equal(conflicts, range.FindConflict([route]) is not null);
@@ -109,7 +156,8 @@ public sealed class NetworkRulesTests
     [InlineData("10.0.0.0/8")]
     [InlineData("127.5.0.0/20")]
     [InlineData("fd00::/20")]
-    public void A_range_that_cannot_work_is_refused(string text) => Assert.Contains("such as", InstanceRange.TryParse(text, out _));
+    public void A_range_that_cannot_work_is_refused(string text) =>
+        Assert.Contains("such as", InstanceRange.TryParse(text, out _));
 
     [Fact]
     public void Dropped_connections_are_a_warning_until_one_passes()
@@ -117,11 +165,17 @@ public sealed class NetworkRulesTests
         var watch = new DropWatch();
         bool Sees(int offered, int passed, long nowMs)
         {
-            watch.Observe($"counter outbound_offered {{\n packets {offered} bytes 0 }} counter outbound_passed {{ packets {passed} bytes 0 }}", nowMs);
+            watch.Observe(
+                $"counter outbound_offered {{\n packets {offered} bytes 0 }} counter outbound_passed {{ packets {passed} bytes 0 }}",
+                nowMs
+            );
             return watch.SeesDrops;
         }
 
-        Assert.Equal([false, false, true, true, false], [Sees(5, 5, 0), Sees(6, 5, 1), Sees(9, 5, 2), Sees(9, 5, 3), Sees(10, 6, 4)]);
+        Assert.Equal(
+            [false, false, true, true, false],
+            [Sees(5, 5, 0), Sees(6, 5, 1), Sees(9, 5, 2), Sees(9, 5, 3), Sees(10, 6, 4)]
+        );
         Assert.Equal([true, false], [Sees(20, 6, 5), Sees(20, 6, 700_000)]);
     }
 
@@ -129,12 +183,24 @@ public sealed class NetworkRulesTests
     public void An_entry_that_vanishes_is_tried_last_for_a_while_and_one_that_is_left_out_is_not()
     {
         static Route Update(bool complete, string ids, params string[] leftOut) =>
-            new() { Complete = complete, Entries = { ids.Select(id => new RouteEntry { Id = $"{id}" }) }, LeftOut = { leftOut } };
+            new()
+            {
+                Complete = complete,
+                Entries = { ids.Select(id => new RouteEntry { Id = $"{id}" }) },
+                LeftOut = { leftOut },
+            };
         static string Order(Route route, long nowMs, string gone = "") =>
-            string.Concat(Routes.InOrderOfTrying(route, entry => entry.Id == gone, new Random(104), nowMs).Select(entry => entry.Id));
+            string.Concat(
+                Routes
+                    .InOrderOfTrying(route, entry => entry.Id == gone, new Random(104), nowMs)
+                    .Select(entry => entry.Id)
+            );
 
         var route = Routes.Merge(Update(true, "abc"), Update(true, "a", "b"), 1_000);
-        Assert.Equal(["ac", "a", "a"], [Order(route, 2_000), Order(route, 2_000, gone: "c"), Order(route, 1_000 + Routes.VanishedMs)]);
+        Assert.Equal(
+            ["ac", "a", "a"],
+            [Order(route, 2_000), Order(route, 2_000, gone: "c"), Order(route, 1_000 + Routes.VanishedMs)]
+        );
 
         // A daemon that has just started knows nothing.
         route = Routes.Merge(route, Update(false, ""), 5_000);
@@ -146,12 +212,19 @@ public sealed class NetworkRulesTests
     public void A_node_that_has_left_keeps_its_tunnels_for_a_while_unless_it_is_shut_out()
     {
         static GatewayState Members(string members, params string[] shutOut) =>
-            new() { Node = "a", Membership = new() { Members = { members.Select(id => $"{id}") }, ShutOut = { shutOut } } };
+            new()
+            {
+                Node = "a",
+                Membership = new() { Members = { members.Select(id => $"{id}") }, ShutOut = { shutOut } },
+            };
         var pin = ByteString.CopyFromUtf8("pin");
         var first = Members("abc");
         first.Callers.Add(new TunnelCaller { Node = "b", Pin = pin });
 
-        var facts = new GatewayFacts(new()).After(first, 0).After(Members("a", "c"), 1_000).After(new() { Node = "a" }, 2_000);
+        var facts = new GatewayFacts(new())
+            .After(first, 0)
+            .After(Members("a", "c"), 1_000)
+            .After(new() { Node = "a" }, 2_000);
 
         Assert.Equal([true, false, false], ((string[])["b", "c", "d"]).Select(node => facts.IsTrusted(node, 3_000)));
         Assert.NotNull(facts.FindCaller(pin));
@@ -166,7 +239,29 @@ public sealed class NetworkRulesTests
         var (random, spec, outcomes) = (new Random(104), Private, new HashSet<int>());
         for (var round = 0; round < 100_000; round++)
         {
-            byte[] query = [7, 9, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 2, (byte)'D', (byte)'b', 0, 0, random.GetItems<byte>([1, 28], 1)[0], 0, 1];
+            byte[] query =
+            [
+                7,
+                9,
+                1,
+                0,
+                0,
+                1,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                2,
+                (byte)'D',
+                (byte)'b',
+                0,
+                0,
+                random.GetItems<byte>([1, 28], 1)[0],
+                0,
+                1,
+            ];
             for (var changes = random.Next(3); changes > 0; changes--)
                 query[random.Next(query.Length)] = (byte)random.Next();
             query = query[..Math.Min(query.Length, random.Next(4 * query.Length))];
@@ -175,7 +270,10 @@ public sealed class NetworkRulesTests
 
             outcomes.Add(answer is null ? -1 : (10 * (answer[3] & 15)) + answer[7]);
             var question = answer?[NameAnswers.HeaderBytes..^(16 * answer[7])];
-            Assert.True(answer is null || (query.AsSpan(12).StartsWith(question) && answer[1] == query[1]), Convert.ToHexString(query));
+            Assert.True(
+                answer is null || (query.AsSpan(12).StartsWith(question) && answer[1] == query[1]),
+                Convert.ToHexString(query)
+            );
             Assert.True(answer is null || answer[7] == 0 || answer is [.., 127, 77, 0, 1], Convert.ToHexString(query));
         }
         Assert.Equal([-1, 0, 1, 20], outcomes.Order());

@@ -70,7 +70,11 @@ public sealed class OutputTests : IDisposable
         Write("one\ntw");
         var next = _lines.Take(_log.Read(_call), isLast: false, isCaughtUp: true).Next;
         Write("o\n");
-        var resumed = new OutputLines(next).Take(_log.Read(new() { Offset = next!.Value }), isLast: false, isCaughtUp: true);
+        var resumed = new OutputLines(next).Take(
+            _log.Read(new() { Offset = next!.Value }),
+            isLast: false,
+            isCaughtUp: true
+        );
         Assert.Equal("two\n", Encoding.UTF8.GetString(resumed.Data.Span));
     }
 
@@ -80,11 +84,23 @@ public sealed class OutputTests : IDisposable
         Write("start");
         Follow();
         Write(string.Concat(Enumerable.Repeat(new string('x', 999) + "\n", 9_000)));
-        Assert.StartsWith($"start\n{OutputMarks.Skipped(OutputLog.SegmentBytes - 5)}xx", Follow(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"start\n{OutputMarks.Skipped(OutputLog.SegmentBytes - 5)}xx",
+            Follow(),
+            StringComparison.Ordinal
+        );
         Assert.Contains("before they were read", Assert.Single(_warnings), StringComparison.Ordinal);
 
-        var first = new OutputLines().Take(_log.Read(new() { Offset = -1, TailLines = int.MaxValue }), isLast: false, isCaughtUp: false);
-        Assert.StartsWith(OutputMarks.Removed + "xx", Encoding.UTF8.GetString(first.Data.Span), StringComparison.Ordinal);
+        var first = new OutputLines().Take(
+            _log.Read(new() { Offset = -1, TailLines = int.MaxValue }),
+            isLast: false,
+            isCaughtUp: false
+        );
+        Assert.StartsWith(
+            OutputMarks.Removed + "xx",
+            Encoding.UTF8.GetString(first.Data.Span),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -108,7 +124,9 @@ public sealed class OutputTests : IDisposable
     {
         await using var lab = await PicketLab.StartAsync();
         await lab.RunAsync(Once("a", "head -c 1048576 /dev/zero | tr '\\0' x; echo; printf end"), InstancePhase.Exited);
-        var chunks = await lab.Picket.ReadLogAsync("a", 2, follow: false, PicketLab.Cancel).ToListAsync(PicketLab.Cancel);
+        var chunks = await lab
+            .Picket.ReadLogAsync("a", 2, follow: false, PicketLab.Cancel)
+            .ToListAsync(PicketLab.Cancel);
         Assert.Equal([(1 << 20) + 4], chunks.Select(chunk => chunk.Data.Length).Where(length => length > 0));
     }
 
@@ -146,8 +164,7 @@ public sealed class OutputTests : IDisposable
             text.Append(Encoding.UTF8.GetString(lines.Data.Span));
             if (lines.Warning.Length > 0)
                 _warnings.Add(lines.Warning);
-        }
-        while (chunk.Next < chunk.End);
+        } while (chunk.Next < chunk.End);
         return text.ToString();
     }
 }

@@ -22,17 +22,27 @@ public sealed class PortTests
     public async Task A_chosen_port_that_is_taken_between_two_starts_is_chosen_anew()
     {
         await using var lab = await StartAsync();
-        var spec = Script("a", "echo $CRUX_PORT_HTTP {{port.http}} $(cat conf); exec sleep 600").WithPort().WithFile("conf", "{{port.http}}");
+        var spec = Script("a", "echo $CRUX_PORT_HTTP {{port.http}} $(cat conf); exec sleep 600")
+            .WithPort()
+            .WithFile("conf", "{{port.http}}");
         var before = await lab.RunAsync(spec);
         using var stranger = Listen(IPAddress.Any, before.Ports["http"]);
         Libc.Kill(before.Pid, Libc.SigKill);
 
-        var port = (await lab.WhenAsync("a", status => status is { Restarts: 1, Phase: InstancePhase.Serving })).Ports["http"];
+        var port = (await lab.WhenAsync("a", status => status is { Restarts: 1, Phase: InstancePhase.Serving })).Ports[
+            "http"
+        ];
         Assert.NotEqual(before.Ports["http"], port);
-        await UntilAsync(async () => await lab.LogAsync("a", 1) == $"{port} {port} {port}\n", "the new port in its arguments and files");
         await UntilAsync(
-            async () => (await lab.EntriesAsync()).Where(it => it.Status == ServiceStatus.Serving).ToList() is [var one] && one.Address.Port == port,
-            "the new port in the registry");
+            async () => await lab.LogAsync("a", 1) == $"{port} {port} {port}\n",
+            "the new port in its arguments and files"
+        );
+        await UntilAsync(
+            async () =>
+                (await lab.EntriesAsync()).Where(it => it.Status == ServiceStatus.Serving).ToList() is [var one]
+                && one.Address.Port == port,
+            "the new port in the registry"
+        );
         Assert.Equal(port, new InstanceFolder(lab.FolderOf("a")).ReadSpec()!.Ports["http"]);
     }
 
@@ -45,7 +55,9 @@ public sealed class PortTests
         using (Listen(lab.Context.Facts.Address.ToIPAddress(), port))
         {
             Libc.Kill(before.Pid, Libc.SigKill);
-            await lab.WhenAsync("a", status => status.Reason.Contains($"Another program listens on port {port}", StringComparison.Ordinal));
+            await lab.WhenAsync("a", status =>
+                status.Reason.Contains($"Another program listens on port {port}", StringComparison.Ordinal)
+            );
         }
         Assert.Equal(port, (await lab.WhenAsync("a", InstancePhase.Serving)).Ports["http"]);
     }
@@ -60,22 +72,35 @@ public sealed class PortTests
             RunAsync("node", CheckKind.Tcp, node),
             RunAsync("loopback", CheckKind.Tcp, IPAddress.Loopback),
             RunAsync("exec", CheckKind.Exec, node),
-            RunAsync("none", CheckKind.None, node));
+            RunAsync("none", CheckKind.None, node)
+        );
 
         async Task RunAsync(string id, CheckKind kind, IPAddress address)
         {
             var spec = Sleeper(id).WithPort();
-            spec.Check = new() { Kind = kind, Port = "http", Command = { Text("/bin/true") }, PeriodMs = 100 };
+            spec.Check = new()
+            {
+                Kind = kind,
+                Port = "http",
+                Command = { Text("/bin/true") },
+                PeriodMs = 100,
+            };
             await lab.Picket.StartAsync(spec, [], Cancel);
             var port = (await lab.WhenAsync(id, status => status.Pid != 0)).Ports["http"];
             using (Listen(address, port))
             {
                 var status = await lab.WhenAsync(id, it => it.Reason == $"port {port}: {Taken}");
                 // The other kinds may have passed before the listener came.
-                Assert.True(status.Phase == InstancePhase.Starting || (status.Phase == InstancePhase.Unhealthy && kind != CheckKind.Tcp));
+                Assert.True(
+                    status.Phase == InstancePhase.Starting
+                        || (status.Phase == InstancePhase.Unhealthy && kind != CheckKind.Tcp)
+                );
             }
-            await lab.WhenAsync(
-                id, it => kind == CheckKind.Tcp ? it.Reason.EndsWith("refused", StringComparison.Ordinal) : it.Phase == InstancePhase.Serving);
+            await lab.WhenAsync(id, it =>
+                kind == CheckKind.Tcp
+                    ? it.Reason.EndsWith("refused", StringComparison.Ordinal)
+                    : it.Phase == InstancePhase.Serving
+            );
         }
     }
 
@@ -93,7 +118,10 @@ public sealed class PortTests
 
             using var stranger = Listen(node, port);
             Assert.True(ports.IsTaken(instance, port));
-            Assert.Equal(Taken, (await Assert.ThrowsAsync<IOException>(() => ports.ConnectAsync(instance, port, Cancel))).Message);
+            Assert.Equal(
+                Taken,
+                (await Assert.ThrowsAsync<IOException>(() => ports.ConnectAsync(instance, port, Cancel))).Message
+            );
             Assert.False(stranger.Pending());
         }
         finally
@@ -113,7 +141,10 @@ public sealed class PortTests
         await lab.Flock.CrashAsync(1);
         PicketSystem.KillAll(lab.Context.Options.StateDirectory);
         await lab.Flock.StartNodeAsync(1);
-        var other = await lab.RunAsync(Sleeper("b").WithPort().With(it => it.Instance = "other1_0"), InstancePhase.Starting);
+        var other = await lab.RunAsync(
+            Sleeper("b").WithPort().With(it => it.Instance = "other1_0"),
+            InstancePhase.Starting
+        );
         Assert.NotEqual(old, other.Ports["http"]);
     }
 
@@ -125,9 +156,17 @@ public sealed class PortTests
         const int First = ushort.MaxValue - 2;
         int Run(string instance)
         {
-            var pool = new PortPool(new PortLedger(Path.Combine(folder.FullName, "ports1")), PortPool.FirstPort, First - 1);
+            var pool = new PortPool(
+                new PortLedger(Path.Combine(folder.FullName, "ports1")),
+                PortPool.FirstPort,
+                First - 1
+            );
             pool.Load(Assert.Fail);
-            var port = pool.Assign(Sleeper("a").WithPort().With(it => it.Instance = instance), IPAddress.Loopback, previous: null)["http"];
+            var port = pool.Assign(
+                Sleeper("a").WithPort().With(it => it.Instance = instance),
+                IPAddress.Loopback,
+                previous: null
+            )["http"];
             pool.Save();
             pool.Release("a");
             return port - First;

@@ -25,11 +25,19 @@ public sealed class ProcessTests
         Assert.Equal("/bin/sleep\0600\0", await File.ReadAllTextAsync($"/proc/{first.Pid}/cmdline", Cancel));
         Assert.Equal(first.Pid, (await lab.RunAsync(Sleeper("a"))).Pid);
         await UntilAsync(async () => (await lab.EntriesAsync()).Count == 2, "two entries");
-        Assert.Equal(first.Ports["http"], (await lab.EntriesAsync()).Single(entry => entry.Instance.Api == "job1").Address.Port);
+        Assert.Equal(
+            first.Ports["http"],
+            (await lab.EntriesAsync()).Single(entry => entry.Instance.Api == "job1").Address.Port
+        );
         using var channel = lab.Flock.Connect(lab.Flock[1]);
         var operators = new Protos.Operator.OperatorClient(channel);
         await UntilAsync(
-            async () => (await operators.ListServicesAsync(new(), cancellationToken: Cancel)).ToString().Contains("portless1_0", StringComparison.Ordinal), "the registry to list it");
+            async () =>
+                (await operators.ListServicesAsync(new(), cancellationToken: Cancel))
+                    .ToString()
+                    .Contains("portless1_0", StringComparison.Ordinal),
+            "the registry to list it"
+        );
 
         await lab.Picket.StopAsync("a", Cancel);
         Assert.Equal("killed by signal 15 (SIGTERM)", (await lab.WhenAsync("a", InstancePhase.Stopped)).LastExit);
@@ -41,10 +49,24 @@ public sealed class ProcessTests
     public async Task Restart_policies_decide_and_the_exit_reason_and_output_outlive_the_instance()
     {
         await using var lab = await StartAsync();
-        var crashing = await lab.RunAsync(Script("crash", "echo port $CRUX_PORT_HTTP; echo broken >/dev/stderr; exit 3").WithPort(), InstancePhase.Backoff);
+        var crashing = await lab.RunAsync(
+            Script("crash", "echo port $CRUX_PORT_HTTP; echo broken >/dev/stderr; exit 3").WithPort(),
+            InstancePhase.Backoff
+        );
         var followed = lab.LogAsync("crash", follow: true);
-        Assert.Equal("exit code 0", (await lab.RunAsync(Script("done", "true").With(spec => spec.Restart = RestartPolicy.OnFailure), InstancePhase.Exited)).LastExit);
-        Assert.Equal("killed by signal 11 (SIGSEGV)", (await lab.RunAsync(Once("failed", "kill -SEGV $$"), InstancePhase.Failed)).LastExit);
+        Assert.Equal(
+            "exit code 0",
+            (
+                await lab.RunAsync(
+                    Script("done", "true").With(spec => spec.Restart = RestartPolicy.OnFailure),
+                    InstancePhase.Exited
+                )
+            ).LastExit
+        );
+        Assert.Equal(
+            "killed by signal 11 (SIGSEGV)",
+            (await lab.RunAsync(Once("failed", "kill -SEGV $$"), InstancePhase.Failed)).LastExit
+        );
         await lab.WhenAsync("crash", status => status is { Restarts: >= 2, Phase: InstancePhase.Backoff });
 
         await lab.Picket.StopAsync("crash", Cancel);
@@ -60,11 +82,16 @@ public sealed class ProcessTests
     public async Task A_stop_kills_a_process_that_ignores_sigterm_and_its_children()
     {
         await using var lab = await StartAsync();
-        var status = await lab.RunAsync(Script("deaf", "trap '' TERM; sleep 600 & echo $!; wait").With(spec => spec.StopWithinMs = 200), InstancePhase.Starting);
+        var status = await lab.RunAsync(
+            Script("deaf", "trap '' TERM; sleep 600 & echo $!; wait").With(spec => spec.StopWithinMs = 200),
+            InstancePhase.Starting
+        );
         await UntilAsync(async () => (await lab.LogAsync("deaf")).EndsWith('\n'), "the child's pid");
         await lab.Picket.StopAsync("deaf", Cancel);
         Assert.Equal("killed by signal 9 (SIGKILL)", (await lab.WhenAsync("deaf", InstancePhase.Stopped)).LastExit);
-        Assert.False(IsAlive(status.Pid) || IsAlive(int.Parse(await lab.LogAsync("deaf"), CultureInfo.InvariantCulture)));
+        Assert.False(
+            IsAlive(status.Pid) || IsAlive(int.Parse(await lab.LogAsync("deaf"), CultureInfo.InvariantCulture))
+        );
     }
 
     [Fact]
@@ -72,15 +99,34 @@ public sealed class ProcessTests
     {
         await using var lab = await StartAsync();
         const string Text = "a  b; $(id) `id` ${HOME} \"q\" 'q' \\n \n * ü #";
-        var echo = await lab.RunAsync(Exec("echo", "/usr/bin/printf", "[%s]", Text, "", "-i", "A=b", "{{node.name}}/{{instance.index}}").With(spec => spec.Restart = RestartPolicy.Never), InstancePhase.Exited);
+        var echo = await lab.RunAsync(
+            Exec("echo", "/usr/bin/printf", "[%s]", Text, "", "-i", "A=b", "{{node.name}}/{{instance.index}}")
+                .With(spec => spec.Restart = RestartPolicy.Never),
+            InstancePhase.Exited
+        );
         Assert.Equal($"[{Text}][][-i][A=b][n1/0]", echo.LastOutput);
 
-        var status = await lab.RunAsync(Sleeper("env").WithPort().WithVariable("TEXT", Text).WithVariable("EMPTY", "").WithVariable("AT", "{{dir}}:{{port.http}}"));
-        var variables = (await File.ReadAllTextAsync($"/proc/{status.Pid}/environ", Cancel)).Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(it => it.Split('=', 2)).ToDictionary(it => it[0], it => it[1]);
-        Assert.Equal((Text, "", $"{lab.FolderOf("env")}/work:{status.Ports["http"]}"), (variables["TEXT"], variables["EMPTY"], variables["AT"]));
+        var status = await lab.RunAsync(
+            Sleeper("env")
+                .WithPort()
+                .WithVariable("TEXT", Text)
+                .WithVariable("EMPTY", "")
+                .WithVariable("AT", "{{dir}}:{{port.http}}")
+        );
+        var variables = (await File.ReadAllTextAsync($"/proc/{status.Pid}/environ", Cancel))
+            .Split('\0', StringSplitOptions.RemoveEmptyEntries)
+            .Select(it => it.Split('=', 2))
+            .ToDictionary(it => it[0], it => it[1]);
+        Assert.Equal(
+            (Text, "", $"{lab.FolderOf("env")}/work:{status.Ports["http"]}"),
+            (variables["TEXT"], variables["EMPTY"], variables["AT"])
+        );
         Assert.Equal(
             ["AT", "DOTNET_ROOT", "EMPTY", "HOME", "LANG", "PATH", "TEXT", "TMPDIR", "USER"],
-            variables.Keys.Where(name => !name.StartsWith("CRUX_", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+            variables
+                .Keys.Where(name => !name.StartsWith("CRUX_", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -89,22 +135,26 @@ public sealed class ProcessTests
         await using var lab = await StartAsync();
         var taken = (await lab.RunAsync(Sleeper("first").WithPort(), InstancePhase.Starting)).Ports["http"];
         var archive = lab.Pack(("plain", "echo no interpreter line"u8.ToArray()));
-        foreach (var (spec, reason) in new[]
+        foreach (
+            var (spec, reason) in new[]
+            {
+                (Exec("x", "/no/such/program"), "No such program"),
+                (Exec("x", "/etc/passwd"), "not executable"),
+                (Exec("x", "sleep"), "not an absolute path"),
+                (Exec("x", "plain").With(it => it.Artifact = ChecksumOf(archive)), "starts with '#!'"),
+                (Exec("x", "../../lock").With(it => it.Artifact = ChecksumOf(archive)), "outside the artifact"),
+                (Sleeper("x").WithPort(taken), $"Port {taken} is in use"),
+                (Sleeper(".."), "instance id"),
+                (Sleeper("x").WithVariable("A=${V0} B", ""), "environment variable"),
+                (Sleeper("x").WithVariable("A", "{{port.none}}"), "${port.none} is not known"),
+                (Sleeper("x").WithVariable("A", "\0"), "NUL"),
+                (Sleeper("x").WithVariable("A", new string('a', SpecRules.MaxSpecBytes)), "KiB"),
+            }
+        )
         {
-            (Exec("x", "/no/such/program"), "No such program"),
-            (Exec("x", "/etc/passwd"), "not executable"),
-            (Exec("x", "sleep"), "not an absolute path"),
-            (Exec("x", "plain").With(it => it.Artifact = ChecksumOf(archive)), "starts with '#!'"),
-            (Exec("x", "../../lock").With(it => it.Artifact = ChecksumOf(archive)), "outside the artifact"),
-            (Sleeper("x").WithPort(taken), $"Port {taken} is in use"),
-            (Sleeper(".."), "instance id"),
-            (Sleeper("x").WithVariable("A=${V0} B", ""), "environment variable"),
-            (Sleeper("x").WithVariable("A", "{{port.none}}"), "${port.none} is not known"),
-            (Sleeper("x").WithVariable("A", "\0"), "NUL"),
-            (Sleeper("x").WithVariable("A", new string('a', SpecRules.MaxSpecBytes)), "KiB"),
-        })
-        {
-            var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, archive is null ? [] : [archive], Cancel));
+            var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() =>
+                lab.Picket.StartAsync(spec, archive is null ? [] : [archive], Cancel)
+            );
             Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
         }
         Assert.Equal("first", Assert.Single(await lab.ListAsync()).Id);
@@ -116,12 +166,21 @@ public sealed class ProcessTests
     {
         await using var lab = await StartAsync();
         await lab.Flock.StartNodeAsync(2);
-        await Task.WhenAll(Enumerable.Range(0, 30).Select(i => lab.PicketOf(1 + (i % 2)).StartAsync(Sleeper($"s{i / 2}").WithPort(), [], Cancel)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 30)
+                .Select(i => lab.PicketOf(1 + (i % 2)).StartAsync(Sleeper($"s{i / 2}").WithPort(), [], Cancel))
+        );
         var (first, second) = (await lab.ListAsync(1), await lab.ListAsync(2));
         var ports = first.Concat(second).Select(status => status.Ports["http"]).ToHashSet();
-        var ephemeral = (await File.ReadAllTextAsync("/proc/sys/net/ipv4/ip_local_port_range", Cancel)).Split('\t').Select(it => int.Parse(it, CultureInfo.InvariantCulture)).ToList();
+        var ephemeral = (await File.ReadAllTextAsync("/proc/sys/net/ipv4/ip_local_port_range", Cancel))
+            .Split('\t')
+            .Select(it => int.Parse(it, CultureInfo.InvariantCulture))
+            .ToList();
         Assert.Equal(30, ports.Count);
-        Assert.All(ports, port => Assert.True(port >= PortPool.FirstPort && (port < ephemeral[0] || port > ephemeral[1]), $"port {port}"));
+        Assert.All(ports, port =>
+            Assert.True(port >= PortPool.FirstPort && (port < ephemeral[0] || port > ephemeral[1]), $"port {port}")
+        );
 
         await lab.Flock.CrashAsync(1);
         PicketSystem.KillAll(lab.Context.Options.StateDirectory);
@@ -134,9 +193,16 @@ public sealed class ProcessTests
     {
         await using var lab = await StartAsync();
         await lab.RunAsync(Once("loud", "yes 123456789 | head -n 2000000; echo last"), InstancePhase.Exited);
-        Assert.InRange(new DirectoryInfo(lab.FolderOf("loud")).GetFiles("log.*").Sum(file => file.Length), OutputLog.SegmentBytes, 2 * OutputLog.SegmentBytes);
+        Assert.InRange(
+            new DirectoryInfo(lab.FolderOf("loud")).GetFiles("log.*").Sum(file => file.Length),
+            OutputLog.SegmentBytes,
+            2 * OutputLog.SegmentBytes
+        );
         Assert.Equal("123456789\nlast\n", await lab.LogAsync("loud", 2));
-        Assert.Equal(20_000_005 - (3 * OutputLog.SegmentBytes) + OutputMarks.Removed.Length, (await lab.LogAsync("loud")).Length);
+        Assert.Equal(
+            20_000_005 - (3 * OutputLog.SegmentBytes) + OutputMarks.Removed.Length,
+            (await lab.LogAsync("loud")).Length
+        );
     }
 
     [Fact]
@@ -149,6 +215,10 @@ public sealed class ProcessTests
             await lab.Picket.StopAsync($"s{i}", Cancel);
             await lab.WhenAsync($"s{i}", InstancePhase.Stopped);
         }
-        await UntilAsync(async () => (await lab.ListAsync()).Count == InstanceTable.MaxStopped && !Directory.Exists(lab.FolderOf("s0")), "the oldest to be removed");
+        await UntilAsync(
+            async () =>
+                (await lab.ListAsync()).Count == InstanceTable.MaxStopped && !Directory.Exists(lab.FolderOf("s0")),
+            "the oldest to be removed"
+        );
     }
 }

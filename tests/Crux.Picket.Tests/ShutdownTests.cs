@@ -17,7 +17,13 @@ public sealed class ShutdownTests
     {
         await using var lab = await StartAsync();
         // The earlier one should stop, the longer it takes, so stops at the same time would end in the opposite order.
-        InstanceSpec[] specs = [Slow("web", "0.6", "db1"), Slow("db", "0.4"), Slow("agent", "0.2", "net1"), Slow("net", "0")];
+        InstanceSpec[] specs =
+        [
+            Slow("web", "0.6", "db1"),
+            Slow("db", "0.4"),
+            Slow("agent", "0.2", "net1"),
+            Slow("net", "0"),
+        ];
         specs[2].PerNode = specs[3].PerNode = true;
         foreach (var spec in specs)
         {
@@ -25,11 +31,17 @@ public sealed class ShutdownTests
             await UntilAsync(async () => await lab.LogAsync(spec.Id) == "ready\n", "the trap");
         }
         await LauncherHost.ShutDownAsync(lab.LauncherFolder, Cancel);
-        var ended = specs.OrderBy(spec => File.ReadAllText(Path.Combine(lab.FolderOf(spec.Id), "work", "ended")), StringComparer.Ordinal);
+        var ended = specs.OrderBy(
+            spec => File.ReadAllText(Path.Combine(lab.FolderOf(spec.Id), "work", "ended")),
+            StringComparer.Ordinal
+        );
         Assert.Equal(["web", "db", "agent", "net"], ended.Select(spec => spec.Id));
 
         static InstanceSpec Slow(string id, string seconds, params string[] after) =>
-            Named(Script(id, $"trap 'sleep {seconds}; date +%s%N >ended; exit' TERM; echo ready; sleep 600 & wait"), after);
+            Named(
+                Script(id, $"trap 'sleep {seconds}; date +%s%N >ended; exit' TERM; echo ready; sleep 600 & wait"),
+                after
+            );
     }
 
     [Fact]
@@ -37,7 +49,8 @@ public sealed class ShutdownTests
     {
         var (web, db) = (Named(Sleeper("web")), Named(Sleeper("db")));
         var agent = Named(Sleeper("agent"), "db1").With(it => (it.PerNode, it.StopWithinMs) = (true, 50_000));
-        static string Due(long elapsedMs, params InstanceSpec[] running) => string.Join(' ', ShutdownOrder.Due(running, elapsedMs).Select(it => it.Id));
+        static string Due(long elapsedMs, params InstanceSpec[] running) =>
+            string.Join(' ', ShutdownOrder.Due(running, elapsedMs).Select(it => it.Id));
 
         Assert.Equal(["web", "agent", "db"], [Due(0, web, agent, db), Due(0, agent, db), Due(0, db)]);
         Assert.Equal("web agent", Due(ShutdownOrder.LimitMs - agent.StopWithinMs, web, agent, db));

@@ -41,10 +41,16 @@ public sealed class SurvivalTests
     public async Task A_chatty_instance_keeps_its_pid_and_every_line_while_the_node_and_the_launcher_are_killed()
     {
         await using var lab = await StartAsync();
-        var before = await lab.RunAsync(Script("chat", "i=0; while [ ! -e quit ]; do i=$((i+1)); echo $i; echo $i >count; sleep 0.02; done; exit 7").With(it => it.Restart = RestartPolicy.Never));
+        var before = await lab.RunAsync(
+            Script("chat", "i=0; while [ ! -e quit ]; do i=$((i+1)); echo $i; echo $i >count; sleep 0.02; done; exit 7")
+                .With(it => it.Restart = RestartPolicy.Never)
+        );
         var work = Path.Combine(lab.FolderOf("chat"), "work");
         await lab.KillLauncherAsync();
-        await UntilAsync(() => LauncherHost.FindPid(lab.LauncherFolder) is not null, "the node to start another launcher");
+        await UntilAsync(
+            () => LauncherHost.FindPid(lab.LauncherFolder) is not null,
+            "the node to start another launcher"
+        );
         await lab.Flock.CrashAsync(1);
         await ProgressAsync();
         await lab.KillLauncherAsync();
@@ -58,7 +64,10 @@ public sealed class SurvivalTests
         Assert.Equal("exit code 7", after.LastExit);
         Assert.Equal(string.Concat(Enumerable.Range(1, Count()).Select(i => $"{i}\n")), await lab.LogAsync("chat"));
 
-        int Count() => int.TryParse(File.ReadAllText(Path.Combine(work, "count")), CultureInfo.InvariantCulture, out var count) ? count : 0;
+        int Count() =>
+            int.TryParse(File.ReadAllText(Path.Combine(work, "count")), CultureInfo.InvariantCulture, out var count)
+                ? count
+                : 0;
 
         Task ProgressAsync()
         {
@@ -72,8 +81,21 @@ public sealed class SurvivalTests
     {
         await using var lab = await StartAsync();
         var command = new[] { "/bin/sh", "-c", "[ ! -e hung ] || exec sleep 600" }.Select(Text);
-        await lab.RunAsync(Sleeper("a").With(it => it.Check = new() { Kind = CheckKind.Exec, Command = { command }, PeriodMs = 200 }));
-        await UntilAsync(() => new InstanceFolder(lab.FolderOf("a")).ReadState().PassedRun > 0, "the launcher to record the check");
+        await lab.RunAsync(
+            Sleeper("a")
+                .With(it =>
+                    it.Check = new()
+                    {
+                        Kind = CheckKind.Exec,
+                        Command = { command },
+                        PeriodMs = 200,
+                    }
+                )
+        );
+        await UntilAsync(
+            () => new InstanceFolder(lab.FolderOf("a")).ReadState().PassedRun > 0,
+            "the launcher to record the check"
+        );
         await File.WriteAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "hung"), "", Cancel);
         await lab.WhenAsync("a", status => status is { Phase: InstancePhase.Serving, Suspect: true });
 
@@ -93,7 +115,10 @@ public sealed class SurvivalTests
         byte[] newField = [0xA0, 0x06, 0x01];
         await File.AppendAllBytesAsync(Path.Combine(lab.FolderOf("a"), "spec"), newField, Cancel);
         await lab.Flock.StartNodeAsync(1);
-        Assert.Equal(before.Pid, (await lab.RunAsync(InstanceSpec.Parser.ParseFrom([.. Sleeper("a").ToByteArray(), .. newField]))).Pid);
+        Assert.Equal(
+            before.Pid,
+            (await lab.RunAsync(InstanceSpec.Parser.ParseFrom([.. Sleeper("a").ToByteArray(), .. newField]))).Pid
+        );
     }
 
     [Theory]
@@ -110,7 +135,11 @@ public sealed class SurvivalTests
         {
             var folder = new InstanceFolder(lab.FolderOf("a"));
             var state = folder.ReadState();
-            (state.Phase, state.Pid, state.StartTicks) = (InstancePhase.Stopping, stranger.Id, ProcessStat.Of(stranger.Id)!.StartTicks - (sameBoot ? 1u : 0u));
+            (state.Phase, state.Pid, state.StartTicks) = (
+                InstancePhase.Stopping,
+                stranger.Id,
+                ProcessStat.Of(stranger.Id)!.StartTicks - (sameBoot ? 1u : 0u)
+            );
             state.BootId = sameBoot ? state.BootId : "another boot";
             folder.WriteState(state);
             await lab.Flock.StartNodeAsync(1);
@@ -133,7 +162,9 @@ public sealed class SurvivalTests
         var cgroups = new InstanceFolder(lab.FolderOf("a")).ReadState().Cgroups;
         await lab.Flock.CrashAsync(1);
         PicketSystem.KillAll(lab.Context.Options.StateDirectory);
-        Assert.False(IsAlive(before.Pid) || cgroups.Any(Directory.Exists) || LauncherHost.FindPid(lab.LauncherFolder) is not null);
+        Assert.False(
+            IsAlive(before.Pid) || cgroups.Any(Directory.Exists) || LauncherHost.FindPid(lab.LauncherFolder) is not null
+        );
 
         // Launchers of other tests share this machine's ports, and would take a free one that is low enough.
         var folder = new InstanceFolder(lab.FolderOf("a"));
@@ -153,7 +184,9 @@ public sealed class SurvivalTests
         var starting = lab.Picket.StartAsync(Sleeper("a"), [], Cancel);
         await UntilAsync(() => LauncherLog.IsInUse(lab.LauncherFolder), "the node to start a launcher");
         await lab.Flock.CrashAsync(1);
-        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await starting.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         PicketSystem.KillAll(lab.Context.Options.StateDirectory);
         Assert.False(LauncherLog.IsInUse(lab.LauncherFolder));
     }
@@ -162,7 +195,10 @@ public sealed class SurvivalTests
     public async Task A_shutdown_gives_each_instance_sigterm_and_waits_for_it()
     {
         await using var lab = await StartAsync();
-        var status = await lab.RunAsync(Script("a", "trap 'sleep 0.2; echo saved >result; exit' TERM; echo ready; sleep 600 & wait"), InstancePhase.Starting);
+        var status = await lab.RunAsync(
+            Script("a", "trap 'sleep 0.2; echo saved >result; exit' TERM; echo ready; sleep 600 & wait"),
+            InstancePhase.Starting
+        );
         await UntilAsync(async () => await lab.LogAsync("a") == "ready\n", "the trap");
         await LauncherHost.ShutDownAsync(lab.LauncherFolder, Cancel);
         Assert.False(IsAlive(status.Pid));
@@ -173,18 +209,25 @@ public sealed class SurvivalTests
     public async Task An_exclusive_instance_runs_only_with_a_lease_even_while_the_node_is_dead()
     {
         await using var lab = await StartAsync();
-        await lab.RunAsync(Script("a", "trap 'echo term' TERM; while :; do sleep 0.05; done").With(spec => spec.Exclusive = true), InstancePhase.NoLease);
+        await lab.RunAsync(
+            Script("a", "trap 'echo term' TERM; while :; do sleep 0.05; done").With(spec => spec.Exclusive = true),
+            InstancePhase.NoLease
+        );
         await UntilAsync(
             async () =>
             {
                 await lab.Picket.ExtendLeaseAsync("a", lab.Context.Clock.Now() + TimeSpan.FromSeconds(3), Cancel);
                 return (await lab.ListAsync())[0].Phase == InstancePhase.Serving;
             },
-            "the instance to serve");
+            "the instance to serve"
+        );
         var pid = (await lab.ListAsync())[0].Pid;
         await lab.Flock.CrashAsync(1);
         await UntilAsync(() => !IsAlive(pid), "the lease to end the process");
-        await UntilAsync(() => LauncherHost.FindPid(lab.LauncherFolder) is null, "the launcher to exit, with no node and no process");
+        await UntilAsync(
+            () => LauncherHost.FindPid(lab.LauncherFolder) is null,
+            "the launcher to exit, with no node and no process"
+        );
 
         await lab.Flock.StartNodeAsync(1);
         var ended = await lab.WhenAsync("a", InstancePhase.NoLease);
@@ -206,8 +249,24 @@ public sealed class SurvivalTests
             random.NextBytes(garbage);
             await SendAsync(i % 2 == 0 ? garbage : [.. BitConverter.GetBytes(garbage.Length), .. garbage]);
         }
-        Assert.Contains("protocol version 1, not 2", await SendAsync(Wire.Frame(new Request { Version = 2, Stop = "a" })), StringComparison.Ordinal);
-        Assert.Contains("instance id", await SendAsync(Wire.Frame(new Request { Version = 1, Start = new() { Spec = Sleeper("../a") } })), StringComparison.Ordinal);
+        Assert.Contains(
+            "protocol version 1, not 2",
+            await SendAsync(Wire.Frame(new Request { Version = 2, Stop = "a" })),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "instance id",
+            await SendAsync(
+                Wire.Frame(
+                    new Request
+                    {
+                        Version = 1,
+                        Start = new() { Spec = Sleeper("../a") },
+                    }
+                )
+            ),
+            StringComparison.Ordinal
+        );
         Assert.Equal(launcher, LauncherHost.FindPid(lab.LauncherFolder));
         Assert.True(IsAlive(status.Pid));
 

@@ -61,7 +61,9 @@ public sealed class TreeTests : IDisposable
 
     private string Shell(string script)
     {
-        using var shell = Process.Start(new ProcessStartInfo("bash", ["-ec", script]) { WorkingDirectory = _folder, RedirectStandardOutput = true })!;
+        using var shell = Process.Start(
+            new ProcessStartInfo("bash", ["-ec", script]) { WorkingDirectory = _folder, RedirectStandardOutput = true }
+        )!;
         var output = shell.StandardOutput.ReadToEnd();
         shell.WaitForExit();
         Assert.Equal(0, shell.ExitCode);

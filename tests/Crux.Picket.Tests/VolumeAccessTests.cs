@@ -17,13 +17,23 @@ public sealed class VolumeAccessTests
         await using var lab = await PicketLab.StartAsync();
         var outside = Path.Combine(lab.Context.Options.StateDirectory, "outside");
         await File.WriteAllTextAsync(outside, "not for volumes", Cancel);
-        var script = "cd {{volume.data}}; echo row >file; chmod 0 file; ln -s " + outside + " link; ln -s /etc/passwd users";
+        var script =
+            "cd {{volume.data}}; echo row >file; chmod 0 file; ln -s " + outside + " link; ln -s /etc/passwd users";
         await lab.RunAsync(Specs.Once("a", script).WithVolume(), InstancePhase.Exited);
         var access = new VolumeAccess(lab.Picket);
 
-        Assert.Equal("row\n0:0\nhidden\n", await RunAsync(access, "cat data/file; stat -c %u:%g data/file; echo $WORD"));
-        Assert.Equal("", await RunAsync(access, "! cat data/link && ! cat data/users && ! touch data/new && ! touch /usr/new"));
-        Assert.Equal("lo\n", await RunAsync(access, "sed -n 's/^ *\\(.*\\):.*/\\1/p' /proc/net/dev | grep -x 'lo\\|eth.*'; test $$ = 1"));
+        Assert.Equal(
+            "row\n0:0\nhidden\n",
+            await RunAsync(access, "cat data/file; stat -c %u:%g data/file; echo $WORD")
+        );
+        Assert.Equal(
+            "",
+            await RunAsync(access, "! cat data/link && ! cat data/users && ! touch data/new && ! touch /usr/new")
+        );
+        Assert.Equal(
+            "lo\n",
+            await RunAsync(access, "sed -n 's/^ *\\(.*\\):.*/\\1/p' /proc/net/dev | grep -x 'lo\\|eth.*'; test $$ = 1")
+        );
         await PicketLab.UntilAsync(() => lab.Picket.Volumes is [{ Bytes: > 0 }], "The volume has no size.");
     }
 
@@ -67,11 +77,26 @@ public sealed class VolumeAccessTests
     }
 
     private static Task ChangeAsync(VolumeAccess access, VolumeChangeKind kind, ulong id) =>
-        access.ChangeAsync(new VolumeChange { Kind = kind, Owner = Owner, Id = id, Names = { "data" } }, Cancel);
+        access.ChangeAsync(
+            new VolumeChange
+            {
+                Kind = kind,
+                Owner = Owner,
+                Id = id,
+                Names = { "data" },
+            },
+            Cancel
+        );
 
     private static async Task<string> RunAsync(VolumeAccess access, string script, ulong incoming = 0)
     {
-        var run = new VolumeRun { Owner = Owner, Names = { "data" }, Command = { "sh", "-c", script }, Incoming = incoming };
+        var run = new VolumeRun
+        {
+            Owner = Owner,
+            Names = { "data" },
+            Command = { "sh", "-c", script },
+            Incoming = incoming,
+        };
         run.Environment["WORD"] = "hidden";
         await using var process = await access.StartAsync(run, Cancel);
         using var reader = new StreamReader(process.Stream, leaveOpen: true);

@@ -10,7 +10,11 @@ public sealed class VolumeExchangeTests
     private const string Owner = "job1.0";
 
     // The renames of an exchange, in their order.
-    private static readonly (string From, string To)[] Steps = [(Owner, $"{Owner}@replaced-v1"), ($".incoming/{Owner}@7", Owner)];
+    private static readonly (string From, string To)[] Steps =
+    [
+        (Owner, $"{Owner}@replaced-v1"),
+        ($".incoming/{Owner}@7", Owner),
+    ];
 
     [Theory]
     [InlineData(0, "old\n")]
@@ -63,10 +67,22 @@ public sealed class VolumeExchangeTests
         await lab.KillLauncherAsync();
         await ChangeAsync(lab, VolumeChangeKind.Discard);
 
-        Assert.Contains("restore of job1.0 is not finished", (await Assert.ThrowsAsync<InstanceRefusedException>(() => ReadAsync(lab))).Message);
-        var undo = new VolumeRun { Owner = Owner, Names = { "data" }, SourceCopy = 7, Command = { "true" } };
+        Assert.Contains(
+            "restore of job1.0 is not finished",
+            (await Assert.ThrowsAsync<InstanceRefusedException>(() => ReadAsync(lab))).Message
+        );
+        var undo = new VolumeRun
+        {
+            Owner = Owner,
+            Names = { "data" },
+            SourceCopy = 7,
+            Command = { "true" },
+        };
         var volumes = new VolumeStore(LauncherSite.VolumesIn(lab.LauncherFolder));
-        Assert.Contains("at another step", Assert.Throws<InstanceRefusedException>(() => VolumePlaces.Of(undo, volumes)).Message);
+        Assert.Contains(
+            "at another step",
+            Assert.Throws<InstanceRefusedException>(() => VolumePlaces.Of(undo, volumes)).Message
+        );
         await ChangeAsync(lab, VolumeChangeKind.Replace);
         Assert.Equal("new\n", await ReadAsync(lab));
     }
@@ -92,5 +108,14 @@ public sealed class VolumeExchangeTests
     }
 
     private static Task ChangeAsync(PicketLab lab, VolumeChangeKind kind) =>
-        new VolumeAccess(lab.Picket).ChangeAsync(new VolumeChange { Kind = kind, Owner = Owner, Id = 7, Names = { "data" } }, PicketLab.Cancel);
+        new VolumeAccess(lab.Picket).ChangeAsync(
+            new VolumeChange
+            {
+                Kind = kind,
+                Owner = Owner,
+                Id = 7,
+                Names = { "data" },
+            },
+            PicketLab.Cancel
+        );
 }

@@ -58,7 +58,13 @@ public sealed class ChangeRuleTests
     [InlineData("", Mount, "x2", $"{Mount} shared", None)]
     [InlineData("", Volume, "x0", Volume, None)]
     [InlineData("x2", Volume, "x3", Volume, None)]
-    public void One_instance_with_storage_does_not_simply_become_several(string was, string before, string count, string after, string flag)
+    public void One_instance_with_storage_does_not_simply_become_several(
+        string was,
+        string before,
+        string count,
+        string after,
+        string flag
+    )
     {
         _flock.RunContainers($"run db1 {was} {{ {before} }}", seconds: 10);
 
@@ -116,7 +122,9 @@ public sealed class ChangeRuleTests
         var objections = Objections(WithImageVolume(statement));
 
         Assert.Equal(flag, objections.SingleOrDefault()?.Flag ?? None);
-        Assert.All(objections, objection => Assert.Contains("add the line: volume data at \"/data\" from image", objection.Text));
+        Assert.All(objections, objection =>
+            Assert.Contains("add the line: volume data at \"/data\" from image", objection.Text)
+        );
     }
 
     [Fact]
@@ -131,7 +139,12 @@ public sealed class ChangeRuleTests
     [Fact]
     public void A_flag_lifts_only_its_own_objections()
     {
-        Objection[] objections = [new("a", "A.", Objection.SwitchVolumes), new("", "B.", Objection.RemoveOrphans), new("c", "C.")];
+        Objection[] objections =
+        [
+            new("a", "A.", Objection.SwitchVolumes),
+            new("", "B.", Objection.RemoveOrphans),
+            new("c", "C."),
+        ];
 
         Assert.Equal("Nothing was changed. B. C.", Objection.FindRefusal(objections, [Objection.SwitchVolumes, ""]));
         Assert.Null(Objection.FindRefusal(objections[..2], [Objection.SwitchVolumes, Objection.RemoveOrphans]));
@@ -188,12 +201,16 @@ public sealed class ChangeRuleTests
 
     private void Delete()
     {
-        _flock.Commit(ListChange.Delete(_flock.Proctor.Intent, "shop").ToTransaction(allowsStop: false, default).Writes);
+        _flock.Commit(
+            ListChange.Delete(_flock.Proctor.Intent, "shop").ToTransaction(allowsStop: false, default).Writes
+        );
         _flock.Run(10);
     }
 
     private List<ListObjection> Objections(ListBody body) => [.. _flock.Preview(new() { List = body }).Objections];
 
     private string FlagsFor(string text) =>
-        Objections(SimulatedContainers.Body(text)) is [_, ..] found ? string.Join(' ', found.Select(it => it.Flag).Distinct()) : None;
+        Objections(SimulatedContainers.Body(text)) is [_, ..] found
+            ? string.Join(' ', found.Select(it => it.Flag).Distinct())
+            : None;
 }

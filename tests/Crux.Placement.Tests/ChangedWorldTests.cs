@@ -46,7 +46,10 @@ public sealed class ChangedWorldTests
     [InlineData("x100% where label(arch)", "where label(arch)")]
     [InlineData("on label(arch)", "on label(arch)")]
     [InlineData("x3 { memory 512MiB }", "not enough free memory")]
-    public void Instances_stay_while_all_nodes_lack_an_attribute_or_memory_even_under_a_new_leader(string statement, string rule)
+    public void Instances_stay_while_all_nodes_lack_an_attribute_or_memory_even_under_a_new_leader(
+        string statement,
+        string rule
+    )
     {
         Start($"run web1 {statement}");
         var pids = _flock.Pids("web1");
@@ -103,7 +106,12 @@ public sealed class ChangedWorldTests
     [InlineData("exclusive\nexec \"/ledger\"", "drain", "program", "No such program.")]
     [InlineData("port http = 80", "restart", "files", "to fetch its files")]
     [InlineData("exclusive", "drain", "files", "to fetch its files")]
-    public void A_restart_or_a_drain_stops_nothing_that_could_not_start_again(string setting, string command, string lack, string told)
+    public void A_restart_or_a_drain_stops_nothing_that_could_not_start_again(
+        string setting,
+        string command,
+        string lack,
+        string told
+    )
     {
         Start($"run web1 {{\n{setting}\n}}");
         var pids = _flock.Pids("web1");
@@ -136,7 +144,10 @@ public sealed class ChangedWorldTests
     [InlineData("x100%", true)]
     [InlineData("x100% apart node", false)]
     [InlineData("on all", false)]
-    public void A_job_that_counts_nodes_does_not_succeed_without_the_index_of_a_lost_node(string placement, bool runsElsewhere)
+    public void A_job_that_counts_nodes_does_not_succeed_without_the_index_of_a_lost_node(
+        string placement,
+        bool runsElsewhere
+    )
     {
         _flock = new SimulatedFlock(4);
         _flock.Apply($"once job1 {placement} {{ exec \"/quit\" }}");
@@ -168,7 +179,10 @@ public sealed class ChangedWorldTests
         Assert.Equal((true, false), (MayRun("shop"), MayRun("data")));
 
         bool MayRun(string list) =>
-            StateView.Of(_flock.Proctor.Snapshot, new() { List = list, IncludeAbsent = true }).Absent.Single().MayRunList;
+            StateView
+                .Of(_flock.Proctor.Snapshot, new() { List = list, IncludeAbsent = true })
+                .Absent.Single()
+                .MayRunList;
     }
 
     private void Lack(string what)

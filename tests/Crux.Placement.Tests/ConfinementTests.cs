@@ -22,8 +22,9 @@ public sealed class ConfinementTests
     [InlineData("team", "db1 shipper1 web1", "db1 web1")]
     public void A_new_list_is_confined_and_in_a_horde_private(string horde, string confined, string inPrivate)
     {
-        var specs = AppliedList.Of(Resolve(horde, Shop, applied: null)).Services
-            .ToDictionary(service => HordeNames.LocalOf(service.Name), service => service.SpecFor("id", 0));
+        var specs = AppliedList
+            .Of(Resolve(horde, Shop, applied: null))
+            .Services.ToDictionary(service => HordeNames.LocalOf(service.Name), service => service.SpecFor("id", 0));
         Assert.Equal(confined, string.Join(' ', specs.Where(it => it.Value.Confined).Select(it => it.Key)));
         Assert.Equal(inPrivate, string.Join(' ', specs.Where(it => it.Value.PrivateNetwork).Select(it => it.Key)));
     }
@@ -34,7 +35,12 @@ public sealed class ConfinementTests
     [InlineData("team", "x2", "x3 apart node # a comment", "")]
     [InlineData("team", "x2", "x2 { memory 1GiB }", "web1")]
     [InlineData("team", "x2", "x2\nrun new1 { exec \"/bin/new\" }", "new1")]
-    public void A_stored_service_keeps_its_digest_until_it_changes(string horde, string before, string after, string confined)
+    public void A_stored_service_keeps_its_digest_until_it_changes(
+        string horde,
+        string before,
+        string after,
+        string confined
+    )
     {
         var stored = BodyOf(horde, Shop);
         Assert.Equal(stored, Resolve(horde, Shop, stored));

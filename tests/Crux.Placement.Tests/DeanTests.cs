@@ -12,7 +12,8 @@ namespace Crux.Placement.Tests;
 
 public sealed class DeanTests : IDisposable
 {
-    private const string Web = "run web1 {\nexec \"/web\" \"${port.http}\"\nport http\ncheck tcp on http\nenv B = \"2\"\nenv A = \"1\"\n}";
+    private const string Web =
+        "run web1 {\nexec \"/web\" \"${port.http}\"\nport http\ncheck tcp on http\nenv B = \"2\"\nenv A = \"1\"\n}";
 
     private static readonly DeanShare Empty = new(new StoredShare(), []);
 
@@ -22,20 +23,36 @@ public sealed class DeanTests : IDisposable
 
     private static string DigestOf(string text) => AppliedList.Of(SimulatedFlock.Body(text)).Services[0].Digest;
 
-    private static Share Offer(ulong epoch, ulong generation, byte[] list, string? digest = null) => new()
-    {
-        Epoch = epoch,
-        Generation = generation,
-        Assignments = { new Assignment { List = "shop", Service = "web1", Epoch = 1, Serial = 1, Digest = digest ?? DigestOf(Web) } },
-        Lists = { ByteString.CopyFrom(list) },
-    };
+    private static Share Offer(ulong epoch, ulong generation, byte[] list, string? digest = null) =>
+        new()
+        {
+            Epoch = epoch,
+            Generation = generation,
+            Assignments =
+            {
+                new Assignment
+                {
+                    List = "shop",
+                    Service = "web1",
+                    Epoch = 1,
+                    Serial = 1,
+                    Digest = digest ?? DigestOf(Web),
+                },
+            },
+            Lists = { ByteString.CopyFrom(list) },
+        };
 
     // A different digest would restart every instance of every flock that upgrades.
     [Fact]
     public void The_digest_of_a_statement_is_fixed_and_ignores_what_does_not_concern_the_process()
     {
         Assert.Equal("6567bac72e6ef15430b36e1f3bb15822", DigestOf(Web));
-        Assert.Equal(DigestOf(Web), DigestOf("# comment\nrun web1 x9 apart rack {\nenv A = \"1\"\n  env B = \"2\"\nport http\ncheck tcp on http\nrestart always\nexec \"/web\" \"${port.http}\"\n}"));
+        Assert.Equal(
+            DigestOf(Web),
+            DigestOf(
+                "# comment\nrun web1 x9 apart rack {\nenv A = \"1\"\n  env B = \"2\"\nport http\ncheck tcp on http\nrestart always\nexec \"/web\" \"${port.http}\"\n}"
+            )
+        );
         Assert.NotEqual(DigestOf(Web), DigestOf(Web.Replace("\"1\"", "\"3\"")));
     }
 
@@ -68,14 +85,28 @@ public sealed class DeanTests : IDisposable
     [Fact]
     public void A_share_is_read_back_and_a_damaged_one_stops_nothing()
     {
-        var (store, share) = (new ShareStore(_folder), Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.Signatures)!);
+        var (store, share) = (
+            new ShareStore(_folder),
+            Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.Signatures)!
+        );
         Assert.Null(store.Write(share.Stored));
         Assert.Equal(share.Stored, store.Read(out _));
         File.AppendAllText(Path.Combine(_folder, "dean", "share"), "x");
         Assert.Null(store.Read(out var problem));
         Assert.Contains("checksum", problem);
 
-        var dean = new DeanMachine(null, []) { Statuses = [new InstanceStatus { Id = "web1.0.1-1", Instance = "web1_0", Phase = InstancePhase.Serving }] };
+        var dean = new DeanMachine(null, [])
+        {
+            Statuses =
+            [
+                new InstanceStatus
+                {
+                    Id = "web1.0.1-1",
+                    Instance = "web1_0",
+                    Phase = InstancePhase.Serving,
+                },
+            ],
+        };
         Assert.Empty(dean.Step(Instant.Zero).Stops);
         dean.Share = Empty;
         Assert.Equal(["web1.0.1-1"], dean.Step(Instant.Zero).Stops);
@@ -129,15 +160,31 @@ public sealed class DeanTests : IDisposable
     public void The_nodes_own_list_starts_in_order_and_refuses_what_needs_a_flock()
     {
         var path = Path.Combine(_folder, "node.khan");
-        File.WriteAllText(path, "run db1 { exec \"/db\" }\nrun web1 after db1 { exec \"/web\" }\nrun gpu1 where label(gpu) { exec \"/gpu\" }");
-        var (instances, warnings) = LocalList.Read(path).Plan(new PlanNode(default, "n1", "", 1_000, 1 << 30, new Dictionary<string, string>()));
+        File.WriteAllText(
+            path,
+            "run db1 { exec \"/db\" }\nrun web1 after db1 { exec \"/web\" }\nrun gpu1 where label(gpu) { exec \"/gpu\" }"
+        );
+        var (instances, warnings) = LocalList
+            .Read(path)
+            .Plan(new PlanNode(default, "n1", "", 1_000, 1 << 30, new Dictionary<string, string>()));
         Assert.Contains("where label(gpu)", Assert.Single(warnings));
         var dean = new DeanMachine(null, instances);
         var db = Assert.Single(dean.Step(Instant.Zero).Starts);
-        dean.Statuses = [new InstanceStatus { Id = db.Id, Instance = "db1_0", Phase = InstancePhase.Serving }];
+        dean.Statuses =
+        [
+            new InstanceStatus
+            {
+                Id = db.Id,
+                Instance = "db1_0",
+                Phase = InstancePhase.Serving,
+            },
+        ];
         Assert.Equal("web1_0", Assert.Single(dean.Step(Instant.Zero).Starts).Instance);
 
         File.WriteAllText(path, "run galumph2");
-        Assert.Contains("node.khan:1:5: A node's own list can only run installed programs.", Assert.Throws<NodeStartException>(() => LocalList.Read(path)).Message);
+        Assert.Contains(
+            "node.khan:1:5: A node's own list can only run installed programs.",
+            Assert.Throws<NodeStartException>(() => LocalList.Read(path)).Message
+        );
     }
 }

@@ -8,10 +8,12 @@ namespace Crux.Placement.Tests;
 
 public sealed class EnvoyTests
 {
-    private const string List = "run boss1 { exec \"/boss\" }\nrun web1 x3 {\nenvoy boss1 sets peers\nargs \"${manifest.peers}\"\ndeadline 20s\n}";
+    private const string List =
+        "run boss1 { exec \"/boss\" }\nrun web1 x3 {\nenvoy boss1 sets peers\nargs \"${manifest.peers}\"\ndeadline 20s\n}";
 
     private readonly SimulatedFlock _flock = new(4);
-    private readonly List<string> _approved = [], _heard = [];
+    private readonly List<string> _approved = [],
+        _heard = [];
     private EnvoySession _session = null!;
     private EnvoyEvent? _event;
     private Func<EnvoyEvent, EnvoyAnswer?> _decide;
@@ -47,7 +49,10 @@ public sealed class EnvoyTests
         _flock.Run(30);
         _flock.Apply(List.Replace("x3", "x0"));
         _flock.Run(30);
-        Assert.Equal("Start2 Start1 Start0 Update2 Update1 Update0 Move0 Replace1 Stop2 Stop1 Stop0", string.Join(' ', _approved));
+        Assert.Equal(
+            "Start2 Start1 Start0 Update2 Update1 Update0 Move0 Replace1 Stop2 Stop1 Stop0",
+            string.Join(' ', _approved)
+        );
         Assert.Equal(8, _heard.Distinct().Count());
         Assert.All(_heard.CountBy(id => id), told => Assert.Equal(2, told.Value));
         Assert.Equal(new string('x', 11), _flock.Proctor.Intent.Envoys["web1"].State["count"]);
@@ -62,14 +67,20 @@ public sealed class EnvoyTests
         Assert.Empty(Deferrals());
 
         _flock.Run(30);
-        Assert.Equal(["For over 2 minutes, every change of web1 has waited for its envoy boss1: a backup runs."], Deferrals());
+        Assert.Equal(
+            ["For over 2 minutes, every change of web1 has waited for its envoy boss1: a backup runs."],
+            Deferrals()
+        );
 
         _decide = HighestFirst;
         _flock.Run(30);
         Assert.Empty(Deferrals());
 
-        IEnumerable<string> Deferrals() => StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles
-            .Where(it => it.Kind == "envoy-defers").Select(it => it.Text);
+        IEnumerable<string> Deferrals() =>
+            StateView
+                .Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true })
+                .Troubles.Where(it => it.Kind == "envoy-defers")
+                .Select(it => it.Text);
     }
 
     [Fact]
@@ -78,7 +89,10 @@ public sealed class EnvoyTests
         _decide = _ => new() { Reason = "a backup runs" };
         _flock.Update(2);
         _flock.RunUntil("stalled");
-        Assert.Equal(("111", "it waits for its envoy boss1: a backup runs"), (_flock.Versions, _flock.Rollout.WaitsFor));
+        Assert.Equal(
+            ("111", "it waits for its envoy boss1: a backup runs"),
+            (_flock.Versions, _flock.Rollout.WaitsFor)
+        );
         _decide = _ => null;
         _flock.Run(15);
         Assert.Contains("does not answer", WaitsFor);
@@ -116,14 +130,20 @@ public sealed class EnvoyTests
         _flock.IsStoreUp = true;
         _flock.Run(10);
         var share = _flock.Nodes[1].Dean.Share!.Stored;
-        Assert.Equal(("1111", "xxxx"), (_flock.Versions, EnvoyValues.Bind(share.Assignments[0].Spec, share).Command[1].Parts[0].Literal));
+        Assert.Equal(
+            ("1111", "xxxx"),
+            (_flock.Versions, EnvoyValues.Bind(share.Assignments[0].Spec, share).Command[1].Parts[0].Literal)
+        );
         share.Duties.EnvoyValues["web1/forged"] = "1";
         Assert.Equal([("web1", "peers", "xxxx")], EnvoyValues.Of(share));
     }
 
     private SimulatedNode NodeOf(int index) => _flock.Running("web1").Single(it => it.Status.Index == index).Node;
 
-    private void Connect() => _flock.Proctor.ChangeEnvoys(board => Assert.True(board.TryOpen(_session = new EnvoySession("boss1", _flock.Nodes[0].Id, next => _event = next))));
+    private void Connect() =>
+        _flock.Proctor.ChangeEnvoys(board =>
+            Assert.True(board.TryOpen(_session = new EnvoySession("boss1", _flock.Nodes[0].Id, next => _event = next)))
+        );
 
     private EnvoyAnswer HighestFirst(EnvoyEvent app)
     {

@@ -16,21 +16,27 @@ public sealed class FlockLogTests
     private static NodeId Id(int node) => new(0, (ulong)node + 1);
 
     private static Member MemberOf(int node) =>
-        new() { Id = Id(node), Name = $"n{node}", Address = NetAddress.V4(0x0a000000u + (uint)node, 23123), Incarnation = 1 };
+        new()
+        {
+            Id = Id(node),
+            Name = $"n{node}",
+            Address = NetAddress.V4(0x0a000000u + (uint)node, 23123),
+            Incarnation = 1,
+        };
 
     // Each runs on the node with its number.
     private static List<InstanceState> Instances(params int[] indexes) =>
-    [
-        .. indexes.Select(index => new InstanceState
-        {
-            Name = "shop--web1",
-            NodeId = ByteString.CopyFrom(Id(index).ToArray()),
-            Node = $"n{index}",
-            Address = $"10.0.0.{index}",
-            State = InstanceStates.Serving,
-            Status = new() { Id = $"i{index}", Index = index },
-        }),
-    ];
+        [
+            .. indexes.Select(index => new InstanceState
+            {
+                Name = "shop--web1",
+                NodeId = ByteString.CopyFrom(Id(index).ToArray()),
+                Node = $"n{index}",
+                Address = $"10.0.0.{index}",
+                State = InstanceStates.Serving,
+                Status = new() { Id = $"i{index}", Index = index },
+            }),
+        ];
 
     [Fact]
     public void A_follower_names_each_instance_that_it_leaves_out_once_and_takes_it_in_when_there_is_room()
@@ -40,11 +46,17 @@ public sealed class FlockLogTests
 
         var first = followed.Choose(Instances(0, 1, 2, 3, 4, 7), [], isComplete: true);
         Assert.Equal(["n0", "n1"], first.Open.Select(it => it.Node));
-        Assert.Contains("leaves out web1.2 to web1.4, web1.7. Follow one instance with 'crux logs web1.2 -f'", first.Warnings.Single());
+        Assert.Contains(
+            "leaves out web1.2 to web1.4, web1.7. Follow one instance with 'crux logs web1.2 -f'",
+            first.Warnings.Single()
+        );
 
         var withoutProctor = followed.Choose(Instances(2), open, isComplete: false);
         Assert.Equal(0, withoutProctor.Open.Count + withoutProctor.Close.Count + withoutProctor.Warnings.Count);
-        Assert.Contains("leaves out web1.9.", followed.Choose(Instances(0, 1, 2, 3, 4, 7, 9), open, isComplete: true).Warnings.Single());
+        Assert.Contains(
+            "leaves out web1.9.",
+            followed.Choose(Instances(0, 1, 2, 3, 4, 7, 9), open, isComplete: true).Warnings.Single()
+        );
 
         var moved = followed.Choose(Instances(1, 2, 3), open, isComplete: true);
         Assert.Equal((Id(0), "n2"), (moved.Close.Single(), moved.Open.Single().Node));
@@ -58,7 +70,9 @@ public sealed class FlockLogTests
         var open = 0;
         var read = new List<LogPart>();
 
-        await foreach (var part in LogMerge.ReadAsync(AsyncEnumerable.Range(0, 500).Select(ReadAsync), atOnce: 4, Cancel))
+        await foreach (
+            var part in LogMerge.ReadAsync(AsyncEnumerable.Range(0, 500).Select(ReadAsync), atOnce: 4, Cancel)
+        )
         {
             read.Add(part);
             if (read.Count == 499)
@@ -83,7 +97,9 @@ public sealed class FlockLogTests
         var parts = Channel.CreateUnbounded<LogPart>();
         var closed = new TaskCompletionSource();
         parts.Writer.TryWrite(new LogPart());
-        await using var reader = LogMerge.UntilAsync(parts.Reader.ReadAllAsync(Cancel), closed.Task, Cancel).GetAsyncEnumerator(Cancel);
+        await using var reader = LogMerge
+            .UntilAsync(parts.Reader.ReadAllAsync(Cancel), closed.Task, Cancel)
+            .GetAsyncEnumerator(Cancel);
 
         Assert.True(await reader.MoveNextAsync());
         closed.SetResult();
@@ -100,7 +116,10 @@ public sealed class FlockLogTests
         instances[3].State = InstanceStates.Unknown;
 
         keys.Seek(instances);
-        Assert.Equal(["10.0.0.1", "10.0.0.2", "10.0.0.3"], network.Sought[0].Select(host => host.ToIPAddress().ToString()));
+        Assert.Equal(
+            ["10.0.0.1", "10.0.0.2", "10.0.0.3"],
+            network.Sought[0].Select(host => host.ToIPAddress().ToString())
+        );
         var found = instances.ConvertAll(instance => keys.FindAsync(instance, Cancel));
         time.Advance(PeerKeys.SeekPeriod);
         Assert.Null(await found[3]);
@@ -112,7 +131,10 @@ public sealed class FlockLogTests
             await Task.Yield();
         }
 
-        Assert.StartsWith("The key of n2 has not reached", (await Assert.ThrowsAsync<IOException>(() => found[2])).Message);
+        Assert.StartsWith(
+            "The key of n2 has not reached",
+            (await Assert.ThrowsAsync<IOException>(() => found[2])).Message
+        );
         Assert.InRange(network.Sought.Count, 2, 25);
     }
 
@@ -134,7 +156,14 @@ public sealed class FlockLogTests
     {
         private readonly TaskCompletionSource _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public GroupSnapshot Current { get; private set; } = new() { Group = "mill", Self = Id(0), Members = [MemberOf(0)], Size = 4 };
+        public GroupSnapshot Current { get; private set; } =
+            new()
+            {
+                Group = "mill",
+                Self = Id(0),
+                Members = [MemberOf(0)],
+                Size = 4,
+            };
 
         public Instant FencedUntil => default;
 
@@ -148,7 +177,9 @@ public sealed class FlockLogTests
             _met.SetResult();
         }
 
-        public async IAsyncEnumerable<GroupSnapshot> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+        public async IAsyncEnumerable<GroupSnapshot> WatchAsync(
+            [EnumeratorCancellation] CancellationToken cancellationToken
+        )
         {
             yield return Current;
             await _met.Task.WaitAsync(cancellationToken);
@@ -158,7 +189,8 @@ public sealed class FlockLogTests
 
         public void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => Sought.Add(everybody ? [] : hosts);
 
-        public CallInvoker Connect(Member member) => throw new InvalidOperationException("Logs take no shared channel.");
+        public CallInvoker Connect(Member member) =>
+            throw new InvalidOperationException("Logs take no shared channel.");
 
         public (CallInvoker Invoker, IDisposable Connection) OpenSeparate(Member member)
         {

@@ -17,7 +17,8 @@ public sealed class HoldTests
         _flock.Run(2);
     }
 
-    private string Spread => string.Join(' ', _flock.Nodes.Select(node => _flock.Running("web1").Count(it => it.Node == node)));
+    private string Spread =>
+        string.Join(' ', _flock.Nodes.Select(node => _flock.Running("web1").Count(it => it.Node == node)));
 
     [Theory]
     [InlineData(1)]
@@ -62,15 +63,20 @@ public sealed class HoldTests
     {
         Cut(3, 4);
         _flock.Run(30);
-        Assert.Equal((HoldCause.ManyMissing, 4),
-            (_flock.State.Hold.Cause, _flock.Preview(new() { Release = true }).Services.Single().Totals["start"]));
+        Assert.Equal(
+            (HoldCause.ManyMissing, 4),
+            (_flock.State.Hold.Cause, _flock.Preview(new() { Release = true }).Services.Single().Totals["start"])
+        );
 
         if (releases)
             _flock.ReleaseHold();
         else
             _flock.Nodes[3..].ForEach(node => _flock.Write(IntentKeys.Nodes + node.Id, null));
         _flock.Run(5);
-        Assert.Equal((14, null, releases ? 2 : 0), (_flock.Serving("web1"), _flock.State.Hold, _flock.State.Absent.Count));
+        Assert.Equal(
+            (14, null, releases ? 2 : 0),
+            (_flock.Serving("web1"), _flock.State.Hold, _flock.State.Absent.Count)
+        );
     }
 
     [Fact]

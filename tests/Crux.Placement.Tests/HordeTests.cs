@@ -28,7 +28,9 @@ public sealed class HordeTests : IDisposable
         Create("a", new() { Nodes = "label(web)" });
         Create("b", new() { Nodes = "all" });
         Create("c", new() { Nodes = "arch == \"x64\" or name == \"n4\"" });
-        Array.ForEach(["", "a", "b", "c"], horde => Apply(horde, horde == "a" ? "run web1 x(size(all))" : "run web1 on all"));
+        Array.ForEach(["", "a", "b", "c"], horde =>
+            Apply(horde, horde == "a" ? "run web1 x(size(all))" : "run web1 on all")
+        );
         Assert.Equal(["n1 n2 n3 n4", "n1 n2", "n1 n2 n3 n4", ""], Places());
 
         Create("a", new() { Nodes = "label(web)", ExclusiveSinceUnixMs = 1 });
@@ -122,14 +124,33 @@ public sealed class HordeTests : IDisposable
     [InlineData("b", "admin", "a", 1, "no operator")]
     [InlineData("*", "admin", "", 1, "no operator")]
     [InlineData("*", "admin", "c", 1, "no horde")]
-    public void A_dean_checks_the_scope_of_a_signature(string granted, string role, string horde, int node, string? refusal)
+    public void A_dean_checks_the_scope_of_a_signature(
+        string granted,
+        string role,
+        string horde,
+        int node,
+        string? refusal
+    )
     {
         Assign(1);
         Create("a", new() { Nodes = "label(web)" });
         Grant(granted, role);
         Apply(horde, "run web1", _key);
         var (service, book) = (_flock.Proctor.Intent.Services.Single(), _flock.Proctor.Intent.Hordes);
-        var offer = new Share { Assignments = { new Assignment { List = service.List, Service = service.Name, Digest = service.Digest } }, Lists = { Document.BytesOf(service.Sources.List) }, Hordes = { book.Entries } };
+        var offer = new Share
+        {
+            Assignments =
+            {
+                new Assignment
+                {
+                    List = service.List,
+                    Service = service.Name,
+                    Digest = service.Digest,
+                },
+            },
+            Lists = { Document.BytesOf(service.Sources.List) },
+            Hordes = { book.Entries },
+        };
 
         var share = new DeanShare(new(), []).Take(offer, SimulatedFlock.SignaturesOn(_flock.Nodes[node - 1]))!;
 
@@ -166,7 +187,10 @@ public sealed class HordeTests : IDisposable
 
         Assert.Empty(settings.Rules);
         Assert.Null(HordeFormat.FindProblem(new() { Horde = "a", Settings = settings }));
-        Assert.Contains("There is no rule", HordeFormat.FindProblem(new() { Horde = "a", Settings = With("host-net", "deny") }));
+        Assert.Contains(
+            "There is no rule",
+            HordeFormat.FindProblem(new() { Horde = "a", Settings = With("host-net", "deny") })
+        );
     }
 
     [Fact]
@@ -192,7 +216,12 @@ public sealed class HordeTests : IDisposable
         string Warning()
         {
             _flock.Run(5);
-            var request = new StateRequest { OnlySummary = true, IncludeTroubles = true, CheckHordes = true };
+            var request = new StateRequest
+            {
+                OnlySummary = true,
+                IncludeTroubles = true,
+                CheckHordes = true,
+            };
             return StateView.Of(_flock.Proctor.Snapshot, request).Troubles.SingleOrDefault()?.Text ?? "";
         }
     }
@@ -207,7 +236,13 @@ public sealed class HordeTests : IDisposable
         Create("a", With("mounts", "allow"));
         Assert.Equal(["devices", "capabilities"], Denied());
 
-        List<string> Denied() => [.. _flock.Preview(new() { List = list }).Admission.Violations.Where(it => it.Denied).Select(it => it.Rule)];
+        List<string> Denied() =>
+            [
+                .. _flock
+                    .Preview(new() { List = list })
+                    .Admission.Violations.Where(it => it.Denied)
+                    .Select(it => it.Rule),
+            ];
     }
 
     [Fact]
@@ -216,8 +251,17 @@ public sealed class HordeTests : IDisposable
         Create("a", new() { Nodes = "all", Publishers = { [OperatorRoster.KeyOf(_key.PublicKey).ToString()] = "ci" } });
         Grant("*", "publish");
         Apply("a", "run web1 { follow }");
-        foreach (var (horde, version, key) in new[] { ("a", 2, _key), ("a", 3, null), ("b", 4, _key), ("mill", 5, null) })
-            _flock.Write($"{IntentKeys.Muster}{horde}/web1/web1_{version}", SimulatedFlock.Sign(MusterRules.Kind, new MusterRecord(SimulatedFlock.Build(version)) { Horde = horde }, key));
+        foreach (
+            var (horde, version, key) in new[] { ("a", 2, _key), ("a", 3, null), ("b", 4, _key), ("mill", 5, null) }
+        )
+            _flock.Write(
+                $"{IntentKeys.Muster}{horde}/web1/web1_{version}",
+                SimulatedFlock.Sign(
+                    MusterRules.Kind,
+                    new MusterRecord(SimulatedFlock.Build(version)) { Horde = horde },
+                    key
+                )
+            );
         _flock.Run(20);
 
         Assert.Equal("a--web1_2", _flock.Running("a--web1").Single().Status.Instance);
@@ -232,10 +276,17 @@ public sealed class HordeTests : IDisposable
     public void A_horde_is_closed_to_others_until_a_rule_or_an_export_opens_it(string allowed, string expected)
     {
         static TrustParty Party(string text) => new(text.Split('/')[0], text.Split('/')[1]);
-        var set = RuleSet.Empty.With(allowed.Length == 0 ? [] : [RuleChange.Add(new(TrustEffect.Allow, Party(allowed), Party("a/db1"), []))], out _)!;
+        var set = RuleSet.Empty.With(
+            allowed.Length == 0 ? [] : [RuleChange.Add(new(TrustEffect.Allow, Party(allowed), Party("a/db1"), []))],
+            out _
+        )!;
         PeerAccess[] peers = [new("a--west", ["db1"], IsForeign: true), new("a--former", [], IsForeign: true)];
 
-        var permitted = "a/web a/job b/web mill/web a--west/web a--former/web".Split(' ').Where(caller => RuleQuestion.Ask(set, Party(caller), Party("a/db1_1"), "/db/Get", peers).Verdict.IsPermitted);
+        var permitted = "a/web a/job b/web mill/web a--west/web a--former/web"
+            .Split(' ')
+            .Where(caller =>
+                RuleQuestion.Ask(set, Party(caller), Party("a/db1_1"), "/db/Get", peers).Verdict.IsPermitted
+            );
 
         Assert.Equal(expected, string.Join(' ', permitted));
     }
@@ -243,17 +294,34 @@ public sealed class HordeTests : IDisposable
     [Fact]
     public void Any_set_is_read_or_explained_and_any_full_name_splits_as_it_was_joined()
     {
-        var (random, words) = (new Random(1), "all not and or ( ) label nodes pool == < in [ ] , \"a\" \" 4 manifest.x \n \r # \uFEFF".Split(' '));
+        var (random, words) = (
+            new Random(1),
+            "all not and or ( ) label nodes pool == < in [ ] , \"a\" \" 4 manifest.x \n \r # \uFEFF".Split(' ')
+        );
         for (var round = 0; round < 5_000; round++)
         {
             var text = string.Join(' ', random.GetItems(words, random.Next(6)));
             if (NodeFilter.TryRead(text, out var filter, out var problem))
-                Assert.True(NodeFilter.TryRead($"not ({text}\n)", out var other, out _) && filter.Matches(new Dictionary<string, string>()) != other.Matches(new Dictionary<string, string>()), text);
+                Assert.True(
+                    NodeFilter.TryRead($"not ({text}\n)", out var other, out _)
+                        && filter.Matches(new Dictionary<string, string>())
+                            != other.Matches(new Dictionary<string, string>()),
+                    text
+                );
             else
                 Assert.NotEmpty(problem);
-            var (horde, name) = (random.GetString("ab-1", random.Next(1, 5)), random.GetString("a-_.1", random.Next(6)));
+            var (horde, name) = (
+                random.GetString("ab-1", random.Next(1, 5)),
+                random.GetString("a-_.1", random.Next(6))
+            );
             if (HordeNames.Holds(horde))
-                Assert.Equal((horde, name), (HordeNames.HordeOf(HordeNames.Qualify(horde, name)), HordeNames.LocalOf(HordeNames.Qualify(horde, name))));
+                Assert.Equal(
+                    (horde, name),
+                    (
+                        HordeNames.HordeOf(HordeNames.Qualify(horde, name)),
+                        HordeNames.LocalOf(HordeNames.Qualify(horde, name))
+                    )
+                );
         }
     }
 
@@ -264,15 +332,40 @@ public sealed class HordeTests : IDisposable
         return settings;
     }
 
-    private static ListBody Body(string horde, string text) => new(SimulatedFlock.Body(text)) { Version = ListFormat.VersionFor(horde), Horde = horde };
+    private static ListBody Body(string horde, string text) =>
+        new(SimulatedFlock.Body(text)) { Version = ListFormat.VersionFor(horde), Horde = horde };
 
-    private void Apply(string horde, string text, OperatorKey? key = null) => _flock.Write(IntentKeys.Lists + HordeNames.Qualify(horde, "shop"), SimulatedFlock.Sign(ListFormat.Kind, Body(horde, text), key));
+    private void Apply(string horde, string text, OperatorKey? key = null) =>
+        _flock.Write(
+            IntentKeys.Lists + HordeNames.Qualify(horde, "shop"),
+            SimulatedFlock.Sign(ListFormat.Kind, Body(horde, text), key)
+        );
 
     private void Create(string horde, HordeSettings settings) => Write(new() { Horde = horde, Settings = settings });
 
-    private void Grant(string horde, string role) => Write(new() { Horde = horde, Grant = new() { Name = "ci", Role = role, Key = OperatorRoster.KeyOf(_key.PublicKey).ToString() } });
+    private void Grant(string horde, string role) =>
+        Write(
+            new()
+            {
+                Horde = horde,
+                Grant = new()
+                {
+                    Name = "ci",
+                    Role = role,
+                    Key = OperatorRoster.KeyOf(_key.PublicKey).ToString(),
+                },
+            }
+        );
 
-    private void Assign(int node, OperatorKey? key = null) => Write(new() { Node = new() { NodeId = _flock.Nodes[node - 1].Id.ToString(), Values = { ["web"] = "yes" } } }, key);
+    private void Assign(int node, OperatorKey? key = null) =>
+        Write(
+            new()
+            {
+                Node = new() { NodeId = _flock.Nodes[node - 1].Id.ToString(), Values = { ["web"] = "yes" } },
+            },
+            key
+        );
 
-    private void Write(HordeRecord record, OperatorKey? key = null) => _flock.Write(HordeKeys.Of(record), SimulatedFlock.Sign(HordeFormat.Kind, record, key));
+    private void Write(HordeRecord record, OperatorKey? key = null) =>
+        _flock.Write(HordeKeys.Of(record), SimulatedFlock.Sign(HordeFormat.Kind, record, key));
 }

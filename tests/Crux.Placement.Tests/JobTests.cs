@@ -63,7 +63,8 @@ public sealed class JobTests
         _flock.Nodes.ForEach(node => node.Volumes.Clear());
         _flock.Run(2);
         _flock.Write(IntentKeys.Volumes + "db1.0.data", null);
-        _flock.Invariant = () => Assert.True(_flock.Pids("web1").Count == 0 || Record.Runs is [{ EndedUnixMs: > 0 }, _]);
+        _flock.Invariant = () =>
+            Assert.True(_flock.Pids("web1").Count == 0 || Record.Runs is [{ EndedUnixMs: > 0 }, _]);
         _flock.Apply(List);
         _flock.Run(60);
 
@@ -91,7 +92,9 @@ public sealed class JobTests
         _flock.Apply(List);
         _flock.Run(20);
 
-        _flock.Commit(ListChange.Delete(_flock.Proctor.Intent, "shop").ToTransaction(allowsStop: false, default).Writes);
+        _flock.Commit(
+            ListChange.Delete(_flock.Proctor.Intent, "shop").ToTransaction(allowsStop: false, default).Writes
+        );
         _flock.Apply(List);
         _flock.Run(20);
 
@@ -112,7 +115,8 @@ public sealed class JobTests
         _flock.Run(60);
         Assert.Equal((3, true), (Record.Runs.Count, Record.Succeeded));
 
-        void ApplyWith(string exec, int count) => _flock.Apply($"once job1 {{\n{exec}\nrerun on change\n}}\nrun web1 x{count} after job1");
+        void ApplyWith(string exec, int count) =>
+            _flock.Apply($"once job1 {{\n{exec}\nrerun on change\n}}\nrun web1 x{count} after job1");
     }
 
     [Fact]
@@ -150,16 +154,37 @@ public sealed class JobTests
     [InlineData("2027-03-27", 0, "27 01:00, 28 01:00, 29 00:00")]
     [InlineData("2027-10-29T12:00", 0, "30 00:00, 31 00:00, 01 01:00")]
     [InlineData("2027-01-01T12:00", 500, "15 12:00, 16 00:00, 17 00:00, 18 00:00")]
-    public void A_nightly_job_runs_once_on_the_days_when_clocks_change_and_once_after_an_outage(string start, int outageDays, string expected)
+    public void A_nightly_job_runs_once_on_the_days_when_clocks_change_and_once_after_an_outage(
+        string start,
+        int outageDays,
+        string expected
+    )
     {
         var job = AppliedList.Of(SimulatedFlock.Body("every \"0 2 * * *\" in \"Europe/Berlin\" run web1")).Services[0];
-        var (intent, began) = (new IntentSnapshot(), DateTimeOffset.Parse(start, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
-        foreach (var now in Enumerable.Range(0, 3 * 24 * 60).Select(minute => began.AddDays(outageDays).AddMinutes(minute)).Prepend(began))
+        var (intent, began) = (
+            new IntentSnapshot(),
+            DateTimeOffset.Parse(start, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal)
+        );
+        foreach (
+            var now in Enumerable
+                .Range(0, 3 * 24 * 60)
+                .Select(minute => began.AddDays(outageDays).AddMinutes(minute))
+                .Prepend(began)
+        )
         {
             var record = JobCalendar.Advance(job, intent, now.ToUnixTimeMilliseconds()).Record;
             JobCalendar.CurrentOf(record)?.EndedUnixMs = 1;
             intent = intent with { Jobs = intent.Jobs.SetItem("web1", record) };
         }
-        Assert.Equal(expected, string.Join(", ", intent.Jobs["web1"].Runs.Reverse().Select(run => $"{DateTimeOffset.FromUnixTimeMilliseconds(run.StartedUnixMs):dd HH:mm}")));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ", ",
+                intent
+                    .Jobs["web1"]
+                    .Runs.Reverse()
+                    .Select(run => $"{DateTimeOffset.FromUnixTimeMilliseconds(run.StartedUnixMs):dd HH:mm}")
+            )
+        );
     }
 }

@@ -58,7 +58,10 @@ public sealed class LargeFlockTests
     public void A_listed_service_that_waits_for_its_first_plan_is_counted_and_not_called_unknown()
     {
         var flock = Started(nodes: 1, "run web1");
-        flock.Apply(string.Join('\n', Enumerable.Range(100, 900).Select(number => $"run s{number} x0 {{ exec \"/s\" }}")), name: "many");
+        flock.Apply(
+            string.Join('\n', Enumerable.Range(100, 900).Select(number => $"run s{number} x0 {{ exec \"/s\" }}")),
+            name: "many"
+        );
         flock.Run(0.5);
 
         var last = StateView.Of(flock.Proctor.Snapshot, new() { Service = "s999" });
@@ -91,10 +94,16 @@ public sealed class LargeFlockTests
         flock.Run(30);
         Assert.Equal(3, flock.State.Services[0].Ready);
         Assert.StartsWith("Proctor has lost n3,", flock.State.LostNodes);
-        Assert.Equal("", StateView.Of(flock.Proctor.Snapshot with { Situation = Later(flock.Proctor.Snapshot) }, new()).LostNodes);
+        Assert.Equal(
+            "",
+            StateView.Of(flock.Proctor.Snapshot with { Situation = Later(flock.Proctor.Snapshot) }, new()).LostNodes
+        );
 
         static Scheduling.Changes.Situation Later(ProctorSnapshot snapshot) =>
-            snapshot.Situation with { Now = snapshot.Situation.Now + TimeSpan.FromHours(1) };
+            snapshot.Situation with
+            {
+                Now = snapshot.Situation.Now + TimeSpan.FromHours(1),
+            };
     }
 
     private static SimulatedFlock Started(int nodes, string list)
@@ -107,5 +116,6 @@ public sealed class LargeFlockTests
         return flock;
     }
 
-    private static List<string> IdsOf(SimulatedFlock flock) => [.. flock.Running("web1").Select(it => $"{it.Node.Name} {it.Status.Id}").Order()];
+    private static List<string> IdsOf(SimulatedFlock flock) =>
+        [.. flock.Running("web1").Select(it => $"{it.Node.Name} {it.Status.Id}").Order()];
 }

@@ -14,7 +14,8 @@ public sealed class MountTests
 
     private string MountId => Assert.Single(_flock.Proctor.Intent.Mounts.Keys);
 
-    private IEnumerable<InstanceStatus> Writers => _flock.Nodes.SelectMany(node => node.Running).Where(it => it.WrittenPaths.Count > 0);
+    private IEnumerable<InstanceStatus> Writers =>
+        _flock.Nodes.SelectMany(node => node.Running).Where(it => it.WrittenPaths.Count > 0);
 
     [Theory]
     [InlineData(0)]
@@ -95,7 +96,10 @@ public sealed class MountTests
         _flock.Nodes[0].PowerOff();
         _flock.Run(60);
         var shown = Assert.Single(StateView.Of(_flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes);
-        Assert.Equal((MountId, "n1", VolumeStates.Unknown, "/srv/data", ""), (shown.Id, shown.Node, shown.State, shown.Mount, shown.Path));
+        Assert.Equal(
+            (MountId, "n1", VolumeStates.Unknown, "/srv/data", ""),
+            (shown.Id, shown.Node, shown.State, shown.Mount, shown.Path)
+        );
 
         _flock.Write(IntentKeys.Mounts + MountId, null);
         _flock.Run(20);
@@ -123,12 +127,14 @@ public sealed class MountTests
     [Fact]
     public void Replicas_readers_and_jobs_that_share_a_path_run_on_one_node()
     {
-        _flock.RunContainers($$"""
+        _flock.RunContainers(
+            $$"""
             run proxy1 x2 { mount "/srv/data/static" read-only }
             run web1 x12 after proxy1 { {{Data}} }
             run worker1 { {{Data}} }
             once job1 after web1 { {{Data}} }
-            """);
+            """
+        );
 
         var nodes = _flock.Nodes.Where(node => node.Running.Any()).ToList();
         Assert.Equal(16, Assert.Single(nodes).Running.Count());
@@ -137,14 +143,19 @@ public sealed class MountTests
     [Fact]
     public void Statements_that_name_their_nodes_each_have_their_own_path()
     {
-        _flock.RunContainers($$"""
+        _flock.RunContainers(
+            $$"""
             run web1 x3 apart node { {{Data}} }
             run a1 where name == "n2" { mount "/srv/own" }
             run b1 where name == "n3" { mount "/srv/own" }
             run agent1 on all { mount "/srv/logs" }
-            """);
+            """
+        );
 
-        Assert.Equal(["n1 n2 n3", "n2", "n3", "n1 n2 n3"], ((string[])["web1", "a1", "b1", "agent1"]).Select(_flock.Where));
+        Assert.Equal(
+            ["n1 n2 n3", "n2", "n3", "n1 n2 n3"],
+            ((string[])["web1", "a1", "b1", "agent1"]).Select(_flock.Where)
+        );
     }
 
     [Fact]
@@ -190,7 +201,10 @@ public sealed class MountTests
         _flock.Run(40);
 
         Assert.Equal(pids, _flock.Pids("web1"));
-        Assert.Equal(("n2", true), (_flock.Proctor.Intent.Mounts[MountId].Node, _flock.Proctor.Intent.Mounts[MountId].Created));
+        Assert.Equal(
+            ("n2", true),
+            (_flock.Proctor.Intent.Mounts[MountId].Node, _flock.Proctor.Intent.Mounts[MountId].Created)
+        );
     }
 
     [Fact]
@@ -233,7 +247,9 @@ public sealed class MountTests
         Assert.Contains("also writes to /srv/data of n1", problem, StringComparison.Ordinal);
     }
 
-    private static string Database(int version, string more = "") => $"run web1 {{\n{Data}\nenv VERSION = {version}\n{more}\n}}";
+    private static string Database(int version, string more = "") =>
+        $"run web1 {{\n{Data}\nenv VERSION = {version}\n{more}\n}}";
 
-    private void DemandOneWriter() => _flock.Invariant = () => Assert.True(Writers.Count() <= 1, "Two processes have the mount.");
+    private void DemandOneWriter() =>
+        _flock.Invariant = () => Assert.True(Writers.Count() <= 1, "Two processes have the mount.");
 }

@@ -35,8 +35,11 @@ public sealed class ProctorTests
     {
         var flock = Started(3, Web);
         flock.Write(IntentKeys.Lists + "shop", null);
-        flock.Invariant = () => Assert.Equal(
-            flock.Running("web1").Count, StateView.Of(flock.Proctor.Snapshot, new StateRequest { List = "shop" }).Instances.Count);
+        flock.Invariant = () =>
+            Assert.Equal(
+                flock.Running("web1").Count,
+                StateView.Of(flock.Proctor.Snapshot, new StateRequest { List = "shop" }).Instances.Count
+            );
         flock.Run(5);
         Assert.Empty(flock.Running("web1"));
     }
@@ -195,7 +198,10 @@ public sealed class ProctorTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void An_instance_that_is_slow_to_stop_gets_its_time_and_never_overlaps_an_exclusive_one(bool before, bool after)
+    public void An_instance_that_is_slow_to_stop_gets_its_time_and_never_overlaps_an_exclusive_one(
+        bool before,
+        bool after
+    )
     {
         var flock = Started(2, before ? Ledger : Ledger.Replace("exclusive", ""));
         var pids = flock.Pids("ledger1");
@@ -238,7 +244,9 @@ public sealed class ProctorTests
         flock.Run(600);
         Assert.Equal(("n2", "n2"), (flock.Where("agent1"), flock.Where("web1")));
         Assert.InRange(flock.Nodes[0].StartRequests, 5, 12);
-        Assert.Contains(flock.State.Services[0].Rules, rule => rule is { Rule: "refused by the node: the disk is full", Removed: 1 });
+        Assert.Contains(flock.State.Services[0].Rules, rule =>
+            rule is { Rule: "refused by the node: the disk is full", Removed: 1 }
+        );
         flock.Nodes[0].Refusal = "";
         flock.Run(125);
         Assert.Equal("n1 n2", flock.Where("agent1"));
@@ -270,11 +278,24 @@ public sealed class ProctorTests
     public void A_preview_tells_the_steps_and_changes_nothing()
     {
         var flock = Started(4, Web + Ledger);
-        string Preview(PreviewRequest request) => string.Join(", ", flock.Preview(request).Services
-            .SelectMany(service => service.Steps.Select(step => $"{step.Action} {service.Name} {step.From}>{step.To}")));
+        string Preview(PreviewRequest request) =>
+            string.Join(
+                ", ",
+                flock
+                    .Preview(request)
+                    .Services.SelectMany(service =>
+                        service.Steps.Select(step => $"{step.Action} {service.Name} {step.From}>{step.To}")
+                    )
+            );
         Assert.Equal("", Preview(new() { List = SimulatedFlock.Body(Web + Ledger) }));
-        Assert.Equal("stop ledger1 n1>, start web1 >n1", Preview(new() { List = SimulatedFlock.Body(Web.Replace("x4", "x5")) }));
-        Assert.Equal("replace ledger1 n1>n1", Preview(new() { List = SimulatedFlock.Body(Web + Ledger.Replace("/ledger", "/other")) }));
+        Assert.Equal(
+            "stop ledger1 n1>, start web1 >n1",
+            Preview(new() { List = SimulatedFlock.Body(Web.Replace("x4", "x5")) })
+        );
+        Assert.Equal(
+            "replace ledger1 n1>n1",
+            Preview(new() { List = SimulatedFlock.Body(Web + Ledger.Replace("/ledger", "/other")) })
+        );
         Assert.Equal("move web1 n2>n3, move web1 n4>n1", Preview(new() { LostKey = "rack", LostValue = "r0" }));
         flock.Run(5);
         Assert.Equal(("n1 n2 n3 n4", "n1"), (flock.Where("web1"), flock.Where("ledger1")));
@@ -287,7 +308,8 @@ public sealed class ProctorTests
         {
             var random = new Random(seed);
             var flock = new SimulatedFlock(4);
-            flock.Invariant = () => Assert.True(flock.Running("ledger1").Count <= 1, $"Seed {seed}: it runs on {flock.Where("ledger1")}.");
+            flock.Invariant = () =>
+                Assert.True(flock.Running("ledger1").Count <= 1, $"Seed {seed}: it runs on {flock.Where("ledger1")}.");
             var count = 3;
             flock.Apply(ListOf(count, 0));
             for (var round = 0; round < 25; round++)
@@ -310,7 +332,10 @@ public sealed class ProctorTests
             flock.Nodes.ForEach(node => node.PowerOn());
             flock.Nodes.ForEach(node => node.IsConnected = true);
             flock.Run(60);
-            Assert.Equal((seed, count, count, 1), (seed, flock.Running("web1").Count, flock.Serving("web1"), flock.Serving("ledger1")));
+            Assert.Equal(
+                (seed, count, count, 1),
+                (seed, flock.Running("web1").Count, flock.Serving("web1"), flock.Serving("ledger1"))
+            );
         }
 
         static string ListOf(int count, int version) => $"run web1 x{count} {{ exec \"/web{version}\" }}\n{Ledger}";

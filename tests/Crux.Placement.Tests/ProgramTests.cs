@@ -27,13 +27,31 @@ public sealed class ProgramTests
         _flock.Apply(list, "x${manifest.a}");
         _flock.RunUntil("done");
         _flock.Invariant = () => Assert.True(_flock.Serving("web1") >= 4);
-        foreach (var (change, expected) in new (Action, string)[] { (() => _flock.SetManifest("a=2"), "x2"), (() => _flock.Apply(list, "y${manifest.a}"), "y2") })
+        foreach (
+            var (change, expected) in new (Action, string)[]
+            {
+                (() => _flock.SetManifest("a=2"), "x2"),
+                (() => _flock.Apply(list, "y${manifest.a}"), "y2"),
+            }
+        )
         {
             var pids = _flock.Pids("web1");
             change();
             _flock.Run(60);
-            Assert.Equal((keepsProcesses ? 4 : 0, 4), (pids.Intersect(_flock.Pids("web1")).Count(), _flock.State.Services[0].Ready));
-            Assert.All(_flock.Nodes, node => Assert.Equal(expected, string.Concat(node.Dean.Share!.Stored.Assignments.Single().Spec.Files[0].Content.Parts.Select(part => part.Literal))));
+            Assert.Equal(
+                (keepsProcesses ? 4 : 0, 4),
+                (pids.Intersect(_flock.Pids("web1")).Count(), _flock.State.Services[0].Ready)
+            );
+            Assert.All(_flock.Nodes, node =>
+                Assert.Equal(
+                    expected,
+                    string.Concat(
+                        node.Dean.Share!.Stored.Assignments.Single()
+                            .Spec.Files[0]
+                            .Content.Parts.Select(part => part.Literal)
+                    )
+                )
+            );
         }
     }
 
@@ -50,13 +68,17 @@ public sealed class ProgramTests
         {
             _flock.Apply(ListWith(string.Join('\n', names.Select(name => $"uses {name}1 as {name}"))));
             _flock.Run(10);
-            var specs = _flock.Nodes.SelectMany(node => node.Dean.Share!.Stored.Assignments).Where(it => it.Assignment.Service == "web1").ToList();
+            var specs = _flock
+                .Nodes.SelectMany(node => node.Dean.Share!.Stored.Assignments)
+                .Where(it => it.Assignment.Service == "web1")
+                .ToList();
             Assert.All(specs, it => Assert.Equal(names, it.Spec.Uses.Select(use => use.Name)));
             Assert.Equal((4, 4), (specs.Count, _flock.State.Services.Single(service => service.Name == "web1").Ready));
             Assert.Single(_flock.Proctor.Intent.Jobs["job1"].Runs);
         }
 
-        static string ListWith(string uses) => $"run web1 x4 after job1 {{\nnetwork private\n{uses}\n}}\n"
+        static string ListWith(string uses) =>
+            $"run web1 x4 after job1 {{\nnetwork private\n{uses}\n}}\n"
             + $"once job1 {{\nexec \"/quit\"\nrerun on change\nnetwork private\n{uses}\n}}";
     }
 
@@ -78,7 +100,18 @@ public sealed class ProgramTests
     [InlineData("user \"1000\"", "is not a container, so it can't have 'user'")]
     [InlineData("check image", "is not a container, so it can't have 'check image'")]
     public void A_list_that_could_not_work_is_refused(string setting, string reason) =>
-        Assert.Contains(reason, new IntentSnapshot().FindConflict(AppliedList.Of(new ListBody(SimulatedFlock.Body($"run web1 {{ {setting} }}")) { Templates = { ["t"] = "${all.web1}" } })), StringComparison.Ordinal);
+        Assert.Contains(
+            reason,
+            new IntentSnapshot().FindConflict(
+                AppliedList.Of(
+                    new ListBody(SimulatedFlock.Body($"run web1 {{ {setting} }}"))
+                    {
+                        Templates = { ["t"] = "${all.web1}" },
+                    }
+                )
+            ),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Nodes_without_crun_get_no_container_and_the_rule_says_so()
@@ -87,23 +120,42 @@ public sealed class ProgramTests
         _flock.Update(SimulatedFlock.Build(2, ListFormat.ImageExec), arch: "x64");
         _flock.Run(10);
         Assert.Empty(_flock.Running("web1"));
-        Assert.Equal(new RuleEffect { Rule = "a container needs crun, which is not installed", Removed = 4 }, _flock.State.Services[0].Rules[0]);
+        Assert.Equal(
+            new RuleEffect { Rule = "a container needs crun, which is not installed", Removed = 4 },
+            _flock.State.Services[0].Rules[0]
+        );
     }
 
     [Fact]
     public void A_node_takes_a_command_and_its_input_only_from_an_operator_for_this_call_and_in_order()
     {
-        using OperatorKey key = OperatorKey.Create(), viewer = OperatorKey.Create();
-        var verifier = new CommandVerifier(new NodeId(0, 1), "a/b", signer => signer == OperatorRoster.KeyOf(key.PublicKey) ? OperatorRole.Operate : OperatorRole.View);
-        var command = new NodeCommand { NodeId = ByteString.CopyFrom(new NodeId(0, 1).ToArray()), Challenge = verifier.Challenge, Exec = "web1.0.1-1" };
+        using OperatorKey key = OperatorKey.Create(),
+            viewer = OperatorKey.Create();
+        var verifier = new CommandVerifier(new NodeId(0, 1), "a/b", signer =>
+            signer == OperatorRoster.KeyOf(key.PublicKey) ? OperatorRole.Operate : OperatorRole.View
+        );
+        var command = new NodeCommand
+        {
+            NodeId = ByteString.CopyFrom(new NodeId(0, 1).ToArray()),
+            Challenge = verifier.Challenge,
+            Exec = "web1.0.1-1",
+        };
         var input = new NodeCommand(command) { Sequence = 1, Input = ByteString.CopyFromUtf8("x") };
-        Refuses(command.ToByteArray(), Sign(command, viewer), Sign(input, key), Sign(new(command) { Challenge = ByteString.Empty }, key), Sign(new(command) { NodeId = verifier.Challenge }, key));
+        Refuses(
+            command.ToByteArray(),
+            Sign(command, viewer),
+            Sign(input, key),
+            Sign(new(command) { Challenge = ByteString.Empty }, key),
+            Sign(new(command) { NodeId = verifier.Challenge }, key)
+        );
         Assert.Equal(command, verifier.Take(Sign(command, key)));
         Refuses(Sign(command, key), Sign(input, viewer), Sign(new(input) { Sequence = 2 }, key));
         Assert.Equal(input, verifier.Take(Sign(input, key)));
 
-        static byte[] Sign(NodeCommand body, OperatorKey signer) => SignedDocument.Sign(signer.Signer, CommandFormat.Kind, "a/b", body.ToByteArray());
+        static byte[] Sign(NodeCommand body, OperatorKey signer) =>
+            SignedDocument.Sign(signer.Signer, CommandFormat.Kind, "a/b", body.ToByteArray());
 
-        void Refuses(params byte[][] documents) => Assert.All(documents, document => Assert.Throws<RpcException>(() => verifier.Take(document)));
+        void Refuses(params byte[][] documents) =>
+            Assert.All(documents, document => Assert.Throws<RpcException>(() => verifier.Take(document)));
     }
 }

@@ -20,8 +20,13 @@ public sealed class RestoreTests
 
     private int Starts => _flock.Nodes.Sum(node => node.StartRequests);
 
-    private string Release => string.Join(
-        ", ", _flock.Preview(new() { Release = true }).Services.SelectMany(it => it.Steps.Select(step => $"{step.Action} {it.Name}")));
+    private string Release =>
+        string.Join(
+            ", ",
+            _flock
+                .Preview(new() { Release = true })
+                .Services.SelectMany(it => it.Steps.Select(step => $"{step.Action} {it.Name}"))
+        );
 
     [Fact]
     public void A_restore_with_a_hold_stops_nothing_and_runs_no_job_until_the_operator_has_seen_the_difference()
@@ -38,7 +43,10 @@ public sealed class RestoreTests
 
         Apply(New);
         Assert.Equal("run migrate1", Release);
-        _flock.Write(IntentKeys.Jobs + "migrate1", JobCalendar.AsSucceeded("migrate1", _flock.Proctor.Intent, 1).ToByteArray());
+        _flock.Write(
+            IntentKeys.Jobs + "migrate1",
+            JobCalendar.AsSucceeded("migrate1", _flock.Proctor.Intent, 1).ToByteArray()
+        );
         _flock.ReleaseHold();
         _flock.Run(30);
         Assert.Null(_flock.State.Hold);
@@ -75,7 +83,9 @@ public sealed class RestoreTests
         _flock.ReplaceProctor();
         _flock.Run(60);
         Assert.Equal(
-            (HoldCause.NewStore, 2, "stop gate1, stop web1, stop web1"), (_flock.State.Hold.Cause, _flock.Serving("web1"), Release));
+            (HoldCause.NewStore, 2, "stop gate1, stop web1, stop web1"),
+            (_flock.State.Hold.Cause, _flock.Serving("web1"), Release)
+        );
 
         _flock.ReleaseHold();
         _flock.Run(5);
@@ -102,9 +112,26 @@ public sealed class RestoreTests
     public void A_lease_is_not_given_to_a_second_node_that_has_an_instance_of_the_same_id()
     {
         var (leases, now) = (new LeaseBook(2, Instant.Zero), Instant.Zero + TimeSpan.FromMinutes(1));
-        var assignment = new Assignment { Service = "ledger1", Epoch = 1, Serial = 1, Exclusive = true };
+        var assignment = new Assignment
+        {
+            Service = "ledger1",
+            Epoch = 1,
+            Serial = 1,
+            Exclusive = true,
+        };
         var status = new InstanceStatus { Id = assignment.Id, Pid = 7 };
-        var report = new DeanReport { Instances = { new InstanceReport { Started = true, Assignment = assignment, Status = status } } };
+        var report = new DeanReport
+        {
+            Instances =
+            {
+                new InstanceReport
+                {
+                    Started = true,
+                    Assignment = assignment,
+                    Status = status,
+                },
+            },
+        };
 
         Assert.Equal([assignment.Id], leases.Grant(new NodeId(0, 1), report, node: null, isFenced: true, now));
         Assert.Empty(leases.Grant(new NodeId(0, 2), report, node: null, isFenced: true, now));
@@ -151,7 +178,9 @@ public sealed class RestoreTests
         var padding = $"env A = \"{new string('a', 2_000)}\"";
         _flock.Apply($"run big1 {{\nexec \"/big\"\n{padding}\n}}", name: "big");
         Apply("run web1");
-        _flock.Apply("run web1 { exec \"/new\" }\nrun db1 {\nexec \"/db\"\nvolume data\n}\nonce job1 { exec \"/quit\" }");
+        _flock.Apply(
+            "run web1 { exec \"/new\" }\nrun db1 {\nexec \"/db\"\nvolume data\n}\nonce job1 { exec \"/quit\" }"
+        );
         _flock.Store.Fill();
         _flock.Run(30);
         Assert.Equal((1, true), (_flock.Serving("db1"), _flock.Proctor.Intent.Jobs["job1"].Succeeded));

@@ -12,7 +12,8 @@ public sealed class RestrictionTests
         List<InstanceSpec> started = [];
         flock.Nodes[0].Starting += started.Add;
 
-        flock.RunContainers("""
+        flock.RunContainers(
+            """
             run web1 {
               image
               read-only
@@ -25,13 +26,20 @@ public sealed class RestrictionTests
               file "/etc/app/key" = "a" mode 0400 owner "5:6"
               file-links off
             }
-            """);
+            """
+        );
 
         var spec = Assert.Single(started);
         Assert.True(spec is { MaxProcesses: 100, StartAttempts: 2, Volumes: [{ ReadOnly: true }] });
         Assert.True(spec.Files is [{ Mode: 0b100_000_000, Owner: { User: 5, Group: 6 } }]);
-        Assert.True(spec.Container is { ReadOnly: true, NoFileLinks: true, DroppedCapabilities: ["KILL"], FileFolders: ["/etc/app"] });
-        Assert.True(spec.Container.Tmpfs is [{ Mode: 0b111_000_000, Owner: { User: 70, Group: 71 }, NoExec: true, ReadOnly: true }]);
+        Assert.True(
+            spec.Container
+                is { ReadOnly: true, NoFileLinks: true, DroppedCapabilities: ["KILL"], FileFolders: ["/etc/app"] }
+        );
+        Assert.True(
+            spec.Container.Tmpfs
+                is [{ Mode: 0b111_000_000, Owner: { User: 70, Group: 71 }, NoExec: true, ReadOnly: true }]
+        );
     }
 
     // A new field in the spec of a stored statement would change its digest, and so restart it.
@@ -47,7 +55,8 @@ public sealed class RestrictionTests
         List<InstanceSpec> started = [];
         flock.Nodes[0].Starting += started.Add;
 
-        flock.RunContainers($$"""
+        flock.RunContainers(
+            $$"""
             run web1 {
               image
               restart on-failure
@@ -56,7 +65,8 @@ public sealed class RestrictionTests
               file "/etc/key" = "a" mode 0400
               {{line}}
             }
-            """);
+            """
+        );
 
         Assert.Equal(starts, started.Count);
     }

@@ -5,7 +5,14 @@ namespace Crux.Placement.Tests;
 
 public sealed class RolloutHistoryTests
 {
-    private static readonly string[] Statements = ["x4 {", "x7 {\nupdate canary 1 for 5s, 50%, all", "on all {\nport http = 80", "{\nexclusive", "x3 apart node {"];
+    private static readonly string[] Statements =
+    [
+        "x4 {",
+        "x7 {\nupdate canary 1 for 5s, 50%, all",
+        "on all {\nport http = 80",
+        "{\nexclusive",
+        "x3 apart node {",
+    ];
     private static readonly string[] Programs = ["web", "web", "web", "web", "crash", "hang", "fail", "missing"];
 
     [Fact]
@@ -19,19 +26,34 @@ public sealed class RolloutHistoryTests
     private static int Play(int seed)
     {
         var (random, flock, version) = (new Random(seed), new SimulatedFlock(4), 1);
-        var (hosts, done, broken) = (new Dictionary<long, List<SimulatedNode>>(), new HashSet<long> { 1 }, new HashSet<string>());
+        var (hosts, done, broken) = (
+            new Dictionary<long, List<SimulatedNode>>(),
+            new HashSet<long> { 1 },
+            new HashSet<string>()
+        );
         flock.Apply($"run web1 {Statements[seed % Statements.Length]}\ndeadline 30s\n}}");
         flock.RunUntil("done");
         flock.Invariant = () =>
         {
-            Assert.True(seed % Statements.Length != 3 || flock.Running("web1").Count <= 1, $"Seed {seed}: an exclusive service runs twice.");
+            Assert.True(
+                seed % Statements.Length != 3 || flock.Running("web1").Count <= 1,
+                $"Seed {seed}: an exclusive service runs twice."
+            );
             // A node that was already lost when a rollout began is no part of it.
             var stored = flock.Proctor.Intent.Rollouts["web1"].Record!.Current;
-            hosts[stored.Number + 1] = flock.IsStoreUp ? [.. flock.Running("web1").Select(it => it.Node).Where(node => node.IsConnected)] : [];
-            if (flock.Rollout is not { State: "done", Summary: { From.Length: > 0 } summary } || !done.Add(summary.Number))
+            hosts[stored.Number + 1] = flock.IsStoreUp
+                ? [.. flock.Running("web1").Select(it => it.Node).Where(node => node.IsConnected)]
+                : [];
+            if (
+                flock.Rollout is not { State: "done", Summary: { From.Length: > 0 } summary }
+                || !done.Add(summary.Number)
+            )
                 return;
             var running = hosts[summary.Number].SelectMany(node => node.Running);
-            Assert.True(running.All(status => status.Instance == summary.To) && !broken.Contains(summary.To), $"Seed {seed}: done with {flock.Versions}. {flock.State}");
+            Assert.True(
+                running.All(status => status.Instance == summary.To) && !broken.Contains(summary.To),
+                $"Seed {seed}: done with {flock.Versions}. {flock.State}"
+            );
         };
         flock.Run(1);
         for (var round = 0; round < 12; round++)
@@ -39,7 +61,10 @@ public sealed class RolloutHistoryTests
             var node = flock.Nodes[random.Next(4)];
             Action[] events =
             [
-                Update, Update, Heal, Heal,
+                Update,
+                Update,
+                Heal,
+                Heal,
                 () => Interrupt(() => node.IsConnected = false),
                 () => Interrupt(() => node.IgnoresStop = true),
                 () => node.IsConnected = false,
@@ -58,7 +83,10 @@ public sealed class RolloutHistoryTests
         flock.Run(150);
         var service = flock.State.Services[0];
         // With nothing running there is no way back, so a broken build may stay.
-        var isSettled = service.Rollout.State is "done" or "reverted" && service.Ready == service.Wanted && flock.Running("web1").Count == service.Wanted;
+        var isSettled =
+            service.Rollout.State is "done" or "reverted"
+            && service.Ready == service.Wanted
+            && flock.Running("web1").Count == service.Wanted;
         Assert.True(isSettled || service.Rollout.Summary.From.Length == 0, $"Seed {seed}: {flock.State}");
         return done.Count - 1;
 

@@ -18,13 +18,22 @@ public sealed class RolloutTests
         return flock;
     }
 
-    private static List<Staging> OnTrial(SimulatedFlock flock) => [.. flock.Nodes[0].Offers.Select(it => it.Staging).Where(it => it.Stage == TrafficStage.Trial)];
+    private static List<Staging> OnTrial(SimulatedFlock flock) =>
+        [.. flock.Nodes[0].Offers.Select(it => it.Staging).Where(it => it.Stage == TrafficStage.Trial)];
 
     private static void AssertOffersServe(SimulatedFlock flock, int atLeast)
     {
-        var offered = flock.Nodes[0].Offers.Where(it => it.Staging.Stage == TrafficStage.Active).Select(it => it.Staging.Id).ToList();
+        var offered = flock
+            .Nodes[0]
+            .Offers.Where(it => it.Staging.Stage == TrafficStage.Active)
+            .Select(it => it.Staging.Id)
+            .ToList();
         Assert.InRange(offered.Count, atLeast, int.MaxValue);
-        Assert.Empty(offered.Except(flock.Running("web1").Where(it => it.Status.Phase == InstancePhase.Serving).Select(it => it.Status.Id)));
+        Assert.Empty(
+            offered.Except(
+                flock.Running("web1").Where(it => it.Status.Phase == InstancePhase.Serving).Select(it => it.Status.Id)
+            )
+        );
     }
 
     [Theory]
@@ -147,7 +156,10 @@ public sealed class RolloutTests
         flock.Update(3, "crash");
         flock.RunUntil("reverted");
         Assert.Equal("1111", flock.Versions);
-        Assert.Equal([RolloutPhase.Superseded, RolloutPhase.Done], flock.Proctor.Intent.Rollouts["web1"].Record!.History.Select(it => it.Phase));
+        Assert.Equal(
+            [RolloutPhase.Superseded, RolloutPhase.Done],
+            flock.Proctor.Intent.Rollouts["web1"].Record!.History.Select(it => it.Phase)
+        );
     }
 
     [Fact]
@@ -199,7 +211,10 @@ public sealed class RolloutTests
         flock.Nodes[2].IsReeveStuck = true;
         flock.Update(2);
         flock.RunUntil("stalled");
-        Assert.Equal(("2222", "n3 does not offer a new instance to its clients yet"), (flock.Versions, flock.Rollout.WaitsFor));
+        Assert.Equal(
+            ("2222", "n3 does not offer a new instance to its clients yet"),
+            (flock.Versions, flock.Rollout.WaitsFor)
+        );
         flock.Nodes[2].IsReeveStuck = false;
         flock.RunUntil("done");
     }
@@ -238,11 +253,20 @@ public sealed class RolloutTests
         var share = new Share
         {
             Epoch = 9,
-            Assignments = { new Assignment { Service = "web1", Digest = forged.Digest } },
+            Assignments =
+            {
+                new Assignment { Service = "web1", Digest = forged.Digest },
+            },
             Lists = { Document.BytesOf(forged.Sources.List) },
-            Supplements = { new Supplement { Service = "web1", Artifact = Document.BytesOf(forged.Sources.Artifact) } },
+            Supplements =
+            {
+                new Supplement { Service = "web1", Artifact = Document.BytesOf(forged.Sources.Artifact) },
+            },
         };
-        Assert.Contains("belongs to no operator", flock.Nodes[0].Dean.Share!.Take(share, SimulatedFlock.Signatures)!.Refused.Single().Reason);
+        Assert.Contains(
+            "belongs to no operator",
+            flock.Nodes[0].Dean.Share!.Take(share, SimulatedFlock.Signatures)!.Refused.Single().Reason
+        );
     }
 
     [Fact]
@@ -272,7 +296,9 @@ public sealed class RolloutTests
     {
         var flock = new SimulatedFlock(4);
         flock.SetManifest("copies=2 racks=r0 mode=a");
-        flock.Apply("let chosen = rack in manifest.racks\nrun web1 x(manifest.copies) where chosen { env MODE = \"${manifest.mode}\" }");
+        flock.Apply(
+            "let chosen = rack in manifest.racks\nrun web1 x(manifest.copies) where chosen { env MODE = \"${manifest.mode}\" }"
+        );
         flock.RunUntil("done");
         Assert.Equal("n2 n4", flock.Where("web1"));
         var pids = flock.Pids("web1");
@@ -293,6 +319,11 @@ public sealed class RolloutTests
         flock.SetManifest("copies=4 racks=r0,r1 mode=${dir}");
         flock.RunUntil("done");
         Assert.Equal(("1111", "manifest"), (flock.Versions, flock.Rollout.Summary.Cause));
-        Assert.All(flock.Nodes, node => Assert.Equal("${dir}", node.Dean.Share!.Stored.Assignments.Single().Spec.Environment[0].Value.Parts[0].Literal));
+        Assert.All(flock.Nodes, node =>
+            Assert.Equal(
+                "${dir}",
+                node.Dean.Share!.Stored.Assignments.Single().Spec.Environment[0].Value.Parts[0].Literal
+            )
+        );
     }
 }

@@ -11,7 +11,8 @@ namespace Crux.Placement.Tests;
 /// <summary>Which nodes serve which routes, with proctor and the deans in virtual time.</summary>
 public sealed class RouteTests
 {
-    private const string List = "ingress on name == \"n1\"\nrun web1 x2 {\n port http\n route \"shop.example\" to http\n}\n";
+    private const string List =
+        "ingress on name == \"n1\"\nrun web1 x2 {\n port http\n route \"shop.example\" to http\n}\n";
 
     private readonly SimulatedFlock _flock = new(2);
     private readonly TableRules _rules;
@@ -20,13 +21,23 @@ public sealed class RouteTests
     public RouteTests()
     {
         _rules = new(_flock.Nodes[0].Id);
-        _flock.Invariant = () => _table = _rules.Next(new(_flock.Proctor.Catalog, new()), _table, new Dictionary<string, string>(), _flock.Now);
+        _flock.Invariant = () =>
+            _table = _rules.Next(
+                new(_flock.Proctor.Catalog, new()),
+                _table,
+                new Dictionary<string, string>(),
+                _flock.Now
+            );
         _flock.Apply(List);
         _flock.RunUntil("done");
         _flock.Run(5);
     }
 
-    private string Routes => string.Join(' ', _table!.Routes.Select(route => $"{route.Host}{route.Path}>{route.Service}:{string.Join(',', route.Ports)}"));
+    private string Routes =>
+        string.Join(
+            ' ',
+            _table!.Routes.Select(route => $"{route.Host}{route.Path}>{route.Service}:{string.Join(',', route.Ports)}")
+        );
 
     private string Duties => string.Join(' ', _flock.Nodes.Select(node => node.Dean.Duties.Ingress));
 
@@ -39,7 +50,9 @@ public sealed class RouteTests
         Assert.Equal(("Serve None", true), (Duties, _table!.Draining));
 
         var typo = List.Replace("n1", "m1", StringComparison.Ordinal);
-        Assert.Contains(_flock.Preview(new() { List = SimulatedFlock.Body(typo) }).Warnings, it => it.StartsWith("No node is in", StringComparison.Ordinal));
+        Assert.Contains(_flock.Preview(new() { List = SimulatedFlock.Body(typo) }).Warnings, it =>
+            it.StartsWith("No node is in", StringComparison.Ordinal)
+        );
         _flock.Apply(typo);
         _flock.Run(5);
         Assert.Equal("AsBefore AsBefore", Duties);
@@ -111,7 +124,14 @@ public sealed class RouteTests
         _flock.RemoveOperator();
         _flock.Run(5);
         Assert.Equal("shop.example>web1:http", Routes);
-        Assert.Null(new TableRules(default).Next(new(_flock.Proctor.Catalog, new()), null, new Dictionary<string, string>(), _flock.Now));
+        Assert.Null(
+            new TableRules(default).Next(
+                new(_flock.Proctor.Catalog, new()),
+                null,
+                new Dictionary<string, string>(),
+                _flock.Now
+            )
+        );
 
         _flock.Restore(backup: null);
         _flock.Run(300);

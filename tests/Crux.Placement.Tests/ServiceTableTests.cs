@@ -46,29 +46,57 @@ public sealed class ServiceTableTests
     public void The_bytes_that_a_services_signature_covers_are_fixed()
     {
         var (whole, table) = Sign(
-            new(SimulatedFlock.Body("let a = all\nlet b = all\nrun web1 on b { file \"f\" from \"t\" }")) { Templates = { ["t"] = "x" } });
+            new(SimulatedFlock.Body("let a = all\nlet b = all\nrun web1 on b { file \"f\" from \"t\" }"))
+            {
+                Templates = { ["t"] = "x" },
+            }
+        );
         var body = ServiceTables.Split(whole, table, earlier: null)!.Services[0].Sources.List!.Signed!.Body;
 
         var source = "let b = all\nrun web1 on b { file \"f\" from \"t\" }"u8.ToArray();
         var artifact = Body.Artifacts[0].ToByteArray();
         Assert.Equal(
-            [8, 1, 18, 4, .. "shop"u8, 26, (byte)source.Length, .. source, 34,
-                (byte)artifact.Length, .. artifact, 42, 6, 10, 1, .. "t"u8, 18, 1, .. "x"u8],
-            body.ToArray());
+            [
+                8,
+                1,
+                18,
+                4,
+                .. "shop"u8,
+                26,
+                (byte)source.Length,
+                .. source,
+                34,
+                (byte)artifact.Length,
+                .. artifact,
+                42,
+                6,
+                10,
+                1,
+                .. "t"u8,
+                18,
+                1,
+                .. "x"u8,
+            ],
+            body.ToArray()
+        );
     }
 
     [Fact]
     public void No_change_to_a_table_gives_a_signed_service_that_the_operator_did_not_write()
     {
         var (whole, table) = Sign(Body);
-        var written = ServiceTables.Split(whole, table, earlier: null)!.Services.Select(it => it.Sources.List!.List.Body).ToList();
+        var written = ServiceTables
+            .Split(whole, table, earlier: null)!
+            .Services.Select(it => it.Sources.List!.List.Body)
+            .ToList();
         var random = new Random(1);
         for (var round = 0; round < 1_000; round++)
         {
             var bytes = table.ToByteArray();
             bytes[random.Next(bytes.Length)] ^= (byte)random.Next(1, 256);
-            var intent = new IntentSnapshot()
-                .After(new(1, [new(IntentKeys.Lists + "shop", whole.Bytes), new(IntentKeys.Tables + "shop", bytes)]));
+            var intent = new IntentSnapshot().After(
+                new(1, [new(IntentKeys.Lists + "shop", whole.Bytes), new(IntentKeys.Tables + "shop", bytes)])
+            );
 
             var accepted = intent.Services.Where(service => SimulatedFlock.Signatures.CheckService(service) is null);
             Assert.All(accepted, service => Assert.Contains(service.Sources.List!.List.Body, written.Append(Body)));
@@ -109,14 +137,25 @@ public sealed class ServiceTableTests
         var (stream, random) = (new SimulatedStream(), new Random(1));
         for (var round = 0; round < 20; round++)
         {
-            var values = Enumerable.Range(0, round == 7 ? 200 : random.Next(2))
+            var values = Enumerable
+                .Range(0, round == 7 ? 200 : random.Next(2))
                 .ToDictionary(index => $"s{index}/key", _ => new string('a', 60_000));
-            var assignments = Enumerable.Range(0, 30).Where(_ => random.Next(2) == 0)
+            var assignments = Enumerable
+                .Range(0, 30)
+                .Where(_ => random.Next(2) == 0)
                 .Select(serial => new Assignment { Serial = (ulong)serial });
-            var share = new Share { Generation = (ulong)round, Assignments = { assignments }, Duties = new() { EnvoyValues = { values } } };
+            var share = new Share
+            {
+                Generation = (ulong)round,
+                Assignments = { assignments },
+                Duties = new() { EnvoyValues = { values } },
+            };
 
             stream.Carry(share);
-            Assert.Equal((share.Generation, values.Count), (stream.LastShare!.Generation, stream.LastShare.Duties.EnvoyValues.Count));
+            Assert.Equal(
+                (share.Generation, values.Count),
+                (stream.LastShare!.Generation, stream.LastShare.Duties.EnvoyValues.Count)
+            );
         }
     }
 

@@ -52,9 +52,21 @@ public sealed class SharedSecretTests
         _flock.Apply(List);
         Settle();
 
-        var next = SimulatedFlock.Sign("manifest v1", new ManifestBody { App = "db1", Version = 2, AllowedServices = { "web1" } }, key: null);
+        var next = SimulatedFlock.Sign(
+            "manifest v1",
+            new ManifestBody
+            {
+                App = "db1",
+                Version = 2,
+                AllowedServices = { "web1" },
+            },
+            key: null
+        );
 
-        Assert.Contains("crux secret set db1 password", Assert.Single(_flock.Check(new StopQuery { Manifest = ByteString.CopyFrom(next) }).Warnings));
+        Assert.Contains(
+            "crux secret set db1 password",
+            Assert.Single(_flock.Check(new StopQuery { Manifest = ByteString.CopyFrom(next) }).Warnings)
+        );
     }
 
     [Fact]
@@ -65,7 +77,13 @@ public sealed class SharedSecretTests
     }
 
     private static ManifestBody Body(string reference, params string[] readers) =>
-        new() { App = "db1", Version = 1, Secrets = { ["password"] = reference }, AllowedServices = { readers } };
+        new()
+        {
+            App = "db1",
+            Version = 1,
+            Secrets = { ["password"] = reference },
+            AllowedServices = { readers },
+        };
 
     private void Store(ManifestBody body, OperatorKey? key = null)
     {
@@ -73,7 +91,8 @@ public sealed class SharedSecretTests
         _flock.Run(1);
     }
 
-    private string Refusal() => Assert.Throws<RefusalException>(() => _flock.Preview(new() { List = SimulatedFlock.Body(List) })).Message;
+    private string Refusal() =>
+        Assert.Throws<RefusalException>(() => _flock.Preview(new() { List = SimulatedFlock.Body(List) })).Message;
 
     private List<int> Settle()
     {

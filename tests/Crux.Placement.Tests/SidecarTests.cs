@@ -22,9 +22,10 @@ public sealed class SidecarTests
         var stopped = new List<string>();
         _flock.Nodes.ForEach(node => node.Stopping += status => stopped.Add(status.Id));
         // No main instance runs on after its sidecar has been stopped.
-        _flock.Invariant = () => Assert.DoesNotContain(
-            _flock.Nodes.SelectMany(node => node.Dean.Statuses),
-            it => stopped.Contains(it.Id) && it.Beside.Length > 0 && !stopped.Contains(it.Beside));
+        _flock.Invariant = () =>
+            Assert.DoesNotContain(_flock.Nodes.SelectMany(node => node.Dean.Statuses), it =>
+                stopped.Contains(it.Id) && it.Beside.Length > 0 && !stopped.Contains(it.Beside)
+            );
 
         _flock.Update(2);
         _flock.RunUntil(() => _flock.Versions == "222");
@@ -54,7 +55,14 @@ public sealed class SidecarTests
         _flock.Run(120);
 
         AssertPaired(3);
-        Assert.Equal(["/other"], _flock.Nodes.SelectMany(node => node.Programs).Where(it => it.Status.Beside.Length > 0).Select(it => it.Program).Distinct());
+        Assert.Equal(
+            ["/other"],
+            _flock
+                .Nodes.SelectMany(node => node.Programs)
+                .Where(it => it.Status.Beside.Length > 0)
+                .Select(it => it.Program)
+                .Distinct()
+        );
         Assert.Equal(main, _flock.Pids("web1"));
     }
 
@@ -62,7 +70,13 @@ public sealed class SidecarTests
     public void Sidecars_follow_a_changed_count_without_a_flag_and_survive_a_new_proctor()
     {
         Assert.Empty(_flock.Check(List(count: 1)).Stops);
-        Assert.Equal(2, _flock.Preview(new() { List = SimulatedFlock.Body(List(count: 5)) }).Services.Single(it => it.Name == "ship1").Totals["start"]);
+        Assert.Equal(
+            2,
+            _flock
+                .Preview(new() { List = SimulatedFlock.Body(List(count: 5)) })
+                .Services.Single(it => it.Name == "ship1")
+                .Totals["start"]
+        );
         _flock.Apply(List(count: 1));
         _flock.Run(30);
         AssertPaired(1);
@@ -76,10 +90,19 @@ public sealed class SidecarTests
     [Fact]
     public void A_volume_that_one_list_adds_to_both_is_waited_for()
     {
-        _flock.Nodes.ForEach(node => node.Starting += spec => Assert.True(
-            spec.Beside is not { Volumes.Count: > 0 } || node.Dean.Share!.Stored.Assignments.Single(it => it.Spec.Id == spec.Beside.Id).Spec.Volumes.Count > 0));
+        _flock.Nodes.ForEach(node =>
+            node.Starting += spec =>
+                Assert.True(
+                    spec.Beside is not { Volumes.Count: > 0 }
+                        || node.Dean.Share!.Stored.Assignments.Single(it =>
+                            it.Spec.Id == spec.Beside.Id
+                        ).Spec.Volumes.Count > 0
+                )
+        );
 
-        _flock.Apply("run web1 x3 {\n volume logs\n update 1 for 20s\n}\nrun ship1 beside web1 {\n exec \"/reader\"\n volume logs of web1\n}");
+        _flock.Apply(
+            "run web1 x3 {\n volume logs\n update 1 for 20s\n}\nrun ship1 beside web1 {\n exec \"/reader\"\n volume logs of web1\n}"
+        );
         _flock.Run(180);
 
         AssertPaired(3);
@@ -104,6 +127,9 @@ public sealed class SidecarTests
     {
         var main = _flock.Running("web1").Select(it => (it.Status.Id, it.Node.Name, it.Status.Index)).Order().ToList();
         Assert.Equal(count, main.Count);
-        Assert.Equal(main, _flock.Running("ship1").Select(it => (it.Status.Beside, it.Node.Name, it.Status.Index)).Order());
+        Assert.Equal(
+            main,
+            _flock.Running("ship1").Select(it => (it.Status.Beside, it.Node.Name, it.Status.Index)).Order()
+        );
     }
 }

@@ -52,7 +52,12 @@ public sealed class StateViewTests
     {
         _flock.Nodes[3].IsConnected = false;
         _flock.Run(2);
-        var request = new StateRequest { SummarizeAbove = limit, KeepUnsettled = keepsUnsettled, TallyNodes = true };
+        var request = new StateRequest
+        {
+            SummarizeAbove = limit,
+            KeepUnsettled = keepsUnsettled,
+            TallyNodes = true,
+        };
         var expected = Ask(new());
         var away = expected.Instances.Count(it => it.State == InstanceStates.Unknown);
         expected.IsOrdered = false;
@@ -61,7 +66,15 @@ public sealed class StateViewTests
         var summary = Ask(request);
 
         Assert.Equal(expected, summary);
-        Assert.Equal(new InstanceTally { Instances = 28, Serving = 28 - away, Troubled = away }, summary.Total);
+        Assert.Equal(
+            new InstanceTally
+            {
+                Instances = 28,
+                Serving = 28 - away,
+                Troubled = away,
+            },
+            summary.Total
+        );
         Assert.Equal(keepsUnsettled && limit < 28 ? away : limit, summary.Instances.Count);
         Assert.Equal(InstanceStates.Unknown, summary.Instances[0].State);
     }
@@ -69,7 +82,14 @@ public sealed class StateViewTests
     [Fact]
     public void A_summary_for_a_horde_counts_nothing_of_the_flock()
     {
-        var summary = Ask(new() { Horde = "other", SummarizeAbove = 5, TallyNodes = true });
+        var summary = Ask(
+            new()
+            {
+                Horde = "other",
+                SummarizeAbove = 5,
+                TallyNodes = true,
+            }
+        );
 
         Assert.Equal(new InstanceTally(), summary.Total);
         Assert.Empty(summary.ServiceTallies.Concat(summary.NodeTallies));
@@ -104,7 +124,9 @@ public sealed class StateViewTests
     public void Parts_are_bounded_and_built_as_they_are_read()
     {
         var built = 0;
-        var instances = Enumerable.Range(0, 1_000).Select(_ => new InstanceState { Name = $"{built++}", Stage = new string('x', 1_000) });
+        var instances = Enumerable
+            .Range(0, 1_000)
+            .Select(_ => new InstanceState { Name = $"{built++}", Stage = new string('x', 1_000) });
         var parts = StateParts.Split(new StateAnswer(new() { Revision = 7 }, [], instances, []));
 
         Assert.Equal(7, parts.Take(2).ToList()[0].Revision);
@@ -122,17 +144,37 @@ public sealed class StateViewTests
 
         await using var relayed = StateParts.RelayAsync(Breaking(1), _ => own, cancel).GetAsyncEnumerator(cancel);
         Assert.True(await relayed.MoveNextAsync());
-        Assert.Equal(StatusCode.Aborted, (await Assert.ThrowsAsync<RpcException>(() => relayed.MoveNextAsync().AsTask())).StatusCode);
+        Assert.Equal(
+            StatusCode.Aborted,
+            (await Assert.ThrowsAsync<RpcException>(() => relayed.MoveNextAsync().AsTask())).StatusCode
+        );
 
         static IAsyncEnumerable<PlacementState> Breaking(int after) =>
-            AsyncEnumerable.Range(0, 2).Select(number => number < after ? new PlacementState() : throw new IOException());
+            AsyncEnumerable
+                .Range(0, 2)
+                .Select(number => number < after ? new PlacementState() : throw new IOException());
     }
 
     [Fact]
     public void A_preview_that_exceeds_a_message_keeps_its_services_and_totals()
     {
-        var change = new ServiceChange { Before = { "same", "old" }, After = { "same", "new" }, Totals = { ["move"] = 100 } };
-        change.Steps.AddRange(Enumerable.Repeat(new PlanStep { Action = "move", From = "rack-12-node-34", To = "rack-56-node-78" }, 100));
+        var change = new ServiceChange
+        {
+            Before = { "same", "old" },
+            After = { "same", "new" },
+            Totals = { ["move"] = 100 },
+        };
+        change.Steps.AddRange(
+            Enumerable.Repeat(
+                new PlanStep
+                {
+                    Action = "move",
+                    From = "rack-12-node-34",
+                    To = "rack-56-node-78",
+                },
+                100
+            )
+        );
         Assert.Equal(change, PreviewSize.Fit(new() { Services = { change.Clone() } }).Services[0]);
 
         var reply = PreviewSize.Fit(new() { Services = { Enumerable.Range(0, 6_000).Select(_ => change.Clone()) } });

@@ -16,7 +16,12 @@ public sealed class StopGuardTests
     private readonly SimulatedFlock _flock = new(4);
 
     [Theory]
-    [InlineData("x4", "x4 where rak == \"r1\"", 4, "(where rak == \"r1\"). No node has the attribute 'rak'. Did you mean 'rack'?")]
+    [InlineData(
+        "x4",
+        "x4 where rak == \"r1\"",
+        4,
+        "(where rak == \"r1\"). No node has the attribute 'rak'. Did you mean 'rack'?"
+    )]
     [InlineData("x4", "x2 where rack == \"r7\"", 2, "No node has rack 'r7'. The nodes have r0, r1.")]
     [InlineData("x4", "x4 apart rack", 2, "(apart rack)")]
     [InlineData("on all", "on label(arh)", 4, "Did you mean 'arch'?")]
@@ -25,7 +30,11 @@ public sealed class StopGuardTests
     [InlineData("x100%", "x100% where label(arh)", 4, "(where label(arh))")]
     [InlineData("x4", "x(size(label(arh)))", 4, "the count is 0")]
     public void A_rule_that_leaves_instances_no_node_is_refused_with_its_cause_and_needs_the_flag(
-        string before, string after, int stops, string cause)
+        string before,
+        string after,
+        int stops,
+        string cause
+    )
     {
         Apply(before);
         var pids = _flock.Pids("nap1");
@@ -67,7 +76,8 @@ public sealed class StopGuardTests
     [Fact]
     public void Services_that_count_the_nodes_of_another_shrink_with_it()
     {
-        const string Others = "run side1 on nodes(db1) { exec \"/side\" }\nrun pool1 x(size(nodes(db1))) { exec \"/pool\" }\n";
+        const string Others =
+            "run side1 on nodes(db1) { exec \"/side\" }\nrun pool1 x(size(nodes(db1))) { exec \"/pool\" }\n";
         _flock.Apply(Others + "run db1 x3 { exec \"/db\" }");
         _flock.Run(10);
         _flock.Apply(Others + "run db1 x1 { exec \"/db\" }");
@@ -101,7 +111,9 @@ public sealed class StopGuardTests
         _flock.RunUntil("done");
 
         _flock.SetManifest("racks=r7");
-        var stops = _flock.Check(new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) }).Stops;
+        var stops = _flock
+            .Check(new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) })
+            .Stops;
         _flock.Run(10);
         Assert.Equal((4, 4), (stops.Single().Instances.Count, _flock.Serving("web1")));
 
@@ -114,20 +126,29 @@ public sealed class StopGuardTests
     public void A_change_of_a_nodes_attributes_names_what_has_no_other_node_and_what_it_interrupts()
     {
         _flock.Apply(
-            $"run nap1 on label(arch) {Block}\nrun web1 x4 where label(arch)\nrun ledger1 where label(arch) {{\nexec \"/l\"\nexclusive\n}}");
+            $"run nap1 on label(arch) {Block}\nrun web1 x4 where label(arch)\nrun ledger1 where label(arch) {{\nexec \"/l\"\nexclusive\n}}"
+        );
         _flock.Run(10);
 
         var node = _flock.Running("ledger1").Single().Node;
-        var reply = _flock.Check(new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), UnsetAttributes = { "arch" } });
-        Assert.Equal(("nap1", node.Name, "ledger1"),
-            (reply.Stops.Single().Service, reply.Stops[0].Instances.Single().Node, reply.Moves.Single().Service));
+        var reply = _flock.Check(
+            new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), UnsetAttributes = { "arch" } }
+        );
+        Assert.Equal(
+            ("nap1", node.Name, "ledger1"),
+            (reply.Stops.Single().Service, reply.Stops[0].Instances.Single().Node, reply.Moves.Single().Service)
+        );
     }
 
     [Fact]
     public void A_check_says_whether_the_node_has_reported_its_new_attributes()
     {
         var node = _flock.Nodes[0];
-        var query = new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), SetAttributes = { ["disk"] = "ssd" } };
+        var query = new StopQuery
+        {
+            NodeId = ByteString.CopyFrom(node.Id.ToArray()),
+            SetAttributes = { ["disk"] = "ssd" },
+        };
         _flock.Run(10);
         Assert.True(_flock.Check(query).AwaitsReport);
 
@@ -139,7 +160,10 @@ public sealed class StopGuardTests
     [Theory]
     [InlineData(true, "n2")]
     [InlineData(false, "n1")]
-    public void The_order_for_a_move_stops_an_exclusive_instance_only_if_it_has_another_node(bool hasOtherNode, string where)
+    public void The_order_for_a_move_stops_an_exclusive_instance_only_if_it_has_another_node(
+        bool hasOtherNode,
+        string where
+    )
     {
         _flock.Nodes[0].Attributes["gpu"] = "";
         _flock.Apply("run ledger1 where label(gpu) {\nexec \"/ledger\"\nexclusive\n}");
@@ -163,7 +187,9 @@ public sealed class StopGuardTests
         _flock.RunUntil("done");
 
         _flock.SetManifest("copies=two");
-        var reply = _flock.Check(new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) });
+        var reply = _flock.Check(
+            new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) }
+        );
         Assert.StartsWith("web1 can't use this manifest, and stays as it is: ", Assert.Single(reply.Warnings));
     }
 
@@ -172,7 +198,9 @@ public sealed class StopGuardTests
     {
         Apply("x4");
 
-        var change = _flock.Preview(new PreviewRequest { List = SimulatedFlock.Body($"once nap1 x4 {Block}") }).Services.Single();
+        var change = _flock
+            .Preview(new PreviewRequest { List = SimulatedFlock.Body($"once nap1 x4 {Block}") })
+            .Services.Single();
         Assert.Equal((4, 4), (change.Totals["stop"], change.Totals["start"]));
     }
 
@@ -222,7 +250,9 @@ public sealed class StopGuardTests
 
         _flock.Apply($"{Side}run nap1 x4 where label(absent) apart node {Block}", allowsStop: true);
         _flock.Run(10);
-        var stops = _flock.Preview(new PreviewRequest { Release = true }).Services.Select(it => $"{it.Name} {it.Totals["stop"]}");
+        var stops = _flock
+            .Preview(new PreviewRequest { Release = true })
+            .Services.Select(it => $"{it.Name} {it.Totals["stop"]}");
         Assert.Equal(["nap1 2", "side1 2"], stops);
         Assert.Equal(4, _flock.Serving("nap1") + _flock.Serving("side1"));
 
@@ -256,12 +286,19 @@ public sealed class StopGuardTests
         _flock.Nodes[0].Attributes.Remove("gpu");
         _flock.Run(10);
 
-        var ofNode = new StopQuery { NodeId = ByteString.CopyFrom(_flock.Nodes[1].Id.ToArray()), UnsetAttributes = { "gpu" } };
+        var ofNode = new StopQuery
+        {
+            NodeId = ByteString.CopyFrom(_flock.Nodes[1].Id.ToArray()),
+            UnsetAttributes = { "gpu" },
+        };
         Assert.Equal(["n1", "n2"], _flock.Check(ofNode).Stops.Single().Instances.Select(it => it.Node).Order());
 
         _flock.SetManifest("racks=r1");
         var ofManifest = new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) };
-        Assert.Equal(["n1", "n2", "n4"], _flock.Check(ofManifest).Stops.Single().Instances.Select(it => it.Node).Order());
+        Assert.Equal(
+            ["n1", "n2", "n4"],
+            _flock.Check(ofManifest).Stops.Single().Instances.Select(it => it.Node).Order()
+        );
     }
 
     [Fact]

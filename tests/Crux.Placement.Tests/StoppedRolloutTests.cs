@@ -50,7 +50,10 @@ public sealed class StoppedRolloutTests
     [InlineData("", "1x4 1x0 2x0 2x4", "2222")]
     [InlineData("", "1x4 2x0 2x4", "2222")]
     public void A_version_that_arrives_at_a_count_of_0_waits_for_its_promotion_if_it_needs_one(
-        string policy, string steps, string expected)
+        string policy,
+        string steps,
+        string expected
+    )
     {
         foreach (var step in steps.Split(' '))
         {

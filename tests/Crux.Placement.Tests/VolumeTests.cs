@@ -10,7 +10,14 @@ public sealed class VolumeTests
 
     private readonly SimulatedFlock _flock = new(3);
 
-    private string Volumes => string.Join(", ", StateView.Of(_flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes.Select(it => $"{it.Id} {it.Node} {it.State}").Order());
+    private string Volumes =>
+        string.Join(
+            ", ",
+            StateView
+                .Of(_flock.Proctor.Snapshot, new() { IncludeVolumes = true })
+                .Volumes.Select(it => $"{it.Id} {it.Node} {it.State}")
+                .Order()
+        );
 
     [Fact]
     public void Updates_reverts_restarts_and_a_deleted_list_keep_each_volume_on_its_node_with_one_process()
@@ -46,13 +53,19 @@ public sealed class VolumeTests
         _flock.ReplaceProctor();
         _flock.Run(90);
         Assert.Equal("n1", _flock.Where("web1"));
-        Assert.Equal("the volume web1.0.data binds it to n1; the volume web1.1.data binds it to n2, which is away", _flock.State.Services[0].Rules[^1].Rule);
+        Assert.Equal(
+            "the volume web1.0.data binds it to n1; the volume web1.1.data binds it to n2, which is away",
+            _flock.State.Services[0].Rules[^1].Rule
+        );
 
         _flock.Write(IntentKeys.Volumes + "web1.1.data", null);
         _flock.Run(10);
         _flock.Nodes[1].PowerOn();
         _flock.Run(10);
-        Assert.Equal(("n1 n3", "web1.0.data n1 in-use, web1.1.data n2 orphaned, web1.1.data n3 in-use"), (_flock.Where("web1"), Volumes));
+        Assert.Equal(
+            ("n1 n3", "web1.0.data n1 in-use, web1.1.data n2 orphaned, web1.1.data n3 in-use"),
+            (_flock.Where("web1"), Volumes)
+        );
     }
 
     [Fact]

@@ -67,7 +67,10 @@ public sealed class WorkTests
 
         flock.Update(2);
         flock.RunUntil("done");
-        Assert.Equal(["n1", "n2", "n6"], flock.Nodes.Where((node, index) => node.SharesTaken > before[index]).Select(node => node.Name));
+        Assert.Equal(
+            ["n1", "n2", "n6"],
+            flock.Nodes.Where((node, index) => node.SharesTaken > before[index]).Select(node => node.Name)
+        );
     }
 
     [Fact]
@@ -81,7 +84,10 @@ public sealed class WorkTests
         flock.Apply("run web1 { memory 512MiB }");
         flock.Apply("run zoo1 x1 {\nexec \"/zoo\"\nmemory 256MiB\n}", name: "zoo");
         flock.Run(30);
-        Assert.Equal(("done", 2, ""), (flock.Rollout.State, flock.Rollout.Summary.Number, flock.State.Services[0].RefusedChange));
+        Assert.Equal(
+            ("done", 2, ""),
+            (flock.Rollout.State, flock.Rollout.Summary.Number, flock.State.Services[0].RefusedChange)
+        );
     }
 
     // A list without a table goes to the node whole.
@@ -90,7 +96,11 @@ public sealed class WorkTests
     {
         var flock = new SimulatedFlock(1);
         for (var list = 0; list < 40; list++)
-            flock.Apply($"run s{list} {{ exec \"/s\" }}\n#{new string('a', 250_000)}", name: $"l{list}", withTable: false);
+            flock.Apply(
+                $"run s{list} {{ exec \"/s\" }}\n#{new string('a', 250_000)}",
+                name: $"l{list}",
+                withTable: false
+            );
         flock.Run(30);
 
         Assert.Equal((40, 40), (flock.Nodes[0].Running.Count(), flock.Nodes[0].StartRequests));
@@ -104,11 +114,18 @@ public sealed class WorkTests
         Assert.Equal((1_000, 99_000), (flock.Serving("web1"), flock.State.Services[0].Unplaced));
     }
 
-    private static string ListOf(int services, int count, Func<int, int>? versionOf = null) => string.Join(
-        '\n', Enumerable.Range(0, services)
-            .Select(index => $"run s{index} x{count} {{ exec \"/v{versionOf?.Invoke(index) ?? 0}\" \"{Padding}\" }}"));
+    private static string ListOf(int services, int count, Func<int, int>? versionOf = null) =>
+        string.Join(
+            '\n',
+            Enumerable
+                .Range(0, services)
+                .Select(index =>
+                    $"run s{index} x{count} {{ exec \"/v{versionOf?.Invoke(index) ?? 0}\" \"{Padding}\" }}"
+                )
+        );
 
-    private static List<int> Pids(SimulatedFlock flock) => [.. flock.Nodes.SelectMany(node => node.Running).Select(status => status.Pid)];
+    private static List<int> Pids(SimulatedFlock flock) =>
+        [.. flock.Nodes.SelectMany(node => node.Running).Select(status => status.Pid)];
 
     private static SimulatedFlock Started(int nodes, string list, bool settles = true)
     {
@@ -130,8 +147,11 @@ public sealed class WorkTests
 
     private static void Settle(SimulatedFlock flock)
     {
-        flock.RunUntil(() => flock.Proctor.Snapshot is var snapshot && snapshot.TakenRevision == flock.Proctor.Intent.Revision
-            && snapshot.Outcomes.Values.All(outcome => outcome.Rollout?.State == "done"));
+        flock.RunUntil(() =>
+            flock.Proctor.Snapshot is var snapshot
+            && snapshot.TakenRevision == flock.Proctor.Intent.Revision
+            && snapshot.Outcomes.Values.All(outcome => outcome.Rollout?.State == "done")
+        );
         flock.Run(3);
     }
 

@@ -25,16 +25,27 @@ public sealed class BirthTests : IDisposable
             for (var step = 0; step < 200; step++)
             {
                 var proposer = random.Next(proposals.Length);
-                var proposal = proposals[proposer] ?? new Proposal { Ballot = new Ballot { Round = step + random.Next(5), Proposer = (ulong)step } };
+                var proposal = proposals[proposer]
+                    ?? new Proposal
+                    {
+                        Ballot = new Ballot { Round = step + random.Next(5), Proposer = (ulong)step },
+                    };
                 var answers = new Dictionary<NodeId, Agreement>();
                 foreach (var voter in voters.Where(_ => random.Next(3) > 0))
                 {
                     var next = BirthRules.Accept(states[voter], proposal);
-                    answers[voter] = new Agreement { Granted = next is not null, State = states[voter] = next ?? states[voter] };
+                    answers[voter] = new Agreement
+                    {
+                        Granted = next is not null,
+                        State = states[voter] = next ?? states[voter],
+                    };
                 }
                 proposals[proposer] = null;
                 if (BirthRules.IsGranted(answers, voters) && proposal.Value is null)
-                    proposals[proposer] = new Proposal(proposal) { Value = BirthRules.Inherited(answers.Values) ?? BirthOf($"{step}") };
+                    proposals[proposer] = new Proposal(proposal)
+                    {
+                        Value = BirthRules.Inherited(answers.Values) ?? BirthOf($"{step}"),
+                    };
                 else if (BirthRules.IsGranted(answers, voters))
                     chosen.Add(proposal.Value.Store);
             }
@@ -64,12 +75,26 @@ public sealed class BirthTests : IDisposable
         new BirthStore(BirthPath).Agree(Propose(1), mayHaveData: false);
         File.WriteAllBytes(BirthPath, File.ReadAllBytes(BirthPath)[..^1]);
         var voter = new NodeId(0, 1);
-        var answers = new Dictionary<NodeId, Agreement> { [voter] = new() { Granted = true }, [new NodeId(0, 2)] = new BirthStore(BirthPath).Agree(Propose(2), mayHaveData: false) };
+        var answers = new Dictionary<NodeId, Agreement>
+        {
+            [voter] = new() { Granted = true },
+            [new NodeId(0, 2)] = new BirthStore(BirthPath).Agree(Propose(2), mayHaveData: false),
+        };
 
         Assert.False(BirthRules.IsGranted(answers, [voter]));
     }
 
-    private static Birth BirthOf(string id) => new() { Store = ByteString.CopyFromUtf8(id), Roster = new Roster { Keepers = { new Keeper { Replica = 1 } } } };
+    private static Birth BirthOf(string id) =>
+        new()
+        {
+            Store = ByteString.CopyFromUtf8(id),
+            Roster = new Roster { Keepers = { new Keeper { Replica = 1 } } },
+        };
 
-    private static Proposal Propose(long round, Birth? value = null) => new() { Ballot = new Ballot { Round = round }, Value = value };
+    private static Proposal Propose(long round, Birth? value = null) =>
+        new()
+        {
+            Ballot = new Ballot { Round = round },
+            Value = value,
+        };
 }

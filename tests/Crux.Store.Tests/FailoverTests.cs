@@ -9,7 +9,9 @@ public sealed class FailoverTests
     [Fact]
     public async Task The_store_is_born_at_the_seal_and_outlives_its_leader_and_a_power_cut()
     {
-        await using var flock = new SystemsFlock(InfoFlock.Entry(InfoFlock.Patient with { ReplaceAfter = TimeSpan.FromSeconds(3) }));
+        await using var flock = new SystemsFlock(
+            InfoFlock.Entry(InfoFlock.Patient with { ReplaceAfter = TimeSpan.FromSeconds(3) })
+        );
         await flock.StartAsync(4);
         var early = await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(1).ReadAsync("a"));
         Assert.Equal(InfoFault.NotCreated, early.Fault);
@@ -23,10 +25,17 @@ public sealed class FailoverTests
         Assert.Equal(3, keepers.Count);
         var leader = InfoFlock.NumberOf(keepers.Single(it => it.Leads));
         var outsider = flock.Info(Enumerable.Range(1, 4).Except(keepers.Select(InfoFlock.NumberOf)).Single());
-        var watched = outsider.WatchAsync("count/", 1, Cancel).Take(40).Select(batch => (batch.Revision, batch.Writes.Single().Key)).ToListAsync(Cancel);
+        var watched = outsider
+            .WatchAsync("count/", 1, Cancel)
+            .Take(40)
+            .Select(batch => (batch.Revision, batch.Writes.Single().Key))
+            .ToListAsync(Cancel);
 
         // Each key must not exist, so a retry that was applied twice would report a failed condition.
-        var writes = Enumerable.Range(0, 40).Select(i => outsider.CommitAsync(new([new($"count/{i}", 0)], [new($"count/{i}", [1])]), Cancel)).ToList();
+        var writes = Enumerable
+            .Range(0, 40)
+            .Select(i => outsider.CommitAsync(new([new($"count/{i}", 0)], [new($"count/{i}", [1])]), Cancel))
+            .ToList();
         await Task.WhenAny(writes);
         await flock.CrashAsync(leader);
         var outcomes = await Task.WhenAll(writes);

@@ -26,7 +26,10 @@ public sealed class InfoStateTests
     public void A_full_store_refuses_growth_and_takes_deletes()
     {
         var state = new InfoState(ByteString.Empty, 10);
-        var receipts = Enumerable.Range(1, 128).Select(index => state.Apply(index, Put(index, $"k{index}", Largest))).ToList();
+        var receipts = Enumerable
+            .Range(1, 128)
+            .Select(index => state.Apply(index, Put(index, $"k{index}", Largest)))
+            .ToList();
 
         Assert.Equal((127, ReplyCode.Refused), (state.Count, receipts[^1].Code));
         Assert.True(state.Apply(129, new Command { Writes = { new Write { Key = "k1" } } }).Succeeded);
@@ -52,10 +55,23 @@ public sealed class InfoStateTests
     {
         Command[] refused =
         [
-            Put(1, ""), Put(1, "a\0"), Put(1, "\ud800"), Put(1, new string('é', 513)), Put(1, "k", ByteString.CopyFrom(new byte[InfoLimits.MaxValueBytes + 1])),
+            Put(1, ""),
+            Put(1, "a\0"),
+            Put(1, "\ud800"),
+            Put(1, new string('é', 513)),
+            Put(1, "k", ByteString.CopyFrom(new byte[InfoLimits.MaxValueBytes + 1])),
             new() { Writes = { Enumerable.Range(0, 4).Select(i => new Write { Key = $"{i}", Value = Largest }) } },
-            new() { Writes = { Enumerable.Range(0, InfoLimits.MaxOperations + 1).Select(i => new Write { Key = $"{i}" }) } },
-            new() { Conditions = { new Condition { Key = "k", Revision = -1 } } },
+            new()
+            {
+                Writes = { Enumerable.Range(0, InfoLimits.MaxOperations + 1).Select(i => new Write { Key = $"{i}" }) },
+            },
+            new()
+            {
+                Conditions =
+                {
+                    new Condition { Key = "k", Revision = -1 },
+                },
+            },
         ];
 
         Assert.All(refused, command => Assert.NotNull(InfoLimits.FindProblem(command)));
@@ -63,5 +79,12 @@ public sealed class InfoStateTests
     }
 
     private static Command Put(int id, string key, ByteString? value = null) =>
-        new() { Id = ByteString.CopyFromUtf8($"{id}"), Writes = { new Write { Key = key, Value = value ?? ByteString.Empty } } };
+        new()
+        {
+            Id = ByteString.CopyFromUtf8($"{id}"),
+            Writes =
+            {
+                new Write { Key = key, Value = value ?? ByteString.Empty },
+            },
+        };
 }

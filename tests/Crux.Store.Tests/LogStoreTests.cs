@@ -50,16 +50,36 @@ public sealed class LogStoreTests
         file.Content![8] = 2;
         BitConverter.TryWriteBytes(file.Content.AsSpan(20), RecordCodec.Crc(file.Content.AsSpan(0, 20)));
 
-        Assert.Contains("format 2", Assert.Throws<IOException>(() => LogStore.Open(file)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "format 2",
+            Assert.Throws<IOException>(() => LogStore.Open(file)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     // Linux takes any write to /dev/null, and refuses to flush it.
     [Fact]
     public void A_write_to_a_real_file_is_flushed_and_fails_if_the_flush_does() =>
-        Assert.Contains("can't be flushed", Assert.Throws<IOException>(() => new DiskLogFile("/dev/null").Write(0, [1])).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "can't be flushed",
+            Assert.Throws<IOException>(() => new DiskLogFile("/dev/null").Write(0, [1])).Message,
+            StringComparison.Ordinal
+        );
 
     private static LogRecord Record(int index, int padding) =>
-        new() { Term = 1, Entries = { new LogEntry { Index = index, Term = 1, Command = new Command { Writes = { new Write { Key = new string('k', padding) } } } } } };
+        new()
+        {
+            Term = 1,
+            Entries =
+            {
+                new LogEntry
+                {
+                    Index = index,
+                    Term = 1,
+                    Command = new Command { Writes = { new Write { Key = new string('k', padding) } } },
+                },
+            },
+        };
 
     private static (SimulatedFile File, LogStore Store, long LastStart) Written(ulong seed)
     {

@@ -20,22 +20,56 @@ public sealed class MaintenanceTests
     [InlineData("abc", "ab", "d", "b", "", "")]
     [InlineData("abc", "abc", "d", "", "c", "+d ^d -c")]
     [InlineData("abd", "abc", "e", "", "", "")]
-    public void The_roster_follows_the_operators_choice_without_losing_its_majority(string voters, string chosen, string free, string silent, string gone, string expected)
+    public void The_roster_follows_the_operators_choice_without_losing_its_majority(
+        string voters,
+        string chosen,
+        string free,
+        string silent,
+        string gone,
+        string expected
+    )
     {
         static NodeId IdOf(char name) => new(0, name);
-        KeeperStatus StatusOf(char name) => new()
-        {
-            Keeper = new() { Name = $"{name}", Node = ByteString.CopyFrom(IdOf(name).ToArray()), Learner = !voters.Contains(name) },
-            Leads = name == voters[0],
-            SilentMs = gone.Contains(name) ? 61_000 : silent.Contains(name) ? 5000 : 0,
-        };
+        KeeperStatus StatusOf(char name) =>
+            new()
+            {
+                Keeper = new()
+                {
+                    Name = $"{name}",
+                    Node = ByteString.CopyFrom(IdOf(name).ToArray()),
+                    Learner = !voters.Contains(name),
+                },
+                Leads = name == voters[0],
+                SilentMs =
+                    gone.Contains(name) ? 61_000
+                    : silent.Contains(name) ? 5000
+                    : 0,
+            };
         var (keepers, steps) = (voters.Select(StatusOf).ToList(), new List<string>());
         List<Member> Candidates() =>
-            [.. (free + voters).Except([.. silent, .. gone, .. keepers.Select(it => it.Keeper.Name[0])]).Select(it => new Member { Id = IdOf(it), Name = $"{it}", Address = default, Incarnation = 1 })];
+            [
+                .. (free + voters)
+                    .Except([.. silent, .. gone, .. keepers.Select(it => it.Keeper.Name[0])])
+                    .Select(it => new Member
+                    {
+                        Id = IdOf(it),
+                        Name = $"{it}",
+                        Address = default,
+                        Incarnation = 1,
+                    }),
+            ];
 
-        while (steps.Count < 20 && KeeperChoice.Toward(chosen.Select(IdOf).ToHashSet(), keepers, Candidates(), new GroupInfoOptions()) is { } step)
+        while (
+            steps.Count < 20
+            && KeeperChoice.Toward(chosen.Select(IdOf).ToHashSet(), keepers, Candidates(), new GroupInfoOptions())
+                is { } step
+        )
         {
-            steps.Add(step.Add is { } added ? $"+{added.Name}" : step.Promote is { } promoted ? $"^{promoted.Name}" : $"-{step.Remove!.Name}");
+            steps.Add(
+                step.Add is { } added ? $"+{added.Name}"
+                : step.Promote is { } promoted ? $"^{promoted.Name}"
+                : $"-{step.Remove!.Name}"
+            );
             keepers.AddRange((step.Add?.Name ?? "").Select(StatusOf));
             step.Promote?.Learner = false;
             keepers.RemoveAll(it => it.Keeper.Name == step.Remove?.Name);
@@ -58,11 +92,16 @@ public sealed class MaintenanceTests
             Assert.Null(replica.Repair());
             var before = LogStore.Open(file)!.Value.Saved;
 
-            file.Content![random.Next(file.Content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1)] ^= (byte)(1 << random.Next(8));
+            file.Content![random.Next(file.Content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1)] ^= (byte)(
+                1 << random.Next(8)
+            );
 
             Assert.NotNull(replica.Repair());
             var after = LogStore.Open(file)!.Value.Saved;
-            Assert.Equal((before.Term, before.Vote, before.Snapshot.Data), (after.Term, after.Vote, after.Snapshot.Data));
+            Assert.Equal(
+                (before.Term, before.Vote, before.Snapshot.Data),
+                (after.Term, after.Vote, after.Snapshot.Data)
+            );
             Assert.Equal(before.Entries, after.Entries);
         }
     }
@@ -70,19 +109,39 @@ public sealed class MaintenanceTests
     [Fact]
     public void The_doctor_warns_before_applications_are_refused_and_the_operator_can_still_write()
     {
-        var (state, value, index) = (new InfoState(ByteString.Empty, 0), ByteString.CopyFrom(new byte[InfoLimits.MaxValueBytes]), 0);
+        var (state, value, index) = (
+            new InfoState(ByteString.Empty, 0),
+            ByteString.CopyFrom(new byte[InfoLimits.MaxValueBytes]),
+            0
+        );
         List<string> findings = [];
         while (state.Apply(++index, new Command(Put(index, value)) { ByApplication = true }).Succeeded)
             findings.Add(InfoFindings.Of(new StoreStatus { SizeBytes = state.SizeBytes }, []).Single().Code);
 
-        Assert.Equal([("info", 79), ("info-size", 16)], findings.CountBy(code => code).Select(count => (count.Key, count.Value)));
+        Assert.Equal(
+            [("info", 79), ("info-size", 16)],
+            findings.CountBy(code => code).Select(count => (count.Key, count.Value))
+        );
         Assert.True(state.Apply(++index, Put(index, value)).Succeeded);
     }
 
     [Fact]
     public void A_backup_with_a_flipped_bit_or_a_missing_end_is_refused()
     {
-        var backup = new Backup { FlockId = "tests/mill", Revision = 7, Items = { new Item { Key = "a", Value = ByteString.CopyFromUtf8("b"), Revision = 7 } } };
+        var backup = new Backup
+        {
+            FlockId = "tests/mill",
+            Revision = 7,
+            Items =
+            {
+                new Item
+                {
+                    Key = "a",
+                    Value = ByteString.CopyFromUtf8("b"),
+                    Revision = 7,
+                },
+            },
+        };
         var (intact, random) = (BackupCodec.Write(backup), new Random(4));
         Assert.Equal(backup, BackupCodec.Read(intact));
         for (var at = 0; at < intact.Length; at++)
@@ -94,5 +153,13 @@ public sealed class MaintenanceTests
         }
     }
 
-    private static Command Put(int number, ByteString value) => new() { Id = ByteString.CopyFromUtf8($"{number}"), Writes = { new Write { Key = $"k{number}", Value = value } } };
+    private static Command Put(int number, ByteString value) =>
+        new()
+        {
+            Id = ByteString.CopyFromUtf8($"{number}"),
+            Writes =
+            {
+                new Write { Key = $"k{number}", Value = value },
+            },
+        };
 }

@@ -15,7 +15,10 @@ public sealed class RaftLinkTests
         using var link = NewLink();
         Exception[] faults =
         [
-            new IOException(), new HttpRequestException(), new ObjectDisposedException("channel"), new OperationCanceledException(),
+            new IOException(),
+            new HttpRequestException(),
+            new ObjectDisposedException("channel"),
+            new OperationCanceledException(),
             new RpcException(new Status(StatusCode.Unavailable, "")),
         ];
         foreach (var fault in faults)
@@ -29,9 +32,12 @@ public sealed class RaftLinkTests
     }
 
     private static async Task<ulong> DeliverAsync(RaftLink link) =>
-        (await link.DeliverAsync(null!, new RaftBatch { Messages = { new RaftMessage { Kind = RaftKind.Append } } })).Replica;
+        (
+            await link.DeliverAsync(null!, new RaftBatch { Messages = { new RaftMessage { Kind = RaftKind.Append } } })
+        ).Replica;
 
-    private RaftLink NewLink() => new(_ => _channel, (_, _) => Task.FromResult(new Delivered { Replica = 2 }), CancellationToken.None);
+    private RaftLink NewLink() =>
+        new(_ => _channel, (_, _) => Task.FromResult(new Delivered { Replica = 2 }), CancellationToken.None);
 
     private sealed class FakeChannel : CallInvoker, IClientStreamWriter<RaftBatch>, IAsyncStreamReader<Delivered>
     {
@@ -49,23 +55,49 @@ public sealed class RaftLinkTests
 
         public Task<bool> MoveNext(CancellationToken cancellationToken) => Task.FromResult(true);
 
-        public override AsyncDuplexStreamingCall<TIn, TOut> AsyncDuplexStreamingCall<TIn, TOut>(Method<TIn, TOut> method, string? host, CallOptions options)
+        public override AsyncDuplexStreamingCall<TIn, TOut> AsyncDuplexStreamingCall<TIn, TOut>(
+            Method<TIn, TOut> method,
+            string? host,
+            CallOptions options
+        )
         {
             Streams++;
             var (writer, reader) = ((IClientStreamWriter<TIn>)(object)this, (IAsyncStreamReader<TOut>)(object)this);
-            return new(writer, reader, Task.FromResult(new Metadata()), () => Status.DefaultSuccess, () => [], () => { });
+            return new(
+                writer,
+                reader,
+                Task.FromResult(new Metadata()),
+                () => Status.DefaultSuccess,
+                () => [],
+                () => { }
+            );
         }
 
-        public override TOut BlockingUnaryCall<TIn, TOut>(Method<TIn, TOut> method, string? host, CallOptions options, TIn request) =>
-            throw new NotSupportedException();
+        public override TOut BlockingUnaryCall<TIn, TOut>(
+            Method<TIn, TOut> method,
+            string? host,
+            CallOptions options,
+            TIn request
+        ) => throw new NotSupportedException();
 
-        public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(Method<TIn, TOut> method, string? host, CallOptions options, TIn request) =>
-            throw new NotSupportedException();
+        public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
+            Method<TIn, TOut> method,
+            string? host,
+            CallOptions options,
+            TIn request
+        ) => throw new NotSupportedException();
 
         public override AsyncServerStreamingCall<TOut> AsyncServerStreamingCall<TIn, TOut>(
-            Method<TIn, TOut> method, string? host, CallOptions options, TIn request) => throw new NotSupportedException();
+            Method<TIn, TOut> method,
+            string? host,
+            CallOptions options,
+            TIn request
+        ) => throw new NotSupportedException();
 
         public override AsyncClientStreamingCall<TIn, TOut> AsyncClientStreamingCall<TIn, TOut>(
-            Method<TIn, TOut> method, string? host, CallOptions options) => throw new NotSupportedException();
+            Method<TIn, TOut> method,
+            string? host,
+            CallOptions options
+        ) => throw new NotSupportedException();
     }
 }

@@ -17,7 +17,11 @@ public sealed class RecoveryTests
         await flock.StartAsync(3);
         await flock.SealAsync();
         // Otherwise node 3 may be the only voter, and the other two can't elect a leader.
-        await Eventually.HoldsAsync(InfoFlock.Limit, () => flock.Nodes.All(node => node.View.Current.Voters.Length == 3) ? null : "not three voters", Cancel);
+        await Eventually.HoldsAsync(
+            InfoFlock.Limit,
+            () => flock.Nodes.All(node => node.View.Current.Voters.Length == 3) ? null : "not three voters",
+            Cancel
+        );
         await Task.WhenAll(Enumerable.Range(1, 3).Select(flock.CrashAsync));
         systems.Add(InfoFlock.Entry(InfoFlock.Patient with { ReplaceAfter = TimeSpan.FromHours(1) }));
         await flock.StartAsync(2);
@@ -58,9 +62,16 @@ public sealed class RecoveryTests
         // The two new replicas alone must have everything.
         await flock.CrashAsync(1);
         foreach (var number in new[] { 2, 3 })
-            Assert.Equal(20, (await flock.Info(number).ListAsync("big/", Cancel)).Entries.Count(entry => entry.Value.Span.SequenceEqual(value)));
+            Assert.Equal(
+                20,
+                (await flock.Info(number).ListAsync("big/", Cancel)).Entries.Count(entry =>
+                    entry.Value.Span.SequenceEqual(value)
+                )
+            );
         Assert.Equal(before.Store, (await flock.Info(2).StatusAsync()).Store);
-        var gap = await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(2).WatchAsync("", 0, Cancel).FirstAsync(Cancel).AsTask());
+        var gap = await Assert.ThrowsAsync<GroupInfoException>(() =>
+            flock.Info(2).WatchAsync("", 0, Cancel).FirstAsync(Cancel).AsTask()
+        );
         Assert.Equal(InfoFault.Compacted, gap.Fault);
         await flock.CrashAsync(2);
         await flock.Info(3).WhenWarnedAsync("no majority");
@@ -68,7 +79,14 @@ public sealed class RecoveryTests
         async Task WhenReplacedAsync(int number)
         {
             var old = before.Keepers.Single(it => InfoFlock.NumberOf(it) == number).Keeper.Replica;
-            await Eventually.HoldsAsync(InfoFlock.Limit, async () => (await flock.Info(1).StatusAsync()).Keepers.Any(it => it.Keeper.Replica == old) ? "the old replica is a keeper" : null, Cancel);
+            await Eventually.HoldsAsync(
+                InfoFlock.Limit,
+                async () =>
+                    (await flock.Info(1).StatusAsync()).Keepers.Any(it => it.Keeper.Replica == old)
+                        ? "the old replica is a keeper"
+                        : null,
+                Cancel
+            );
             await flock.Info(1).WhenKeepersAreAsync(1, 2, 3);
         }
     }

@@ -15,7 +15,9 @@ public sealed class SecondBirthTests
     public async Task A_flock_that_had_a_store_never_gets_an_empty_one()
     {
         var options = InfoFlock.Patient;
-        await using var flock = new SystemsFlock(new SystemEntry("info", context => new GroupInfoSystem(context, options)));
+        await using var flock = new SystemsFlock(
+            new SystemEntry("info", context => new GroupInfoSystem(context, options))
+        );
         await flock.StartAsync(1);
         await flock.SealAsync();
         await flock.Info(1).PutAsync("a", "one");
@@ -33,7 +35,10 @@ public sealed class SecondBirthTests
         Directory.Delete(flock.FolderOf(1, "info"), recursive: true);
         await flock.StartAsync(1);
         await flock.Info(1).WhenWarnedAsync("n1 (no usable log)");
-        Assert.Equal(InfoFault.Unavailable, (await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(1).PutAsync("a", "two"))).Fault);
+        Assert.Equal(
+            InfoFault.Unavailable,
+            (await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(1).PutAsync("a", "two"))).Fault
+        );
     }
 
     private static async Task AbsorbByMistakeAndSealAgainAsync(SystemsFlock flock)
@@ -41,10 +46,24 @@ public sealed class SecondBirthTests
         var watch = flock.Info(1).WatchAsync("", 1, Cancel).FirstAsync(Cancel).AsTask();
 
         var node = new Operator.OperatorClient(flock.Connect(flock[1]));
-        var order = flock.Key.Sign(OrderKind.Absorb, await node.GetAuthorityAsync(new GetAuthorityRequest(), cancellationToken: Cancel), Enumerable.Repeat((byte)7, Id128.SizeBytes).ToArray());
-        await node.PlaceOrderAsync(new PlaceOrderRequest { Order = ByteString.CopyFrom(order.Raw.Span) }, cancellationToken: Cancel);
-        await Eventually.HoldsAsync(InfoFlock.Limit, () => flock.Info(1).Session is null ? null : "the store is still in use", Cancel);
-        Assert.Equal(InfoFault.NotCreated, (await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(1).ReadAsync("a"))).Fault);
+        var order = flock.Key.Sign(
+            OrderKind.Absorb,
+            await node.GetAuthorityAsync(new GetAuthorityRequest(), cancellationToken: Cancel),
+            Enumerable.Repeat((byte)7, Id128.SizeBytes).ToArray()
+        );
+        await node.PlaceOrderAsync(
+            new PlaceOrderRequest { Order = ByteString.CopyFrom(order.Raw.Span) },
+            cancellationToken: Cancel
+        );
+        await Eventually.HoldsAsync(
+            InfoFlock.Limit,
+            () => flock.Info(1).Session is null ? null : "the store is still in use",
+            Cancel
+        );
+        Assert.Equal(
+            InfoFault.NotCreated,
+            (await Assert.ThrowsAsync<GroupInfoException>(() => flock.Info(1).ReadAsync("a"))).Fault
+        );
 
         await flock.SealAsync();
         Assert.Equal("one", await flock.Info(1).ReadAsync("a"));

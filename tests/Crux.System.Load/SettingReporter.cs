@@ -15,8 +15,14 @@ internal static class SettingReporter
         while (true)
         {
             var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            using var subscription = app.Configuration.GetReloadToken().RegisterChangeCallback(_ => changed.TrySetResult(), null);
-            await info.PutAsync(arguments.Required("name"), app.Configuration[arguments.Required("key")] ?? "", stopping);
+            using var subscription = app
+                .Configuration.GetReloadToken()
+                .RegisterChangeCallback(_ => changed.TrySetResult(), null);
+            await info.PutAsync(
+                arguments.Required("name"),
+                app.Configuration[arguments.Required("key")] ?? "",
+                stopping
+            );
             await changed.Task.WaitAsync(stopping);
         }
     }

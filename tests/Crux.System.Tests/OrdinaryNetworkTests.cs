@@ -7,7 +7,8 @@ namespace Crux.System.Tests;
 public sealed class OrdinaryNetworkTests
 {
     // As in Vagrant: the same address and the default route on every machine's other interface.
-    private const string AddNatInterface = "echo 0 >/proc/sys/net/ipv4/ip_forward && ip link add nat0 type veth peer name nat1 && ip addr add 10.0.2.15/24 dev nat0"
+    private const string AddNatInterface =
+        "echo 0 >/proc/sys/net/ipv4/ip_forward && ip link add nat0 type veth peer name nat1 && ip addr add 10.0.2.15/24 dev nat0"
         + " && ip link set nat0 up && ip link set nat1 up && ip route add default via 10.0.2.2";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -20,7 +21,11 @@ public sealed class OrdinaryNetworkTests
         foreach (var node in flock.Nodes)
         {
             await RunAsync(node, AddNatInterface);
-            node.Start(["--contact", "10.77.0.2", .. node == wrong ? ["--address", "10.0.2.15"] : Array.Empty<string>()]);
+            node.Start([
+                "--contact",
+                "10.77.0.2",
+                .. node == wrong ? ["--address", "10.0.2.15"] : Array.Empty<string>(),
+            ]);
         }
         await SaysAsync(first, "10.77.0.2", "member", Cancel);
         await SaysAsync(second, "10.77.0.1", "member", Cancel);
@@ -38,12 +43,18 @@ public sealed class OrdinaryNetworkTests
         foreach (var node in flock.Nodes)
         {
             await node.Host.SetLinkAsync(up: false, Cancel);
-            await RunAsync(node, "until ip link show eth0 | grep -q 'state \\(LOWERLAYER\\)\\?DOWN'; do sleep 0.1; done");
+            await RunAsync(
+                node,
+                "until ip link show eth0 | grep -q 'state \\(LOWERLAYER\\)\\?DOWN'; do sleep 0.1; done"
+            );
         }
         flock.Nodes[0].Start("--contact", "10.77.0.2");
         flock.Nodes[1].Start("--address", "10.77.0.2");
         foreach (var node in flock.Nodes)
-            Assert.Equal($"{node.Host.Address}:23123", (await node.InsistAsync(it => it.StatusAsync(), Cancel)).Node.Address);
+            Assert.Equal(
+                $"{node.Host.Address}:23123",
+                (await node.InsistAsync(it => it.StatusAsync(), Cancel)).Node.Address
+            );
 
         foreach (var node in flock.Nodes)
             await node.Host.SetLinkAsync(up: true, Cancel);
@@ -58,7 +69,10 @@ public sealed class OrdinaryNetworkTests
         var (asker, other) = (flock.Nodes[0], flock.Nodes[1]);
         await SaysAsync(asker, other.Name, "member", Cancel);
 
-        await RunAsync(asker, "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i iifname eth0 meta length gt 1480 drop");
+        await RunAsync(
+            asker,
+            "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i iifname eth0 meta length gt 1480 drop"
+        );
 
         await SaysAsync(asker, other.Name, "large-packets", Cancel);
         await SaysAsync(asker, "", "large-packets", Cancel);

@@ -15,7 +15,11 @@ public sealed class SwarmTests
         await using var flock = await LabFlock.CreateAsync(2, Cancel);
         var (seed, puller, content) = (flock.Nodes[0], flock.Nodes[1], new byte[32 << 20]);
         new Random(1).NextBytes(content);
-        var (sum, offered, copy) = (Convert.ToHexStringLower(SHA256.HashData(content)), Directory.CreateDirectory(flock.Lab.Directory.In("offered")).FullName, flock.Lab.Directory.In("copy"));
+        var (sum, offered, copy) = (
+            Convert.ToHexStringLower(SHA256.HashData(content)),
+            Directory.CreateDirectory(flock.Lab.Directory.In("offered")).FullName,
+            flock.Lab.Directory.In("copy")
+        );
         File.WriteAllBytes(Path.Join(offered, "file"), content);
         await flock.Lab.ShapeAsync(megabits: 8, Cancel);
         seed.Start("--files-offer", offered);
@@ -24,12 +28,21 @@ public sealed class SwarmTests
 
         puller.Crux("files", "get", sum, "--out", copy);
         // The link needs six seconds for this much, which is longer than the flock waits for a heartbeat.
-        await Eventually.HoldsAsync(Limit, async () =>
-        {
-            foreach (var node in flock.Nodes)
-                Assert.Equal(2, (await node.InsistAsync(it => it.MembersAsync(), Cancel)).Members.Count(member => !member.Unreachable));
-            return puller.Host.ReceivedBytes() > 6_000_000 ? null : puller.Process.Story;
-        }, Cancel);
+        await Eventually.HoldsAsync(
+            Limit,
+            async () =>
+            {
+                foreach (var node in flock.Nodes)
+                    Assert.Equal(
+                        2,
+                        (await node.InsistAsync(it => it.MembersAsync(), Cancel)).Members.Count(member =>
+                            !member.Unreachable
+                        )
+                    );
+                return puller.Host.ReceivedBytes() > 6_000_000 ? null : puller.Process.Story;
+            },
+            Cancel
+        );
         puller.Process.Signal(LabSignal.Kill);
         await puller.Process.WaitForExitAsync(Limit, Cancel);
         await flock.Lab.ShapeAsync(megabits: 1000, Cancel);

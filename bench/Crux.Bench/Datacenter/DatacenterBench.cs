@@ -11,13 +11,16 @@ internal static class DatacenterBench
     /// <summary>The larger size, for a machine with less memory or for a look beyond. A multiple of 500.</summary>
     private const string NodesVariable = "CRUX_HOLLOW_NODES";
 
-    private const int SmallNodes = 500, LargeNodes = 5_000;
+    private const int SmallNodes = 500,
+        LargeNodes = 5_000;
 
-    private const string Start = "One leader has hollow nodes with 20 instances each. All connect at once, and the lists are applied. ";
+    private const string Start =
+        "One leader has hollow nodes with 20 instances each. All connect at once, and the lists are applied. ";
 
     private const string Changes = "Then single lines change, and the leader is killed. ";
 
-    private const string Outages = "Then a service of 1,000 is rolled out, a rack is lost and returns, and all power is lost. ";
+    private const string Outages =
+        "Then a service of 1,000 is rolled out, a rack is lost and returns, and all power is lost. ";
 
     private const string WhatIsReal =
         " Real: the leader and three more nodes, as processes with all of fulcrum's systems and a real flock among them; and on each "
@@ -29,9 +32,11 @@ internal static class DatacenterBench
 
     private const string Keepers = "Three of the real nodes are the keepers.";
 
-    private const string Etcd = "One etcd is the store. Of the hollow nodes, only those that watch the store connect to it.";
+    private const string Etcd =
+        "One etcd is the store. Of the hollow nodes, only those that watch the store connect to it.";
 
-    public static Bench Bench { get; } = Create("datacenter", Changes + Keepers, token => RunChangesAsync(usesEtcd: false, token));
+    public static Bench Bench { get; } =
+        Create("datacenter", Changes + Keepers, token => RunChangesAsync(usesEtcd: false, token));
 
     public static Bench WithEtcd { get; } =
         Create("datacenter-etcd", Changes + Etcd, token => RunChangesAsync(usesEtcd: true, token));
@@ -44,7 +49,10 @@ internal static class DatacenterBench
             : null;
 
     private static Bench Create(string name, string story, Func<CancellationToken, Task<IReadOnlyList<Row>>> run) =>
-        new(name, Start + story + WhatIsReal, run) { NotKept = ChosenNodes is null ? null : $"Not kept, because {NodesVariable} is set." };
+        new(name, Start + story + WhatIsReal, run)
+        {
+            NotKept = ChosenNodes is null ? null : $"Not kept, because {NodesVariable} is set.",
+        };
 
     private static async Task<IReadOnlyList<Row>> RunChangesAsync(bool usesEtcd, CancellationToken cancellationToken)
     {

@@ -8,10 +8,12 @@ namespace Crux.Bench.Datacenter;
 /// <summary>The day of one site, and its figures.</summary>
 internal sealed class DayRun : IAsyncDisposable
 {
-    public const string Applying = "the lists are applied", Resting = "at rest";
+    public const string Applying = "the lists are applied",
+        Resting = "at rest";
     public const int Lines = 20;
 
-    private const int NodesPerTeam = 500, QuestionsAtRest = 7;
+    private const int NodesPerTeam = 500,
+        QuestionsAtRest = 7;
 
     /// <summary>A whole number of the periods of everything that nodes repeat at rest, except pings.</summary>
     private static readonly TimeSpan RestTime = TimeSpan.FromSeconds(20);
@@ -79,7 +81,9 @@ internal sealed class DayRun : IAsyncDisposable
         var leader = _site.Real.Leader.Process;
         LeaderCpuSeconds = leader.CpuSeconds;
         NotePeak();
-        Failover = await Watch.DuringAsync("the leader is killed", () => _day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill)));
+        Failover = await Watch.DuringAsync("the leader is killed", () =>
+            _day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill))
+        );
         Console.WriteLine(Invariant($"    {Nodes:N0} nodes, the next leader plans: {Failover.TotalSeconds:0.0} s"));
         NotePeak();
     }
@@ -110,7 +114,10 @@ internal sealed class DayRun : IAsyncDisposable
     private Usage Note(string part, Usage usage)
     {
         Console.WriteLine(
-            Invariant($"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, {usage.SentBytes / 1e6:0.0} MB sent"));
+            Invariant(
+                $"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, {usage.SentBytes / 1e6:0.0} MB sent"
+            )
+        );
         return Parts[part] = usage;
     }
 
@@ -118,7 +125,10 @@ internal sealed class DayRun : IAsyncDisposable
     {
         var line = File.ReadLines($"/proc/{_site.Real.Leader.Process.Pid}/status")
             .Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
-        var kilobytes = long.Parse(line.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
+        var kilobytes = long.Parse(
+            line.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
+            CultureInfo.InvariantCulture
+        );
         LeaderPeakBytes = Math.Max(LeaderPeakBytes, kilobytes * 1_024);
     }
 }

@@ -20,7 +20,12 @@ internal static class CopyContest
         for (var round = 0; round < Rounds; round++)
         {
             var sum = lab.Write("file", GiB);
-            curlTimes.Add(await lab.ShellAsync(flock.Nodes[1].Host, $"curl -sSf --cacert cert.pem https://{lab.Seed.Host.Address}/file | tee copy | sha256sum | grep -q {sum}; sync copy"));
+            curlTimes.Add(
+                await lab.ShellAsync(
+                    flock.Nodes[1].Host,
+                    $"curl -sSf --cacert cert.pem https://{lab.Seed.Host.Address}/file | tee copy | sha256sum | grep -q {sum}; sync copy"
+                )
+            );
             File.Delete(flock.Lab.Directory.In("copy"));
             cruxTimes.Add(await lab.SpreadAsync(sum));
             smallMb ??= flock.Nodes.Sum(PeakMbOf);
@@ -32,10 +37,20 @@ internal static class CopyContest
         [
             new(
                 $"1 GiB node to node, verified and on disk; median of {Rounds}",
-                Invariant($"{curl / crux:0.00}x the rate of nginx, curl and sha256sum: {GiB / crux / 1e6:0} MB/s against {GiB / curl / 1e6:0} MB/s"), ">= 1.0x", crux <= curl),
+                Invariant(
+                    $"{curl / crux:0.00}x the rate of nginx, curl and sha256sum: {GiB / crux / 1e6:0} MB/s against {GiB / curl / 1e6:0} MB/s"
+                ),
+                ">= 1.0x",
+                crux <= curl
+            ),
             new(
-                "peak resident memory of both nodes, after 10 GiB", Invariant($"{largeMb / smallMb:0.00}x that after the first 1 GiB: {largeMb:0} MB against {smallMb:0} MB"),
-                "<= 1.2x", largeMb / smallMb <= 1.2),
+                "peak resident memory of both nodes, after 10 GiB",
+                Invariant(
+                    $"{largeMb / smallMb:0.00}x that after the first 1 GiB: {largeMb:0} MB against {smallMb:0} MB"
+                ),
+                "<= 1.2x",
+                largeMb / smallMb <= 1.2
+            ),
         ];
     }
 

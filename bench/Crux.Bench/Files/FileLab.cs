@@ -14,7 +14,10 @@ internal sealed class FileLab(LabFlock flock, CancellationToken cancellationToke
 
     /// <summary>A program's path; null if it is not on PATH.</summary>
     public static string? Find(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Join(folder, program)).FirstOrDefault(File.Exists);
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(':')
+            .Select(folder => Path.Join(folder, program))
+            .FirstOrDefault(File.Exists);
 
     public string In(string name) => flock.Lab.Directory.In(name);
 
@@ -41,7 +44,11 @@ internal sealed class FileLab(LabFlock flock, CancellationToken cancellationToke
     {
         using var file = File.Create(Path.Join(Offered, name));
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        for (var buffer = new byte[1 << 20]; file.Position < sizeBytes; cancellationToken.ThrowIfCancellationRequested())
+        for (
+            var buffer = new byte[1 << 20];
+            file.Position < sizeBytes;
+            cancellationToken.ThrowIfCancellationRequested()
+        )
         {
             var block = buffer.AsSpan(0, (int)Math.Min(buffer.Length, sizeBytes - file.Position));
             Random.Shared.NextBytes(block);
@@ -61,28 +68,47 @@ internal sealed class FileLab(LabFlock flock, CancellationToken cancellationToke
 
     public async Task StartNginxAsync()
     {
-        await ShellAsync(Seed.Host, $"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=seed -addext subjectAltName=IP:{Seed.Host.Address} -keyout key.pem -out cert.pem");
-        var temporary = string.Concat(new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(kind => $"{kind}_temp_path nginx-temp; "));
-        File.WriteAllText(flock.Lab.Directory.In("nginx.conf"), $$"""
+        await ShellAsync(
+            Seed.Host,
+            $"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=seed -addext subjectAltName=IP:{Seed.Host.Address} -keyout key.pem -out cert.pem"
+        );
+        var temporary = string.Concat(
+            new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(kind =>
+                $"{kind}_temp_path nginx-temp; "
+            )
+        );
+        File.WriteAllText(
+            flock.Lab.Directory.In("nginx.conf"),
+            $$"""
             daemon off; master_process off; user root; pid nginx.pid; error_log stderr; events {}
             http { access_log off; {{temporary}} server { listen 80; listen 443 ssl; ssl_certificate cert.pem; ssl_certificate_key key.pem; root offered; } }
-            """);
+            """
+        );
         Seed.Host.Start("nginx", "nginx", ["-e", "stderr", "-p", flock.Lab.Directory.FullName, "-c", "nginx.conf"]);
         await WhenListeningAsync(80);
     }
 
-    public Task WhenListeningAsync(int port) => ShellAsync(Seed.Host, $"curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused http://127.0.0.1:{port}/");
+    public Task WhenListeningAsync(int port) =>
+        ShellAsync(
+            Seed.Host,
+            $"curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused http://127.0.0.1:{port}/"
+        );
 
     /// <summary>Adds an offered file to the seed's cache, and returns the seconds until all other nodes have it. They start before the leader would make copies by itself.</summary>
     public async Task<double> SpreadAsync(string sum)
     {
         await TimeAsync(Seed.Crux("files", "preload", sum, "--on", Seed.Name));
-        return await TimeAsync(Seed.Crux("files", "preload", sum, "--on", string.Join(',', flock.Nodes.Skip(1).Select(node => node.Name))));
+        return await TimeAsync(
+            Seed.Crux("files", "preload", sum, "--on", string.Join(',', flock.Nodes.Skip(1).Select(node => node.Name)))
+        );
     }
 
-    public Task<double> ShellAsync(LabHost host, string script) => TimeAsync(host.Start("shell", "bash", ["-e", "-o", "pipefail", "-c", script]));
+    public Task<double> ShellAsync(LabHost host, string script) =>
+        TimeAsync(host.Start("shell", "bash", ["-e", "-o", "pipefail", "-c", script]));
 
     /// <summary>The seconds that a process took; it must succeed.</summary>
     public async Task<double> TimeAsync(LabProcess process) =>
-        await process.WaitForExitAsync(Limit, cancellationToken) == 0 ? process.Age.TotalSeconds : throw new InvalidOperationException(process.Story);
+        await process.WaitForExitAsync(Limit, cancellationToken) == 0
+            ? process.Age.TotalSeconds
+            : throw new InvalidOperationException(process.Story);
 }

@@ -8,26 +8,44 @@ using static System.FormattableString;
 namespace Crux.Bench.Files;
 
 /// <summary>Fills a flock to its limit of S3 objects, and then lists, repairs, restarts, deletes and collects. A wrong answer ends the run.</summary>
-internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, List<string> keys, CancellationToken cancellationToken)
+internal sealed class ManyObjects(
+    LabFlock flock,
+    FileLab lab,
+    S3Server server,
+    List<string> keys,
+    CancellationToken cancellationToken
+)
 {
-    private const int Nodes = 4, SizeBytes = 1024, AtOnce = 32, PutsPerCurl = 10_000, CheckEvery = 50;
+    private const int Nodes = 4,
+        SizeBytes = 1024,
+        AtOnce = 32,
+        PutsPerCurl = 10_000,
+        CheckEvery = 50;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20), LookPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20),
+        LookPeriod = TimeSpan.FromSeconds(2);
 
-    private static readonly int Count =
-        int.TryParse(Environment.GetEnvironmentVariable("CRUX_S3_OBJECTS"), CultureInfo.InvariantCulture, out var count) ? count : S3Limits.MaxObjects;
+    private static readonly int Count = int.TryParse(
+        Environment.GetEnvironmentVariable("CRUX_S3_OBJECTS"),
+        CultureInfo.InvariantCulture,
+        out var count
+    )
+        ? count
+        : S3Limits.MaxObjects;
 
     private readonly List<FulcrumHost> _live = [.. flock.Nodes];
 
-    public static Bench Bench { get; } = new(
-        "s3-objects",
-        "Four daemons on the same cores and disk take objects of 1 KiB with keys of 72 bytes, 32 at once, until the flock is full. "
-        + "Then one node is lost, the others are killed and started, and all objects are deleted. "
-        + "Before the deletion the copies' times of last use are set back, in place of a wait of ten minutes.",
-        RunAsync)
-    {
-        NotKept = Count == S3Limits.MaxObjects ? null : "Not kept, because CRUX_S3_OBJECTS chose another size.",
-    };
+    public static Bench Bench { get; } =
+        new(
+            "s3-objects",
+            "Four daemons on the same cores and disk take objects of 1 KiB with keys of 72 bytes, 32 at once, until the flock is full. "
+                + "Then one node is lost, the others are killed and started, and all objects are deleted. "
+                + "Before the deletion the copies' times of last use are set back, in place of a wait of ten minutes.",
+            RunAsync
+        )
+        {
+            NotKept = Count == S3Limits.MaxObjects ? null : "Not kept, because CRUX_S3_OBJECTS chose another size.",
+        };
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
     {
@@ -35,7 +53,16 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
         var lab = new FileLab(flock, cancellationToken);
         var keys = await lab.WriteSmallAsync(Count, SizeBytes);
         var run = new ManyObjects(flock, lab, await S3Server.StartCruxAsync(lab, Nodes), keys, cancellationToken);
-        Func<Task<Row>>[] steps = [run.PutAsync, run.ExceedAsync, run.ListAsync, run.MeasureAsync, run.RepairAsync, run.RestartAsync, run.DeleteAsync];
+        Func<Task<Row>>[] steps =
+        [
+            run.PutAsync,
+            run.ExceedAsync,
+            run.ListAsync,
+            run.MeasureAsync,
+            run.RepairAsync,
+            run.RestartAsync,
+            run.DeleteAsync,
+        ];
         var rows = new List<Row>();
         foreach (var step in steps)
         {
@@ -46,19 +73,28 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
     }
 
     private static string FolderOf(FulcrumHost node) =>
-        Path.Join(Directory.EnumerateDirectories(node.StateDirectory, "pastiche", SearchOption.AllDirectories).First(), "v1");
+        Path.Join(
+            Directory.EnumerateDirectories(node.StateDirectory, "pastiche", SearchOption.AllDirectories).First(),
+            "v1"
+        );
 
     private async Task<Row> PutAsync()
     {
         var seconds = 0.0;
         foreach (var batch in keys.Chunk(PutsPerCurl))
             seconds += await server.PutAsync(batch, AtOnce);
-        return Row.OfCount(Invariant($"put of {Count:N0} objects, three copies each"), Invariant($"{seconds:0} s: {Count / seconds:N0} a second"));
+        return Row.OfCount(
+            Invariant($"put of {Count:N0} objects, three copies each"),
+            Invariant($"{seconds:0} s: {Count / seconds:N0} a second")
+        );
     }
 
     private async Task<Row> ExceedAsync()
     {
-        var isRefused = (await server.AskAsync("/more", $"-T {keys[0]}")).Contains("<Code>QuotaExceeded</Code>", StringComparison.Ordinal);
+        var isRefused = (await server.AskAsync("/more", $"-T {keys[0]}")).Contains(
+            "<Code>QuotaExceeded</Code>",
+            StringComparison.Ordinal
+        );
         await server.TimeAsync("/more", "-X DELETE");
         return new("one more object", isRefused ? "QuotaExceeded" : "not refused", "QuotaExceeded", isRefused);
     }
@@ -84,7 +120,8 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
         var resident = _live.Select(node => node.Process.ResidentKb / 1000).ToList();
         return Row.OfCount(
             "group info; resident memory of a daemon; crux status, which checks every object's copies",
-            Invariant($"{storeMib:0.0} of 64 MiB; {resident.Min()} to {resident.Max()} MB; {seconds:0.0} s"));
+            Invariant($"{storeMib:0.0} of 64 MiB; {resident.Min()} to {resident.Max()} MB; {seconds:0.0} s")
+        );
     }
 
     private async Task<Row> RepairAsync()
@@ -95,7 +132,10 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
         await KillAsync([lost]);
         _live.Remove(lost);
         var seconds = await WhenEachHoldsAsync(Count);
-        return Row.OfCount("a node is lost, until every object has three copies again", Invariant($"{seconds:0} s for {copies:N0} copies"));
+        return Row.OfCount(
+            "a node is lost, until every object has three copies again",
+            Invariant($"{seconds:0} s for {copies:N0} copies")
+        );
     }
 
     private async Task<Row> RestartAsync()
@@ -108,7 +148,8 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
         await server.CheckAsync([.. keys.Where((_, index) => index % CheckEvery == 0)]);
         return Row.OfCount(
             "all nodes are killed and started, until all objects are listed",
-            Invariant($"{seconds:0} s; every {CheckEvery}th is read and compared"));
+            Invariant($"{seconds:0} s; every {CheckEvery}th is read and compared")
+        );
     }
 
     private async Task<Row> DeleteAsync()
@@ -122,20 +163,28 @@ internal sealed class ManyObjects(LabFlock flock, FileLab lab, S3Server server, 
         await server.DeleteAsync(keys);
         var deleting = clock.Elapsed.TotalSeconds;
         await DemandListingAsync([]);
-        return Row.OfCount("deleting all objects; then, until no node has a file", Invariant($"{deleting:0} s; {await WhenEachHoldsAsync(0):0} s"));
+        return Row.OfCount(
+            "deleting all objects; then, until no node has a file",
+            Invariant($"{deleting:0} s; {await WhenEachHoldsAsync(0):0} s")
+        );
     }
 
     private async Task DemandListingAsync(List<string> expected)
     {
         var listed = await server.ListAsync();
         if (!listed.SequenceEqual(expected.Order(StringComparer.Ordinal)))
-            throw new InvalidOperationException($"The listing of {listed.Count} keys is not that of the {expected.Count} objects.");
+            throw new InvalidOperationException(
+                $"The listing of {listed.Count} keys is not that of the {expected.Count} objects."
+            );
     }
 
     private async Task<double> WhenEachHoldsAsync(int files)
     {
         var (clock, folders) = (Stopwatch.StartNew(), _live.ConvertAll(FolderOf));
-        while (folders.ConvertAll(folder => Directory.EnumerateFiles(folder).Count()) is var held && held.Exists(count => count != files))
+        while (
+            folders.ConvertAll(folder => Directory.EnumerateFiles(folder).Count()) is var held
+            && held.Exists(count => count != files)
+        )
         {
             if (clock.Elapsed > Limit)
                 throw new TimeoutException($"The nodes hold {string.Join(", ", held)} files, and not {files}.");

@@ -12,7 +12,8 @@ internal sealed class S3Server(FileLab lab, string name, int port)
 
     private string Url => $"http://127.0.0.1:{port}/bench";
 
-    private string Curl => $"curl -sS -K {name}.curl --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'";
+    private string Curl =>
+        $"curl -sS -K {name}.curl --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'";
 
     /// <summary>Starts and seals the lab's flock, with the endpoint on its first node.</summary>
     public static async Task<S3Server> StartCruxAsync(FileLab lab, int nodes)
@@ -37,7 +38,8 @@ internal sealed class S3Server(FileLab lab, string name, int port)
 
     /// <summary>The seconds of one request, which must succeed.</summary>
     /// <param name="rest">The rest of the shell's command.</param>
-    public Task<double> TimeAsync(string path, string rest) => lab.ShellAsync(lab.Seed.Host, $"{Curl} -f '{Url}{path}' {rest}");
+    public Task<double> TimeAsync(string path, string rest) =>
+        lab.ShellAsync(lab.Seed.Host, $"{Curl} -f '{Url}{path}' {rest}");
 
     /// <summary>The body of any answer.</summary>
     public async Task<string> AskAsync(string path, string rest = "")
@@ -66,7 +68,7 @@ internal sealed class S3Server(FileLab lab, string name, int port)
     public async Task<List<string>> ListAsync()
     {
         var keys = new List<string>();
-        for (var token = (string?)""; token is not null;)
+        for (var token = (string?)""; token is not null; )
         {
             // This curl signs the query as it is written, so its parameters are sorted.
             await TimeAsync($"?continuation-token={token}&list-type=2", "-o answer --retry 5");
@@ -81,7 +83,9 @@ internal sealed class S3Server(FileLab lab, string name, int port)
     {
         foreach (var batch in keys.Chunk(1000))
         {
-            new XElement("Delete", batch.Select(key => new XElement("Object", new XElement("Key", key)))).Save(lab.In("delete.xml"));
+            new XElement("Delete", batch.Select(key => new XElement("Object", new XElement("Key", key)))).Save(
+                lab.In("delete.xml")
+            );
             await TimeAsync("?delete=", "-H 'content-type: text/xml' --data-binary @delete.xml -o answer");
         }
     }
@@ -89,7 +93,8 @@ internal sealed class S3Server(FileLab lab, string name, int port)
     private Task<double> RunAllAsync(IEnumerable<string> requests, int atOnce)
     {
         File.WriteAllLines(lab.In("requests.curl"), requests);
-        var options = $"-f --fail-early --create-dirs --no-progress-meter -Z --parallel-immediate --parallel-max {atOnce}";
+        var options =
+            $"-f --fail-early --create-dirs --no-progress-meter -Z --parallel-immediate --parallel-max {atOnce}";
         return lab.ShellAsync(lab.Seed.Host, $"{Curl} {options} -K requests.curl");
     }
 }

@@ -18,19 +18,24 @@ internal static class ChangeCost
     /// <summary>For each of the two smaller flocks. The large one gets what they leave.</summary>
     private static readonly TimeSpan BaselineLimit = TimeSpan.FromSeconds(120);
 
-    public static Bench Bench { get; } = new(
-        "changes",
-        "Six nodes of Crux run one list with one sleeping process for each service: a leader, a keeper that takes the CLI's calls, "
-        + "and four workers. Single lines change, and then all lines. Each size of list gets a new flock.",
-        RunAsync)
-    {
-        NotKept = ChangeSizes.NotKept,
-    };
+    public static Bench Bench { get; } =
+        new(
+            "changes",
+            "Six nodes of Crux run one list with one sleeping process for each service: a leader, a keeper that takes the CLI's calls, "
+                + "and four workers. Single lines change, and then all lines. Each size of list gets a new flock.",
+            RunAsync
+        )
+        {
+            NotKept = ChangeSizes.NotKept,
+        };
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
     {
         if (ChangeSizes.Chosen is not { } sizes)
-            return [new Row(ChangeSizes.Variable, "not valid", "three numbers of services, such as 2,4,20", Held: false)];
+            return
+            [
+                new Row(ChangeSizes.Variable, "not valid", "three numbers of services, such as 2,4,20", Held: false),
+            ];
         var small = new ChangeRun(sizes.Small) { ChangesOneLine = true };
         var medium = new ChangeRun(sizes.Medium) { ChangesAllLines = true };
         var large = new ChangeRun(sizes.Large) { ChangesOneLine = true, ChangesAllLines = true };
@@ -51,23 +56,35 @@ internal static class ChangeCost
         ];
     }
 
-    private static Amount? LinkBytes(ChangeRun run) => run.OneLine is { } cost
-        ? new(cost.LinkBytes, Invariant($"{cost.LinkBytes / 1e3:0.0} kB (above {cost.IdleLinkBytes / 1e3:0.0} kB idle)"))
-        : null;
+    private static Amount? LinkBytes(ChangeRun run) =>
+        run.OneLine is { } cost
+            ? new(
+                cost.LinkBytes,
+                Invariant($"{cost.LinkBytes / 1e3:0.0} kB (above {cost.IdleLinkBytes / 1e3:0.0} kB idle)")
+            )
+            : null;
 
-    private static Amount? StoreGrowth(ChangeRun run) => run.OneLine is { } cost
-        ? new(cost.StoreBytes, Invariant($"{cost.StoreBytes:N0} bytes"))
-        : null;
+    private static Amount? StoreGrowth(ChangeRun run) =>
+        run.OneLine is { } cost ? new(cost.StoreBytes, Invariant($"{cost.StoreBytes:N0} bytes")) : null;
 
-    private static Amount? LeaderCpu(ChangeRun run) => run.OneLine is { LeaderCpu: var cpu, IdleLeaderCpu: var idle }
-        ? new(cpu.TotalMilliseconds, Invariant($"{cpu.TotalMilliseconds:0} ms (above {idle.TotalMilliseconds:0} ms idle)"))
-        : null;
+    private static Amount? LeaderCpu(ChangeRun run) =>
+        run.OneLine is { LeaderCpu: var cpu, IdleLeaderCpu: var idle }
+            ? new(
+                cpu.TotalMilliseconds,
+                Invariant($"{cpu.TotalMilliseconds:0} ms (above {idle.TotalMilliseconds:0} ms idle)")
+            )
+            : null;
 
-    private static Amount? AllLinesTime(ChangeRun run) => run.AllLines is { } time
-        ? new(time.TotalSeconds, Invariant($"{time.TotalSeconds:0.0} s"))
-        : null;
+    private static Amount? AllLinesTime(ChangeRun run) =>
+        run.AllLines is { } time ? new(time.TotalSeconds, Invariant($"{time.TotalSeconds:0.0} s")) : null;
 
-    private static Row Compare(string what, ChangeRun large, ChangeRun baseline, double aim, Func<ChangeRun, Amount?> read)
+    private static Row Compare(
+        string what,
+        ChangeRun large,
+        ChangeRun baseline,
+        double aim,
+        Func<ChangeRun, Amount?> read
+    )
     {
         var goal = Invariant($"<= {aim}x");
         if (read(baseline) is not { } usual)
@@ -89,7 +106,9 @@ internal static class ChangeCost
         if (run.LeaseGap is not { } gap)
             return new Row(what, NotMeasured(run), goal, Held: false);
         var ratio = gap / RenewalPeriod;
-        var result = Invariant($"{ratio:0.0}x the period of {RenewalPeriod.TotalSeconds:0} s: {gap.TotalSeconds:0.00} s");
+        var result = Invariant(
+            $"{ratio:0.0}x the period of {RenewalPeriod.TotalSeconds:0} s: {gap.TotalSeconds:0.00} s"
+        );
 
         // A longer gap could have come in the part of the change that was not seen.
         return run.AllLines is null
@@ -97,7 +116,8 @@ internal static class ChangeCost
             : new Row(what, result, goal, ratio <= LeaseGapAim);
     }
 
-    private static string NotMeasured(ChangeRun run) => Invariant($"not measured with {run.Services:N0} services: {run.Problem}");
+    private static string NotMeasured(ChangeRun run) =>
+        Invariant($"not measured with {run.Services:N0} services: {run.Problem}");
 
     private sealed record Amount(double Value, string Text);
 }

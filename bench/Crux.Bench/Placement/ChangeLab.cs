@@ -49,7 +49,11 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
         var keeper = flock.Nodes.First(node => node != _leader && keepers.Contains(node.Name));
         _workers = [.. flock.Nodes.Except([_leader, keeper])];
         _crux.Asked = keeper;
-        await CruxAsync(["info", "keepers", .. keepers.Where(name => name != keeper.Name).SelectMany(name => new[] { "--remove", name })]);
+        await CruxAsync([
+            "info",
+            "keepers",
+            .. keepers.Where(name => name != keeper.Name).SelectMany(name => new[] { "--remove", name }),
+        ]);
         await ChangeAllAsync();
     }
 
@@ -71,7 +75,8 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
     public async Task<LeaseWatch> StartExclusiveAsync()
     {
         var worker = _workers[0];
-        var statement = $"run ledger1 where name == \"{worker.Name}\" {{\n  exec \"/bin/sleep\" \"{ExclusiveSeconds}\"\n  exclusive\n}}\n";
+        var statement =
+            $"run ledger1 where name == \"{worker.Name}\" {{\n  exec \"/bin/sleep\" \"{ExclusiveSeconds}\"\n  exclusive\n}}\n";
         var applied = await JsonAsync("apply", Write("ledger.khan", statement), "--wait");
         var id = applied.GetProperty("instances")[0].GetProperty("id").GetString()!;
         var statePath = Path.Combine(worker.StateDirectory, "launcher", "instances", id, "state");
@@ -79,7 +84,8 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
         return watch.ReadLeaseEnd() > 0 ? watch : throw new InvalidOperationException($"{statePath} shows no lease.");
     }
 
-    public async Task<long> StoreBytesAsync() => (await JsonAsync("info", "status")).GetProperty("sizeBytes").GetInt64();
+    public async Task<long> StoreBytesAsync() =>
+        (await JsonAsync("info", "status")).GetProperty("sizeBytes").GetInt64();
 
     /// <summary>Throws if another node leads by now, because the figures would then be of the wrong nodes.</summary>
     public async Task CheckLeaderAsync()
@@ -103,9 +109,12 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
 
     private static long LinkBytes(LabHost host)
     {
-        const int ReceivedColumn = 1, SentColumn = 9;
+        const int ReceivedColumn = 1,
+            SentColumn = 9;
         var lines = File.ReadLines($"/proc/{host.SpacePid}/net/dev");
-        var columns = lines.Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)).Single(line => line[0] == "eth0");
+        var columns = lines
+            .Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
+            .Single(line => line[0] == "eth0");
         var received = long.Parse(columns[ReceivedColumn], CultureInfo.InvariantCulture);
         var sent = long.Parse(columns[SentColumn], CultureInfo.InvariantCulture);
         return received + sent;
@@ -116,7 +125,10 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
         while (true)
         {
             var keepers = (await JsonAsync("info", "status")).GetProperty("keepers").EnumerateArray().ToList();
-            if (keepers.Count == DefaultKeepers && keepers.TrueForAll(keeper => keeper.GetProperty("role").GetString() != "learner"))
+            if (
+                keepers.Count == DefaultKeepers
+                && keepers.TrueForAll(keeper => keeper.GetProperty("role").GetString() != "learner")
+            )
                 return keepers.ConvertAll(keeper => keeper.GetProperty("name").GetString()!);
             await Task.Delay(LookPeriod, cancellationToken);
         }
@@ -126,8 +138,10 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
     private async Task ApplyAsync()
     {
         var workers = string.Join(", ", _workers.Select(worker => $"\"{worker.Name}\""));
-        var lines = _seconds.Select((seconds, line) =>
-            $"run idle{line:0000} where name in [{workers}] {{ exec \"/bin/sleep\" \"{seconds}\" }}\n");
+        var lines = _seconds.Select(
+            (seconds, line) =>
+                $"run idle{line:0000} where name in [{workers}] {{ exec \"/bin/sleep\" \"{seconds}\" }}\n"
+        );
         await CruxAsync("apply", Write("idle.khan", string.Concat(lines)));
 
         var wanted = _seconds.CountBy(seconds => seconds).ToDictionary();

@@ -11,7 +11,8 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
     public FulcrumHost Asked { get; set; } = flock.Nodes[0];
 
     /// <summary>The start of a line for a shell.</summary>
-    public string Command => $"'{Programs.CruxCli}' --socket '{flock.Nodes[0].Socket}' --operator-key '{flock.Lab.Directory.In("lab.operator")}'";
+    public string Command =>
+        $"'{Programs.CruxCli}' --socket '{flock.Nodes[0].Socket}' --operator-key '{flock.Lab.Directory.In("lab.operator")}'";
 
     public string ListCommand => $"{Command} ps idle1";
 
@@ -27,7 +28,11 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
     public async Task ScaleAsync(int count, CancellationToken cancellationToken)
     {
         var list = flock.Lab.Directory.In("bench.khan");
-        await File.WriteAllTextAsync(list, $"run idle1 x{count} {{\n  exec \"/bin/sleep\" \"86400\"\n  cpu 0.02\n  memory 16MiB\n}}\n", cancellationToken);
+        await File.WriteAllTextAsync(
+            list,
+            $"run idle1 x{count} {{\n  exec \"/bin/sleep\" \"86400\"\n  cpu 0.02\n  memory 16MiB\n}}\n",
+            cancellationToken
+        );
         await CruxAsync(["apply", list], cancellationToken);
     }
 
@@ -40,12 +45,18 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
     public async Task CleanAsync()
     {
         foreach (var node in flock.Nodes)
-            await node.Host.Start("stop-all", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"]).WaitForExitAsync(PlacementContest.Limit, CancellationToken.None);
+            await node
+                .Host.Start("stop-all", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"])
+                .WaitForExitAsync(PlacementContest.Limit, CancellationToken.None);
     }
 
     public async Task<string> CruxAsync(string[] arguments, CancellationToken cancellationToken, int expected = 0)
     {
-        var crux = flock.Lab.Start("crux", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments]);
+        var crux = flock.Lab.Start(
+            "crux",
+            Programs.CruxCli,
+            ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments]
+        );
         if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != expected)
             throw new InvalidOperationException(crux.Story);
         return crux.Out;

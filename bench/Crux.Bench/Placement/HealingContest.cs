@@ -8,7 +8,8 @@ namespace Crux.Bench.Placement;
 /// <summary>How soon a program leaves a node on which it crashes, in Crux and in Nomad, and the simulation's random days.</summary>
 internal static partial class HealingContest
 {
-    private const int Nodes = 3, Days = 10;
+    private const int Nodes = 3,
+        Days = 10;
 
     /// <summary>A setting that each network namespace has for itself, and that any user can read.</summary>
     private const string Flag = "/proc/sys/net/ipv4/ip_default_ttl";
@@ -34,15 +35,19 @@ internal static partial class HealingContest
 
     private static readonly string? Nomad = NomadScheduler.Find();
 
-    public static Bench Bench { get; } = new(
-        "healing",
-        "Three nodes of Crux, then three of Nomad, with default settings, run one process. It is killed, and from then on it exits with 3 "
-        + "at every start on its node. The clock stops when the kernel lists it on another node. "
-        + $"Then the simulation of proctor and eight deans runs {Days} seeds of 200 faults each, with no operator.",
-        RunAsync)
-    {
-        NotKept = Nomad is null ? "Not kept, because Nomad is missing: put it on PATH, or name it in CRUX_NOMAD." : null,
-    };
+    public static Bench Bench { get; } =
+        new(
+            "healing",
+            "Three nodes of Crux, then three of Nomad, with default settings, run one process. It is killed, and from then on it exits with 3 "
+                + "at every start on its node. The clock stops when the kernel lists it on another node. "
+                + $"Then the simulation of proctor and eight deans runs {Days} seeds of 200 faults each, with no operator.",
+            RunAsync
+        )
+        {
+            NotKept = Nomad is null
+                ? "Not kept, because Nomad is missing: put it on PATH, or name it in CRUX_NOMAD."
+                : null,
+        };
 
     [GeneratedRegex(@"Total: (\d+), Errors: 0, Failed: (\d+)")]
     private static partial Regex Summary { get; }
@@ -63,7 +68,11 @@ internal static partial class HealingContest
         {
             await crux.StartAsync(cancellationToken);
             var list = flock.Lab.Directory.In("frail.khan");
-            await File.WriteAllTextAsync(list, $"run frail1 {{ exec \"/bin/sh\" \"-c\" \"{Script}\" }}\n", cancellationToken);
+            await File.WriteAllTextAsync(
+                list,
+                $"run frail1 {{ exec \"/bin/sh\" \"-c\" \"{Script}\" }}\n",
+                cancellationToken
+            );
             await crux.CruxAsync(["apply", list], cancellationToken);
             return await BreakAsync(flock.Lab.Hosts, cancellationToken);
         }
@@ -112,16 +121,19 @@ internal static partial class HealingContest
         await Eventually.HoldsAsync(
             PlacementContest.Limit,
             () => new SleepCensus(hosts).Count().Count > 0 ? null : "The program does not run.",
-            cancellationToken);
+            cancellationToken
+        );
 
     private static async Task<Row> PlayDaysAsync(CancellationToken cancellationToken)
     {
         var program = Programs.Built("tests/Crux.Placement.Tests", "Crux.Placement.Tests");
-        using var tests = Process.Start(new ProcessStartInfo(program, ["-noColor", "-class", "*RandomDayTests"])
-        {
-            RedirectStandardOutput = true,
-            Environment = { ["CRUX_DAY_SEEDS"] = $"0,{Days}" },
-        })!;
+        using var tests = Process.Start(
+            new ProcessStartInfo(program, ["-noColor", "-class", "*RandomDayTests"])
+            {
+                RedirectStandardOutput = true,
+                Environment = { ["CRUX_DAY_SEEDS"] = $"0,{Days}" },
+            }
+        )!;
         var output = await tests.StandardOutput.ReadToEndAsync(cancellationToken);
         if (Summary.Match(output) is not { Success: true, Groups: var counts })
             throw new InvalidOperationException(output);

@@ -19,15 +19,20 @@ namespace Crux.Bench.Placement;
 /// <summary>What 1,000 hordes and a peer cost.</summary>
 internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancellationToken)
 {
-    private const int Hordes = 1_000, Rounds = 9, Calls = 20_000;
+    private const int Hordes = 1_000,
+        Rounds = 9,
+        Calls = 20_000;
 
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10), Idle = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10),
+        Idle = TimeSpan.FromMinutes(1);
 
-    public static Bench Bench { get; } = new(
-        "hordes",
-        $"Two flocks of one node in network namespaces, measured in turns; medians of {Rounds} rounds. Both have {Hordes:N0} lists of one service with no instance: one in a single horde, the other each in its own. " +
-        $"Then a flock of three, idle for {Idle.TotalSeconds} s in each state.",
-        RunAsync);
+    public static Bench Bench { get; } =
+        new(
+            "hordes",
+            $"Two flocks of one node in network namespaces, measured in turns; medians of {Rounds} rounds. Both have {Hordes:N0} lists of one service with no instance: one in a single horde, the other each in its own. "
+                + $"Then a flock of three, idle for {Idle.TotalSeconds} s in each state.",
+            RunAsync
+        );
 
     private CallOptions InShop => new([new(HordeNames.Header, "shop")], cancellationToken: cancellationToken);
 
@@ -39,15 +44,33 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
             await using var flocks = await PeeredFlocks.CreateAsync(eastNodes, cancellationToken);
             await flocks.StartAsync();
             var bench = new HordesBench(flocks, cancellationToken);
-            rows.AddRange(eastNodes == 1 ? [await bench.CompareCallsAsync(), .. await bench.CompareQuestionsAsync()] : await bench.CompareTrafficAsync());
+            rows.AddRange(
+                eastNodes == 1
+                    ? [await bench.CompareCallsAsync(), .. await bench.CompareQuestionsAsync()]
+                    : await bench.CompareTrafficAsync()
+            );
         }
         return rows;
     }
 
-    private static Row Ratio(string what, (double Measured, double Baseline) pair, string unit, double? aim) => new(
-        what, FormattableString.Invariant($"{pair.Measured / pair.Baseline:0.00}x: {pair.Measured:N0} against {pair.Baseline:N0} {unit}"), aim is null ? "" : FormattableString.Invariant($"<= {aim}x"), !(pair.Measured > aim * pair.Baseline));
+    private static Row Ratio(string what, (double Measured, double Baseline) pair, string unit, double? aim) =>
+        new(
+            what,
+            FormattableString.Invariant(
+                $"{pair.Measured / pair.Baseline:0.00}x: {pair.Measured:N0} against {pair.Baseline:N0} {unit}"
+            ),
+            aim is null ? "" : FormattableString.Invariant($"<= {aim}x"),
+            !(pair.Measured > aim * pair.Baseline)
+        );
 
-    private static ListBody ListOf(string horde, string name, int count) => new() { Version = ListFormat.VersionFor(horde), Horde = horde, Name = name, Source = $"run {name} x{count} {{ exec \"/bin/true\" }}" };
+    private static ListBody ListOf(string horde, string name, int count) =>
+        new()
+        {
+            Version = ListFormat.VersionFor(horde),
+            Horde = horde,
+            Name = name,
+            Source = $"run {name} x{count} {{ exec \"/bin/true\" }}",
+        };
 
     // As many rounds again come first, to warm up.
     private static async Task<(double, double)> InTurnsAsync<T>(T measured, T baseline, Func<T, Task<double>> measure)
@@ -55,10 +78,17 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
         var results = new List<(double Measured, double Baseline)>();
         while (results.Count < 2 * Rounds)
             results.Add((await measure(measured), await measure(baseline)));
-        return (ProgramsContest.Median(results.Skip(Rounds).Select(it => it.Measured)), ProgramsContest.Median(results.Skip(Rounds).Select(it => it.Baseline)));
+        return (
+            ProgramsContest.Median(results.Skip(Rounds).Select(it => it.Measured)),
+            ProgramsContest.Median(results.Skip(Rounds).Select(it => it.Baseline))
+        );
     }
 
-    private static async Task<double> MicrosecondsOfAsync<T>(int count, Func<AsyncUnaryCall<T>> call, Func<T, bool> isRight)
+    private static async Task<double> MicrosecondsOfAsync<T>(
+        int count,
+        Func<AsyncUnaryCall<T>> call,
+        Func<T, bool> isRight
+    )
     {
         var watch = Stopwatch.StartNew();
         for (var i = 0; i < count; i++)
@@ -75,7 +105,10 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
         var environment = new Dictionary<string, string>(PeeredFlocks.In().Concat(Measurement.AsAnyService));
         var server = new LoadServer(east, "galumph2_1", settings: environment);
         // Both clients are on west's host, so their packets take the same way.
-        var (abroad, within) = (Start("abroad", flocks.West, "crux://east/galumph2"), Start("within", east, "galumph2"));
+        var (abroad, within) = (
+            Start("abroad", flocks.West, "crux://east/galumph2"),
+            Start("within", east, "galumph2")
+        );
         var costs = await InTurnsAsync(abroad, within, async caller =>
         {
             (caller == abroad ? within : abroad).Signal(LabSignal.Stop);
@@ -84,16 +117,37 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
             return 1e6 * (last.Cpu - first.Cpu) / (last.Calls - first.Calls);
         });
         Array.ForEach([abroad, within], caller => caller.Signal(LabSignal.Kill));
-        return Ratio("CPU of a call to a peer, against one within the flock: client, service and daemons", costs, "µs", 1.1);
+        return Ratio(
+            "CPU of a call to a peer, against one within the flock: client, service and daemons",
+            costs,
+            "µs",
+            1.1
+        );
 
-        LabProcess Start(string name, FulcrumHost node, string selector) => flocks.West.Host.Start(name, Programs.Load, ["call", "--socket", node.Socket, "--selector", selector, "--loops", "16"], environment);
+        LabProcess Start(string name, FulcrumHost node, string selector) =>
+            flocks.West.Host.Start(
+                name,
+                Programs.Load,
+                ["call", "--socket", node.Socket, "--selector", selector, "--loops", "16"],
+                environment
+            );
 
         async Task<(long Calls, double Cpu)> ReadAsync(LabProcess caller, int more)
         {
-            long Answered() => caller.LastLine is ['{', ..] line ? JsonSerializer.Deserialize<LoadReport>(line, JsonSerializerOptions.Web)!.ServedBy.Values.Sum() : 0;
+            long Answered() =>
+                caller.LastLine is ['{', ..] line
+                    ? JsonSerializer.Deserialize<LoadReport>(line, JsonSerializerOptions.Web)!.ServedBy.Values.Sum()
+                    : 0;
             var goal = Answered() + more;
-            await Eventually.HoldsAsync(PeeredFlocks.Limit, () => Answered() >= goal ? null : caller.Error, cancellationToken);
-            return (Answered(), new[] { caller, server.Process, east.Process, flocks.West.Process }.Sum(process => process.CpuSeconds));
+            await Eventually.HoldsAsync(
+                PeeredFlocks.Limit,
+                () => Answered() >= goal ? null : caller.Error,
+                cancellationToken
+            );
+            return (
+                Answered(),
+                new[] { caller, server.Process, east.Process, flocks.West.Process }.Sum(process => process.CpuSeconds)
+            );
         }
     }
 
@@ -103,10 +157,19 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
         using var many = flocks.West.Connect();
         using var one = flocks.East[0].Connect();
         await FillAsync(flocks.West, isEachInItsOwn: true);
-        var (find, plan) = (new FindRequest { Selector = new() { Api = "galumph2" } }, new PreviewRequest { List = ListOf("shop", "next1", 3) });
+        var (find, plan) = (
+            new FindRequest { Selector = new() { Api = "galumph2" } },
+            new PreviewRequest { List = ListOf("shop", "next1", 3) }
+        );
         var againstEmpty = await ComparePlansAsync();
         await FillAsync(flocks.East[0], isEachInItsOwn: false);
-        var lookups = await InTurnsAsync(many, one, channel => MicrosecondsOfAsync(2_000, () => new Reeve.ReeveClient(channel).FindAsync(find, InShop), reply => reply.Offers.Count == 1));
+        var lookups = await InTurnsAsync(many, one, channel =>
+            MicrosecondsOfAsync(
+                2_000,
+                () => new Reeve.ReeveClient(channel).FindAsync(find, InShop),
+                reply => reply.Offers.Count == 1
+            )
+        );
         return
         [
             Ratio("a look-up with 1,000 hordes, against one", lookups, "µs", 1.2),
@@ -115,7 +178,13 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
         ];
 
         Task<(double, double)> ComparePlansAsync() =>
-            InTurnsAsync(many, one, channel => MicrosecondsOfAsync(20, () => new Placements.PlacementsClient(channel).PreviewAsync(plan, InShop), reply => reply.Services is [{ Steps.Count: 3 }]));
+            InTurnsAsync(many, one, channel =>
+                MicrosecondsOfAsync(
+                    20,
+                    () => new Placements.PlacementsClient(channel).PreviewAsync(plan, InShop),
+                    reply => reply.Services is [{ Steps.Count: 3 }]
+                )
+            );
     }
 
     private async Task<Row[]> CompareTrafficAsync()
@@ -127,10 +196,29 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
         await flocks.CruxAsync(flocks.West, "horde peer remove east --horde shop");
         var withOne = await MeasureAsync();
         await FillAsync(flocks.East[0], isEachInItsOwn: true);
-        return [Ratio("an idle node's traffic with 1,000 hordes, against one", (await MeasureAsync(), withOne), "B/s sent", 1.05), Ratio("the same with a peer in another flock", (withPeer, withOne), "B/s sent", aim: null)];
+        return
+        [
+            Ratio(
+                "an idle node's traffic with 1,000 hordes, against one",
+                (await MeasureAsync(), withOne),
+                "B/s sent",
+                1.05
+            ),
+            Ratio("the same with a peer in another flock", (withPeer, withOne), "B/s sent", aim: null),
+        ];
 
-        long Sent() => flocks.East.Select(node => File.ReadLines($"/proc/{node.Host.SpacePid}/net/dev").Single(line => line.Contains("eth0:", StringComparison.Ordinal)))
-            .Sum(line => long.Parse(line.Split(':')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[8], CultureInfo.InvariantCulture));
+        long Sent() =>
+            flocks
+                .East.Select(node =>
+                    File.ReadLines($"/proc/{node.Host.SpacePid}/net/dev")
+                        .Single(line => line.Contains("eth0:", StringComparison.Ordinal))
+                )
+                .Sum(line =>
+                    long.Parse(
+                        line.Split(':')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[8],
+                        CultureInfo.InvariantCulture
+                    )
+                );
 
         async Task<double> MeasureAsync()
         {
@@ -146,18 +234,51 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
     {
         using var key = OperatorKey.Read(Path.ChangeExtension(node.FlockFile, "operator"));
         using var channel = node.Connect();
-        var lists = Enumerable.Range(0, Hordes).Select(n => ListOf(isEachInItsOwn && n > 0 ? $"h{n}" : "shop", $"web{n}", 0)).ToList();
-        var hordes = lists.Where(list => list.Horde != "shop").Select(list => new HordeRecord { Horde = list.Horde, Settings = new() { Nodes = $"pool != \"{list.Horde}\"", Instances = 10 } });
-        var writes = hordes.Select(record => Signed(HordeKeys.Of(record), HordeFormat.Kind, record)).Concat(lists.Select(list => Signed($"crux/placement/lists/{HordeNames.Qualify(list.Horde, list.Name)}", ListFormat.Kind, list)));
+        var lists = Enumerable
+            .Range(0, Hordes)
+            .Select(n => ListOf(isEachInItsOwn && n > 0 ? $"h{n}" : "shop", $"web{n}", 0))
+            .ToList();
+        var hordes = lists
+            .Where(list => list.Horde != "shop")
+            .Select(list => new HordeRecord
+            {
+                Horde = list.Horde,
+                Settings = new() { Nodes = $"pool != \"{list.Horde}\"", Instances = 10 },
+            });
+        var writes = hordes
+            .Select(record => Signed(HordeKeys.Of(record), HordeFormat.Kind, record))
+            .Concat(
+                lists.Select(list =>
+                    Signed($"crux/placement/lists/{HordeNames.Qualify(list.Horde, list.Name)}", ListFormat.Kind, list)
+                )
+            );
         foreach (var some in writes.Chunk(100))
-            await new Info.InfoClient(channel).CommitAsync(new() { Writes = { some }, Force = true }, cancellationToken: cancellationToken);
-        await Eventually.HoldsAsync(PeeredFlocks.Limit, async () =>
-        {
-            using var call = new Placements.PlacementsClient(channel).GetState(new(), cancellationToken: cancellationToken);
-            var done = await call.ResponseStream.ReadAllAsync(cancellationToken).SelectMany(part => part.Services).CountAsync(it => it.Rollout?.Summary.Phase == RolloutPhase.Done, cancellationToken);
-            return done == Hordes ? null : $"Proctor has taken {done} services.";
-        }, cancellationToken);
+            await new Info.InfoClient(channel).CommitAsync(
+                new() { Writes = { some }, Force = true },
+                cancellationToken: cancellationToken
+            );
+        await Eventually.HoldsAsync(
+            PeeredFlocks.Limit,
+            async () =>
+            {
+                using var call = new Placements.PlacementsClient(channel).GetState(
+                    new(),
+                    cancellationToken: cancellationToken
+                );
+                var done = await call
+                    .ResponseStream.ReadAllAsync(cancellationToken)
+                    .SelectMany(part => part.Services)
+                    .CountAsync(it => it.Rollout?.Summary.Phase == RolloutPhase.Done, cancellationToken);
+                return done == Hordes ? null : $"Proctor has taken {done} services.";
+            },
+            cancellationToken
+        );
 
-        Write Signed(string name, string kind, IMessage body) => new() { Key = name, Value = ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, "tests/lab", body.ToByteArray())) };
+        Write Signed(string name, string kind, IMessage body) =>
+            new()
+            {
+                Key = name,
+                Value = ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, "tests/lab", body.ToByteArray())),
+            };
     }
 }

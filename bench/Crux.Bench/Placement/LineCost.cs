@@ -8,7 +8,13 @@ namespace Crux.Bench.Placement;
 /// <param name="LeaderCpu">The leader's CPU time, less that of an idle flock in the same time.</param>
 /// <param name="IdleLeaderCpu">What was subtracted from it.</param>
 /// <param name="StoreBytes">The growth of group info.</param>
-internal sealed record LineCost(double LinkBytes, double IdleLinkBytes, TimeSpan LeaderCpu, TimeSpan IdleLeaderCpu, double StoreBytes)
+internal sealed record LineCost(
+    double LinkBytes,
+    double IdleLinkBytes,
+    TimeSpan LeaderCpu,
+    TimeSpan IdleLeaderCpu,
+    double StoreBytes
+)
 {
     public const int MeasuredChanges = 8;
 
@@ -45,7 +51,8 @@ internal sealed record LineCost(double LinkBytes, double IdleLinkBytes, TimeSpan
             IdleLinkBytes: idleBytes / MeasuredChanges,
             LeaderCpu: (busy.LeaderCpu - idleCpu) / MeasuredChanges,
             IdleLeaderCpu: idleCpu / MeasuredChanges,
-            StoreBytes: (double)storeGrowth / MeasuredChanges);
+            StoreBytes: (double)storeGrowth / MeasuredChanges
+        );
     }
 
     // Each change is of another line, and the lines are spread over the list.

@@ -8,7 +8,9 @@ namespace Crux.Bench.Placement;
 /// <summary>Private networks and the gateway, beside podman's bridge, two nginx proxies and the machine's network.</summary>
 internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
 {
-    private const int Seconds = 3, Connections = 2_000, Sleepers = 100;
+    private const int Seconds = 3,
+        Connections = 2_000,
+        Sleepers = 100;
 
     private const string List = """
         run sink1 where name == "node2" {
@@ -39,15 +41,17 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         }
         """;
 
-    public static Bench Bench { get; } = new(
-        "network",
-        $"A busybox container that exits at once, {ContainerStarts.Runs} times, with a private network and with podman's bridge. "
-        + "Then three nodes in network namespaces: one iperf3 stream, and short HTTP connections from ab, four at a time, "
-        + $"{ProgramsContest.Rounds} times each in turns with the peer; medians. The two nginx proxies have TLS 1.3, P-256 keys and "
-        + "buffers of 128 KiB, and both their ends are on the machine's network. Then a client calls Python's HTTP server, which dies on "
-        + "SIGTERM, through restarts and rollouts. Needs root and Debian's crun, podman, netavark, iptables, busybox-static, nginx, "
-        + "libnginx-mod-stream, iperf3, apache2-utils and pasta (passt).",
-        RunAsync);
+    public static Bench Bench { get; } =
+        new(
+            "network",
+            $"A busybox container that exits at once, {ContainerStarts.Runs} times, with a private network and with podman's bridge. "
+                + "Then three nodes in network namespaces: one iperf3 stream, and short HTTP connections from ab, four at a time, "
+                + $"{ProgramsContest.Rounds} times each in turns with the peer; medians. The two nginx proxies have TLS 1.3, P-256 keys and "
+                + "buffers of 128 KiB, and both their ends are on the machine's network. Then a client calls Python's HTTP server, which dies on "
+                + "SIGTERM, through restarts and rollouts. Needs root and Debian's crun, podman, netavark, iptables, busybox-static, nginx, "
+                + "libnginx-mod-stream, iperf3, apache2-utils and pasta (passt).",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
     {
@@ -65,9 +69,13 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
             [
                 await RequestsUnderChange.CountAsync(flock, crux, cancellationToken),
                 new(
-                    "start of a container with a private network", ProgramsContest.Ratio(starts, "podman run", "ms"),
-                    "<= 0.4x", starts.Picket <= 0.4 * starts.Podman),
-                .. speeds, .. memory,
+                    "start of a container with a private network",
+                    ProgramsContest.Ratio(starts, "podman run", "ms"),
+                    "<= 0.4x",
+                    starts.Picket <= 0.4 * starts.Podman
+                ),
+                .. speeds,
+                .. memory,
             ];
         }
         finally
@@ -78,7 +86,12 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
     }
 
     private static Row AtLeast(string what, (double Ours, double Theirs) pair, string peer, string unit, double aim) =>
-        new(what, ProgramsContest.Ratio(pair, peer, unit), FormattableString.Invariant($">= {aim:0.0}x"), pair.Ours >= aim * pair.Theirs);
+        new(
+            what,
+            ProgramsContest.Ratio(pair, peer, unit),
+            FormattableString.Invariant($">= {aim:0.0}x"),
+            pair.Ours >= aim * pair.Theirs
+        );
 
     private static double Number(string text, string pattern) =>
         double.Parse(Regex.Match(text, pattern, RegexOptions.Multiline).Groups[1].Value, CultureInfo.InvariantCulture);
@@ -88,7 +101,8 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
             ? sum.GetProperty("bits_per_second").GetDouble() / 8e6
             : throw new InvalidOperationException(json);
 
-    private static string Stream(string host, int port) => $"sleep 0.2; iperf3 --client {host} --port {port} --time {Seconds} --json";
+    private static string Stream(string host, int port) =>
+        $"sleep 0.2; iperf3 --client {host} --port {port} --time {Seconds} --json";
 
     private static string Calls(string host, int port) => $"ab -q -n {Connections} -c 4 http://{host}:{port}/";
 
@@ -97,9 +111,11 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
             ? Number(output, @"^Requests per second: +([\d.]+)")
             : throw new InvalidOperationException(output);
 
-    private Task<string> OnAsync(int host, string script) => ProgramsContest.ShellAsync(flock.Lab, host, script, cancellationToken);
+    private Task<string> OnAsync(int host, string script) =>
+        ProgramsContest.ShellAsync(flock.Lab, host, script, cancellationToken);
 
-    private Task<string> InsideAsync(string script) => crux.CruxAsync(["exec", "source1", "--", "sh", "-c", script], cancellationToken);
+    private Task<string> InsideAsync(string script) =>
+        crux.CruxAsync(["exec", "source1", "--", "sh", "-c", script], cancellationToken);
 
     private async Task ApplyAsync(string name, string text)
     {
@@ -112,31 +128,63 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         var far = $"{flock.Nodes[1].Host.Address}";
         await File.WriteAllTextAsync(flock.Lab.Directory.In("page.conf"), Page, cancellationToken);
         await ApplyAsync("speed", List);
-        await OnAsync(1, "iperf3 --server --port 5201 --daemon; nginx -e stderr -p $PWD -c page.conf >/dev/null 2>&1 &");
+        await OnAsync(
+            1,
+            "iperf3 --server --port 5201 --daemon; nginx -e stderr -p $PWD -c page.conf >/dev/null 2>&1 &"
+        );
         await ProgramsContest.StartProxiesAsync(flock, cancellationToken);
-        var bytes = await InTurnsAsync(MegabytesPerSecond, () => InsideAsync(Stream("sink", 5201)), () => OnAsync(0, Stream("127.0.0.1", 9101)));
-        var calls = await InTurnsAsync(CallsPerSecond, () => InsideAsync(Calls("page", 5202)), () => OnAsync(0, Calls("127.0.0.1", 9102)));
-        var published = await InTurnsAsync(MegabytesPerSecond, () => OnAsync(0, Stream(far, 5301)), () => OnAsync(0, Stream(far, 5201)));
-        var publishedCalls = await InTurnsAsync(CallsPerSecond, () => OnAsync(0, Calls(far, 5302)), () => OnAsync(0, Calls(far, 5202)));
+        var bytes = await InTurnsAsync(
+            MegabytesPerSecond,
+            () => InsideAsync(Stream("sink", 5201)),
+            () => OnAsync(0, Stream("127.0.0.1", 9101))
+        );
+        var calls = await InTurnsAsync(
+            CallsPerSecond,
+            () => InsideAsync(Calls("page", 5202)),
+            () => OnAsync(0, Calls("127.0.0.1", 9102))
+        );
+        var published = await InTurnsAsync(
+            MegabytesPerSecond,
+            () => OnAsync(0, Stream(far, 5301)),
+            () => OnAsync(0, Stream(far, 5201))
+        );
+        var publishedCalls = await InTurnsAsync(
+            CallsPerSecond,
+            () => OnAsync(0, Calls(far, 5302)),
+            () => OnAsync(0, Calls(far, 5202))
+        );
         // pasta takes its settings from the default route. It exits if SIGPIPE is ignored, as it is in a child of .NET.
-        const string Pasta = "env --default-signal=PIPE pasta -q --config-net -t 5401:5201 -u none -T none -U none --runas 0 "
+        const string Pasta =
+            "env --default-signal=PIPE pasta -q --config-net -t 5401:5201 -u none -T none -U none --runas 0 "
             + "-- iperf3 --server --port 5201";
         await OnAsync(1, $"ip route add default via {flock.Nodes[0].Host.Address}; {Pasta} >/dev/null 2>&1 & sleep 1");
-        var pasta = await InTurnsAsync(MegabytesPerSecond, () => OnAsync(0, Stream(far, 5301)), () => OnAsync(0, Stream(far, 5401)));
+        var pasta = await InTurnsAsync(
+            MegabytesPerSecond,
+            () => OnAsync(0, Stream(far, 5301)),
+            () => OnAsync(0, Stream(far, 5401))
+        );
         await crux.CruxAsync(["delete", "speed", "--wait"], cancellationToken);
         return
         [
             AtLeast("throughput between two private instances", bytes, "two nginx proxies", "MB/s", 1.2),
             AtLeast("new connections between them", calls, "two nginx proxies", "a second", 1),
             AtLeast("throughput of a published port", published, "the machine's network", "MB/s", 0.9),
-            Row.OfCount("new connections to it", ProgramsContest.Ratio(publishedCalls, "the machine's network", "a second")),
-            Row.OfCount("its throughput against the other way to connect a namespace", ProgramsContest.Ratio(pasta, "pasta", "MB/s")),
+            Row.OfCount(
+                "new connections to it",
+                ProgramsContest.Ratio(publishedCalls, "the machine's network", "a second")
+            ),
+            Row.OfCount(
+                "its throughput against the other way to connect a namespace",
+                ProgramsContest.Ratio(pasta, "pasta", "MB/s")
+            ),
         ];
     }
 
     private static async Task<(double Ours, double Theirs)> InTurnsAsync(
-        Func<string, double> read, Func<Task<string>> ours, Func<Task<string>> theirs) =>
-        await ProgramsContest.InTurnsAsync(0, 1, async side => read(await (side == 0 ? ours() : theirs())));
+        Func<string, double> read,
+        Func<Task<string>> ours,
+        Func<Task<string>> theirs
+    ) => await ProgramsContest.InTurnsAsync(0, 1, async side => read(await (side == 0 ? ours() : theirs())));
 
     // The machine's other memory does not change meanwhile, and most of a namespace is the kernel's.
     private async Task<Row[]> MeasureMemoryAsync()
@@ -159,10 +207,16 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         return
         [
             new(
-                "memory for each private instance", FormattableString.Invariant($"{more:0.00} MB more: {each[1]:0.00} against {each[0]:0.00}"),
-                "<= 0.5 MB more", more <= 0.5),
+                "memory for each private instance",
+                FormattableString.Invariant($"{more:0.00} MB more: {each[1]:0.00} against {each[0]:0.00}"),
+                "<= 0.5 MB more",
+                more <= 0.5
+            ),
             new("gateways on three nodes with no 'uses' and no private network", $"{gateways}", "0", gateways == 0),
-            Row.OfCount($"the gateway's memory (PSS) with {Sleepers} private instances", FormattableString.Invariant($"{gateway:0} MB")),
+            Row.OfCount(
+                $"the gateway's memory (PSS) with {Sleepers} private instances",
+                FormattableString.Invariant($"{gateway:0} MB")
+            ),
         ];
     }
 
@@ -170,13 +224,20 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
     {
         await Task.Delay(TimeSpan.FromSeconds(Seconds), cancellationToken);
         var text = await File.ReadAllTextAsync("/proc/meminfo", cancellationToken);
-        return ((string[])["AnonPages", "Slab", "KernelStack", "PageTables", "Percpu"]).Sum(name => Number(text, $@"^{name}: +(\d+)")) / 1e3;
+        return ((string[])["AnonPages", "Slab", "KernelStack", "PageTables", "Percpu"]).Sum(name =>
+                Number(text, $@"^{name}: +(\d+)")
+            ) / 1e3;
     }
 
     private List<double> GatewayMemory() =>
-    [
-        .. PlacementContest.ProcessesOn(flock.Lab.Hosts).Select(process => $"/proc/{process.Pid}")
-            .Where(path => File.Exists($"{path}/cmdline") && File.ReadAllText($"{path}/cmdline").Contains("\0gateway\0", StringComparison.Ordinal))
-            .Select(path => Number(File.ReadAllText($"{path}/smaps_rollup"), @"^Pss: +(\d+)") / 1e3),
-    ];
+        [
+            .. PlacementContest
+                .ProcessesOn(flock.Lab.Hosts)
+                .Select(process => $"/proc/{process.Pid}")
+                .Where(path =>
+                    File.Exists($"{path}/cmdline")
+                    && File.ReadAllText($"{path}/cmdline").Contains("\0gateway\0", StringComparison.Ordinal)
+                )
+                .Select(path => Number(File.ReadAllText($"{path}/smaps_rollup"), @"^Pss: +(\d+)") / 1e3),
+        ];
 }

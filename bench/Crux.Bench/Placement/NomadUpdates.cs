@@ -19,13 +19,24 @@ internal sealed class NomadUpdates(NetLab lab, NomadScheduler nomad)
     {
         await nomad.StartAsync(cancellationToken);
         await DeployAsync(0, "exec /bin/sleep 86400", EqualSettings, "successful", cancellationToken);
-        return (await DeployAsync(1, "exec /bin/sleep 86401", EqualSettings, "successful", cancellationToken), await DeployAsync(2, "exit 1", "auto_revert = true", "failed", cancellationToken));
+        return (
+            await DeployAsync(1, "exec /bin/sleep 86401", EqualSettings, "successful", cancellationToken),
+            await DeployAsync(2, "exit 1", "auto_revert = true", "failed", cancellationToken)
+        );
     }
 
-    private async Task<double> DeployAsync(int version, string script, string update, string status, CancellationToken cancellationToken)
+    private async Task<double> DeployAsync(
+        int version,
+        string script,
+        string update,
+        string status,
+        CancellationToken cancellationToken
+    )
     {
         var job = lab.Directory.In("update.nomad");
-        await File.WriteAllTextAsync(job, $$"""
+        await File.WriteAllTextAsync(
+            job,
+            $$"""
             job "idle" {
               spread {
                 attribute = "${node.unique.id}"
@@ -48,17 +59,29 @@ internal sealed class NomadUpdates(NetLab lab, NomadScheduler nomad)
                 }
               }
             }
-            """, cancellationToken);
+            """,
+            cancellationToken
+        );
         var watch = Stopwatch.StartNew();
         if (await nomad.NomadAsync(["job", "run", "-detach", job], cancellationToken) is { ExitCode: not 0 } failed)
             throw new InvalidOperationException(failed.Story);
-        await Eventually.HoldsAsync(PlacementContest.Limit, async () =>
-        {
-            await Task.Delay(LookPeriod, cancellationToken);
-            var listed = (await nomad.NomadAsync(["job", "deployments", "-json", "idle"], cancellationToken)).Out;
-            var hasEnded = JsonElement.Parse(listed).EnumerateArray().Any(it => it.GetProperty("JobVersion").GetInt32() == version && it.GetProperty("Status").ValueEquals(status));
-            return hasEnded || (status == "failed" && watch.Elapsed > RevertLimit) ? null : listed;
-        }, cancellationToken);
+        await Eventually.HoldsAsync(
+            PlacementContest.Limit,
+            async () =>
+            {
+                await Task.Delay(LookPeriod, cancellationToken);
+                var listed = (await nomad.NomadAsync(["job", "deployments", "-json", "idle"], cancellationToken)).Out;
+                var hasEnded = JsonElement
+                    .Parse(listed)
+                    .EnumerateArray()
+                    .Any(it =>
+                        it.GetProperty("JobVersion").GetInt32() == version
+                        && it.GetProperty("Status").ValueEquals(status)
+                    );
+                return hasEnded || (status == "failed" && watch.Elapsed > RevertLimit) ? null : listed;
+            },
+            cancellationToken
+        );
         return watch.Elapsed.TotalSeconds;
     }
 }

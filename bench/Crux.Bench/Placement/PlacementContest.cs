@@ -11,16 +11,24 @@ internal static class PlacementContest
 
     private const string Sleep = "/bin/sleep\0";
 
-    public static Bench Bench { get; } = new(
-        "placement",
-        $"The planner runs alone, on one thread. The last five rows are those of 'bench/run {ChangeCost.Bench.Name}'. {ChangeCost.Bench.Story}",
-        async cancellationToken => [.. PlannerSpeed.Measure(), .. await ChangeCost.Bench.RunAsync(cancellationToken)])
-    {
-        NotKept = ChangeSizes.NotKept,
-    };
+    public static Bench Bench { get; } =
+        new(
+            "placement",
+            $"The planner runs alone, on one thread. The last five rows are those of 'bench/run {ChangeCost.Bench.Name}'. {ChangeCost.Bench.Story}",
+            async cancellationToken =>
+                [.. PlannerSpeed.Measure(), .. await ChangeCost.Bench.RunAsync(cancellationToken)]
+        )
+        {
+            NotKept = ChangeSizes.NotKept,
+        };
 
     public static Row Ratio(string what, double crux, double nomad, string unit, double aim) =>
-        new(what, Invariant($"{crux / nomad:0.000}x Nomad's: {crux:0.00} {unit} against {nomad:0.00} {unit}"), Invariant($"<= {aim}x"), crux / nomad <= aim);
+        new(
+            what,
+            Invariant($"{crux / nomad:0.000}x Nomad's: {crux:0.00} {unit} against {nomad:0.00} {unit}"),
+            Invariant($"<= {aim}x"),
+            crux / nomad <= aim
+        );
 
     /// <summary>The processes in the hosts' network namespaces, less the shells that hold those open.</summary>
     public static List<(int Pid, bool IsSleep)> ProcessesOn(IReadOnlyList<LabHost> hosts)
@@ -31,7 +39,11 @@ internal static class PlacementContest
         {
             try
             {
-                if (int.TryParse(Path.GetFileName(path), out var pid) && spaces.Contains(NetworkOf(pid)) && hosts.All(host => host.SpacePid != pid))
+                if (
+                    int.TryParse(Path.GetFileName(path), out var pid)
+                    && spaces.Contains(NetworkOf(pid))
+                    && hosts.All(host => host.SpacePid != pid)
+                )
                     found.Add((pid, File.ReadAllText($"{path}/cmdline").StartsWith(Sleep, StringComparison.Ordinal)));
             }
             catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)

@@ -6,7 +6,8 @@ namespace Crux.Bench.Placement;
 /// <summary>Counts the requests through <c>uses</c> that fail while daemons restart and a plain HTTP server is rolled out.</summary>
 internal static class RequestsUnderChange
 {
-    private const int Restarts = 20, Rollouts = 20;
+    private const int Restarts = 20,
+        Rollouts = 20;
 
     private const string Server = """
         import http.server, time
@@ -47,14 +48,20 @@ internal static class RequestsUnderChange
             node.Start();
             await flock.WhenWholeAsync(flock.Nodes, PlacementContest.Limit, cancellationToken);
             await Eventually.HoldsAsync(
-                PlacementContest.Limit, async () => await IsRegisteredAsync() ? null : "web1 does not serve.", cancellationToken);
+                PlacementContest.Limit,
+                async () => await IsRegisteredAsync() ? null : "web1 does not serve.",
+                cancellationToken
+            );
         }
         for (var round = 1; round <= Rollouts; round++)
             await ApplyAsync(round);
         var lines = (await crux.CruxAsync(["logs", "load1", "--tail", "1000000", "--json"], cancellationToken))
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line).GetProperty("text").GetString()).ToList();
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonElement.Parse(line).GetProperty("text").GetString())
+            .ToList();
         var failed = lines.FindAll(line => line != "whole");
-        var what = $"failed requests of 200 ms through 'uses', in {Restarts} restarts of the daemons and {Rollouts} rollouts";
+        var what =
+            $"failed requests of 200 ms through 'uses', in {Restarts} restarts of the daemons and {Rollouts} rollouts";
         var example = failed is [var first, ..] ? $": {first}" : "";
         return new(what, $"{failed.Count} of {lines.Count:N0}{example}", "0", failed.Count == 0 && lines.Count > 0);
 

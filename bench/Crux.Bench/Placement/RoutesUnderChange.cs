@@ -32,32 +32,70 @@ internal sealed class RoutesUnderChange(LabFlock flock, CruxScheduler crux, Canc
         for (var round = 0; round < ProgramsContest.Rounds; round++)
         {
             var (host, port) = ($"new{round}.internal", 5300 + round);
-            var watching = ProgramsContest.ShellAsync(flock.Lab, 1, $"python3 watch.py {host} {port}", cancellationToken);
-            await ApplyAsync($"new{round}", "where name == \"node3\"", "new", $"port http = {port}\n route \"http://{host}\" to http");
+            var watching = ProgramsContest.ShellAsync(
+                flock.Lab,
+                1,
+                $"python3 watch.py {host} {port}",
+                cancellationToken
+            );
+            await ApplyAsync(
+                $"new{round}",
+                "where name == \"node3\"",
+                "new",
+                $"port http = {port}\n route \"http://{host}\" to http"
+            );
             seconds.Add(IngressContest.Number(await watching, @"^([\d.]+)"));
         }
-        var text = FormattableString.Invariant($"{seconds.Max():0.00} s at worst, {ProgramsContest.Median(seconds):0.00} s in the median");
-        return new("a new route serves on three nodes, after its program first answers", text, "<= 1 s", seconds.Max() <= 1);
+        var text = FormattableString.Invariant(
+            $"{seconds.Max():0.00} s at worst, {ProgramsContest.Median(seconds):0.00} s in the median"
+        );
+        return new(
+            "a new route serves on three nodes, after its program first answers",
+            text,
+            "<= 1 s",
+            seconds.Max() <= 1
+        );
     }
 
     public async Task<Row> CountFailuresAsync()
     {
-        await File.WriteAllTextAsync(flock.Lab.Directory.In("pause.lua"), "wrk.method, wrk.body = 'POST', 'x'\nfunction delay() return 20 end", cancellationToken);
+        await File.WriteAllTextAsync(
+            flock.Lab.Directory.In("pause.lua"),
+            "wrk.method, wrk.body = 'POST', 'x'\nfunction delay() return 20 end",
+            cancellationToken
+        );
         await RollOutAsync(0);
         const string Url = "https://h0.shop.internal/roll";
-        await ProgramsContest.ShellAsync(flock.Lab, 1, $"until curl -sk --noproxy '*' {Url} | grep v0; do sleep 0.1; done", cancellationToken);
-        var load = flock.Nodes[1].Host.Start("wrk", "wrk", ["-t1", "-c8", "-d1h", "--timeout", "30s", "-s", flock.Lab.Directory.In("pause.lua"), Url]);
+        await ProgramsContest.ShellAsync(
+            flock.Lab,
+            1,
+            $"until curl -sk --noproxy '*' {Url} | grep v0; do sleep 0.1; done",
+            cancellationToken
+        );
+        var load = flock
+            .Nodes[1]
+            .Host.Start(
+                "wrk",
+                "wrk",
+                ["-t1", "-c8", "-d1h", "--timeout", "30s", "-s", flock.Lab.Directory.In("pause.lua"), Url]
+            );
         for (var round = 1; round <= Rollouts; round++)
             await RollOutAsync(round);
         load.Signal(LabSignal.Interrupt);
         await load.WaitForExitAsync(PlacementContest.Limit, cancellationToken);
         var (failed, all) = (IngressContest.Failures(load.Out), IngressContest.Number(load.Out, @"(\d+) requests in"));
-        var what = $"failed POST requests in {Rollouts} rollouts of Python's HTTP server, which dies on SIGTERM, on another node";
+        var what =
+            $"failed POST requests in {Rollouts} rollouts of Python's HTTP server, which dies on SIGTERM, on another node";
         return new(what, $"{failed:N0} of {all:N0}", "0", failed == 0 && all > 0);
     }
 
     private Task RollOutAsync(int version) =>
-        ApplyAsync("roll1", "where name == \"node3\"", $"v{version}", "port http\n route \"h0.shop.internal/roll\" to http");
+        ApplyAsync(
+            "roll1",
+            "where name == \"node3\"",
+            $"v{version}",
+            "port http\n route \"h0.shop.internal/roll\" to http"
+        );
 
     private async Task ApplyAsync(string name, string where, string word, string lines)
     {

@@ -11,7 +11,9 @@ namespace Crux.Bench.Stores;
 /// </remarks>
 internal static class CrashRounds
 {
-    private const int Rounds = 20, Writers = 8, WritesPerRound = 100;
+    private const int Rounds = 20,
+        Writers = 8,
+        WritesPerRound = 100;
     private const string DiskCalls = "pwrite64,fsync,fdatasync";
 
     public static async Task<Row> RunAsync(KeeperCluster cluster, CancellationToken cancellationToken)
@@ -21,16 +23,37 @@ internal static class CrashRounds
         {
             var leader = await cluster.WhenLedAsync(cancellationToken);
             var followers = Enumerable.Range(0, StoreCluster.Size).Where(member => member != leader).ToList();
-            var tracers = followers.ConvertAll(member => cluster.Flock.Lab.Start(
-                $"strace-{round}-{member}", "strace", "-f", "-p", $"{cluster.Processes[member].Pid}", "-e", $"trace={DiskCalls}", "-e", $"inject={DiskCalls}:delay_enter=20000"));
+            var tracers = followers.ConvertAll(member =>
+                cluster.Flock.Lab.Start(
+                    $"strace-{round}-{member}",
+                    "strace",
+                    "-f",
+                    "-p",
+                    $"{cluster.Processes[member].Pid}",
+                    "-e",
+                    $"trace={DiskCalls}",
+                    "-e",
+                    $"inject={DiskCalls}:delay_enter=20000"
+                )
+            );
             Task WhenTracedAsync(string text) =>
-                Eventually.HoldsAsync(StoreCluster.Limit, () => tracers.Find(it => !it.Error.Contains(text, StringComparison.Ordinal))?.Story, cancellationToken);
+                Eventually.HoldsAsync(
+                    StoreCluster.Limit,
+                    () => tracers.Find(it => !it.Error.Contains(text, StringComparison.Ordinal))?.Story,
+                    cancellationToken
+                );
 
             await WhenTracedAsync("attached");
             var goal = acknowledged.Count + WritesPerRound;
-            var writing = Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => WriteAsync(leader, $"crash/{round}/{writer}")));
+            var writing = Task.WhenAll(
+                Enumerable.Range(0, Writers).Select(writer => WriteAsync(leader, $"crash/{round}/{writer}"))
+            );
             await WhenTracedAsync("DELAYED");
-            await Eventually.HoldsAsync(StoreCluster.Limit, () => acknowledged.Count >= goal ? null : "The writes have stopped.", cancellationToken);
+            await Eventually.HoldsAsync(
+                StoreCluster.Limit,
+                () => acknowledged.Count >= goal ? null : "The writes have stopped.",
+                cancellationToken
+            );
             await cluster.KillAsync([.. followers, leader], cancellationToken);
             await writing;
             followers.ForEach(cluster.Start);
@@ -38,7 +61,12 @@ internal static class CrashRounds
             cluster.Start(leader);
             Console.WriteLine($"    round {round + 1}: {lost.Count} of {acknowledged.Count} lost");
         }
-        return new Row($"acknowledged writes lost in {Rounds} rounds of kill -9 on all keepers", $"{lost.Count} of {acknowledged.Count}", "0", lost.Count == 0);
+        return new Row(
+            $"acknowledged writes lost in {Rounds} rounds of kill -9 on all keepers",
+            $"{lost.Count} of {acknowledged.Count}",
+            "0",
+            lost.Count == 0
+        );
 
         async Task WriteAsync(int member, string prefix)
         {
@@ -46,7 +74,11 @@ internal static class CrashRounds
             {
                 for (var number = 0; ; number++)
                 {
-                    await cluster.PutAsync(member, $"{prefix}/{number}", new CallOptions(cancellationToken: cancellationToken));
+                    await cluster.PutAsync(
+                        member,
+                        $"{prefix}/{number}",
+                        new CallOptions(cancellationToken: cancellationToken)
+                    );
                     acknowledged.Add($"{prefix}/{number}");
                 }
             }

@@ -14,7 +14,18 @@ internal sealed class KeeperCluster(LabFlock flock) : StoreCluster(flock.Nodes.S
     public ManifestAdmin.ManifestAdminClient Manifests => new(Channels[0]);
 
     public override Task PutAsync(int member, string key, CallOptions call) =>
-        new Info.InfoClient(Channels[member]).CommitAsync(new() { Writes = { new Write { Key = key, Value = Value } } }, call).ResponseAsync;
+        new Info.InfoClient(Channels[member])
+            .CommitAsync(
+                new()
+                {
+                    Writes =
+                    {
+                        new Write { Key = key, Value = Value },
+                    },
+                },
+                call
+            )
+            .ResponseAsync;
 
     public async Task<List<string>> ListKeysAsync(int member, string prefix, CancellationToken cancellationToken)
     {
@@ -23,10 +34,14 @@ internal sealed class KeeperCluster(LabFlock flock) : StoreCluster(flock.Nodes.S
             async options =>
             {
                 using var call = new Info.InfoClient(Channels[member]).List(new() { Key = prefix }, options);
-                keys = await call.ResponseStream.ReadAllAsync().SelectMany(part => part.Items.Select(item => item.Key)).ToListAsync(cancellationToken);
+                keys = await call
+                    .ResponseStream.ReadAllAsync()
+                    .SelectMany(part => part.Items.Select(item => item.Key))
+                    .ToListAsync(cancellationToken);
                 return true;
             },
-            cancellationToken);
+            cancellationToken
+        );
         return keys;
     }
 
@@ -34,9 +49,18 @@ internal sealed class KeeperCluster(LabFlock flock) : StoreCluster(flock.Nodes.S
 
     protected override async Task<int?> FindLeaderAsync(CallOptions call)
     {
-        var all = await Task.WhenAll(Channels.Select(channel => new Info.InfoClient(channel).GetStatusAsync(new(), call).ResponseAsync));
-        return all.All(it => it.Problem.Length == 0 && it.Term == all[0].Term && it.Keepers.Count(keeper => keeper is { Behind: 0, Keeper.Learner: false }) == Size)
-            ? flock.Nodes.Index().Single(node => node.Item.Name == all[0].Keepers.Single(it => it.Leads).Keeper.Name).Index
+        var all = await Task.WhenAll(
+            Channels.Select(channel => new Info.InfoClient(channel).GetStatusAsync(new(), call).ResponseAsync)
+        );
+        return all.All(it =>
+            it.Problem.Length == 0
+            && it.Term == all[0].Term
+            && it.Keepers.Count(keeper => keeper is { Behind: 0, Keeper.Learner: false }) == Size
+        )
+            ? flock
+                .Nodes.Index()
+                .Single(node => node.Item.Name == all[0].Keepers.Single(it => it.Leads).Keeper.Name)
+                .Index
             : null;
     }
 }

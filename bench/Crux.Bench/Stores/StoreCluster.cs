@@ -40,37 +40,47 @@ internal abstract class StoreCluster(IEnumerable<string> sockets) : IDisposable
 
     public void Dispose() => Array.ForEach(Channels, channel => channel.Dispose());
 
-    protected static Task RetryAsync(Func<CallOptions, Task<bool>> attempt, CancellationToken cancellationToken) => Eventually.HoldsAsync(
-        Limit,
-        async () =>
-        {
-            try
+    protected static Task RetryAsync(Func<CallOptions, Task<bool>> attempt, CancellationToken cancellationToken) =>
+        Eventually.HoldsAsync(
+            Limit,
+            async () =>
             {
-                return await attempt(new CallOptions(deadline: DateTime.UtcNow + Limit, cancellationToken: cancellationToken)) ? null : "The members don't agree.";
-            }
-            catch (RpcException problem)
-            {
-                return problem.Message;
-            }
-        },
-        cancellationToken);
+                try
+                {
+                    return await attempt(
+                        new CallOptions(deadline: DateTime.UtcNow + Limit, cancellationToken: cancellationToken)
+                    )
+                        ? null
+                        : "The members don't agree.";
+                }
+                catch (RpcException problem)
+                {
+                    return problem.Message;
+                }
+            },
+            cancellationToken
+        );
 
     protected abstract LabProcess Launch(int member);
 
     protected abstract Task<int?> FindLeaderAsync(CallOptions call);
 
-    private static GrpcChannel Connect(string path) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-    {
-        DisposeHttpClient = true,
-        HttpHandler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectCallback = async (_, cancellation) =>
+    private static GrpcChannel Connect(string path) =>
+        GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions
             {
-                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
-                return new NetworkStream(socket, ownsSocket: true);
-            },
-        },
-    });
+                DisposeHttpClient = true,
+                HttpHandler = new SocketsHttpHandler
+                {
+                    UseProxy = false,
+                    ConnectCallback = async (_, cancellation) =>
+                    {
+                        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
+                        return new NetworkStream(socket, ownsSocket: true);
+                    },
+                },
+            }
+        );
 }

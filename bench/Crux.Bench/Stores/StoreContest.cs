@@ -8,23 +8,32 @@ namespace Crux.Bench.Stores;
 /// <summary>The keepers beside etcd, one after the other in one run.</summary>
 internal static class StoreContest
 {
-    private const int Callers = 32, Keys = 1000, Kills = 5;
+    private const int Callers = 32,
+        Keys = 1000,
+        Kills = 5;
 
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15), Span = TimeSpan.FromSeconds(8), Rest = TimeSpan.FromSeconds(3), WritePeriod = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15),
+        Span = TimeSpan.FromSeconds(8),
+        Rest = TimeSpan.FromSeconds(3),
+        WritePeriod = TimeSpan.FromMilliseconds(25);
 
-    public static Bench Bench { get; } = new(
-        "store",
-        "Three etcds, then three fulcrums, in three namespaces: default timing, fsync on, TLS between members, clients on Unix sockets. "
-        + "Puts of 200 bytes to the leader, for 8 s after 15 s of warm-up. The leader killed five times, while a follower gets a new write every 25 ms: the median. "
-        + "Then only Crux: 100 processes follow one manifest, and all keepers are killed while the followers' disk calls take 20 ms longer.",
-        token => RunAsync(Kills, token));
+    public static Bench Bench { get; } =
+        new(
+            "store",
+            "Three etcds, then three fulcrums, in three namespaces: default timing, fsync on, TLS between members, clients on Unix sockets. "
+                + "Puts of 200 bytes to the leader, for 8 s after 15 s of warm-up. The leader killed five times, while a follower gets a new write every 25 ms: the median. "
+                + "Then only Crux: 100 processes follow one manifest, and all keepers are killed while the followers' disk calls take 20 ms longer.",
+            token => RunAsync(Kills, token)
+        );
 
     /// <summary>The first two rows alone.</summary>
-    public static Bench PutsOnly { get; } = new(
-        "store-puts",
-        "Three etcds, then three fulcrums, in three namespaces: default timing, fsync on, TLS between members, clients on Unix sockets. "
-        + "Puts of 200 bytes to the leader, for 8 s after 15 s of warm-up.",
-        token => RunAsync(kills: 0, token));
+    public static Bench PutsOnly { get; } =
+        new(
+            "store-puts",
+            "Three etcds, then three fulcrums, in three namespaces: default timing, fsync on, TLS between members, clients on Unix sockets. "
+                + "Puts of 200 bytes to the leader, for 8 s after 15 s of warm-up.",
+            token => RunAsync(kills: 0, token)
+        );
 
     private static async Task<IReadOnlyList<Row>> RunAsync(int kills, CancellationToken cancellationToken)
     {
@@ -40,7 +49,16 @@ internal static class StoreContest
         using var keepers = new KeeperCluster(flock);
         members.ForEach(keepers.Start);
         await flock.WhenWholeAsync(flock.Nodes, StoreCluster.Limit, cancellationToken);
-        await LabOrders.GiveAsync(flock.Nodes[0], cancellationToken, "flock", "seal", "--expect", $"{StoreCluster.Size}", "--operator-key", keepers.KeyPath);
+        await LabOrders.GiveAsync(
+            flock.Nodes[0],
+            cancellationToken,
+            "flock",
+            "seal",
+            "--expect",
+            $"{StoreCluster.Size}",
+            "--operator-key",
+            keepers.KeyPath
+        );
         var crux = await MeasureAsync(keepers, kills, cancellationToken);
         Row[] rates =
         [
@@ -53,36 +71,68 @@ internal static class StoreContest
         return
         [
             .. rates,
-            new("leader killed, until the next acknowledged write", Invariant($"{failover:0.00}x: Crux {crux.FailoverSeconds:0.00} s, etcd {etcd.FailoverSeconds:0.00} s"), "<= 0.7x", failover <= 0.7),
+            new(
+                "leader killed, until the next acknowledged write",
+                Invariant($"{failover:0.00}x: Crux {crux.FailoverSeconds:0.00} s, etcd {etcd.FailoverSeconds:0.00} s"),
+                "<= 0.7x",
+                failover <= 0.7
+            ),
             await ManifestWatchers.RunAsync(keepers, cancellationToken),
             await CrashRounds.RunAsync(keepers, cancellationToken),
         ];
     }
 
     private static Row Rate(string what, double crux, double etcd, double aim) =>
-        new(what, Invariant($"{crux / etcd:0.00}x: Crux {crux:N0}, etcd {etcd:N0}"), Invariant($">= {aim:0.0}x"), crux / etcd >= aim);
+        new(
+            what,
+            Invariant($"{crux / etcd:0.00}x: Crux {crux:N0}, etcd {etcd:N0}"),
+            Invariant($">= {aim:0.0}x"),
+            crux / etcd >= aim
+        );
 
-    private static async Task<Figures> MeasureAsync(StoreCluster cluster, int kills, CancellationToken cancellationToken)
+    private static async Task<Figures> MeasureAsync(
+        StoreCluster cluster,
+        int kills,
+        CancellationToken cancellationToken
+    )
     {
         await PutAsync(cluster, Callers, WarmUp, cancellationToken);
-        var (alone, together) = (await PutAsync(cluster, 1, Span, cancellationToken), await PutAsync(cluster, Callers, Span, cancellationToken));
+        var (alone, together) = (
+            await PutAsync(cluster, 1, Span, cancellationToken),
+            await PutAsync(cluster, Callers, Span, cancellationToken)
+        );
         List<double> seconds = [];
         while (seconds.Count < kills)
             seconds.Add(await FailOverAsync(cluster, cancellationToken));
         Console.WriteLine(Invariant($"    {cluster.GetType().Name}: {alone:N0} and {together:N0} puts a second"));
         if (kills > 0)
-            Console.WriteLine(Invariant($"    failovers of {string.Join(", ", seconds.Select(it => Math.Round(it, 2)))} s"));
+            Console.WriteLine(
+                Invariant($"    failovers of {string.Join(", ", seconds.Select(it => Math.Round(it, 2)))} s")
+            );
         return new Figures(alone, together, seconds.Order().ElementAtOrDefault(kills / 2));
     }
 
-    private static async Task<double> PutAsync(StoreCluster cluster, int callers, TimeSpan span, CancellationToken cancellationToken)
+    private static async Task<double> PutAsync(
+        StoreCluster cluster,
+        int callers,
+        TimeSpan span,
+        CancellationToken cancellationToken
+    )
     {
         var (leader, count, clock) = (await cluster.WhenLedAsync(cancellationToken), 0, Stopwatch.StartNew());
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
-        {
-            while (clock.Elapsed < span)
-                await cluster.PutAsync(leader, $"put/{Interlocked.Increment(ref count) % Keys}", new CallOptions(cancellationToken: cancellationToken));
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, callers)
+                .Select(async _ =>
+                {
+                    while (clock.Elapsed < span)
+                        await cluster.PutAsync(
+                            leader,
+                            $"put/{Interlocked.Increment(ref count) % Keys}",
+                            new CallOptions(cancellationToken: cancellationToken)
+                        );
+                })
+        );
         return count / clock.Elapsed.TotalSeconds;
     }
 
@@ -95,7 +145,11 @@ internal static class StoreContest
         end.CancelAfter(StoreCluster.Limit);
         async Task<double> WriteAsync()
         {
-            await cluster.PutAsync((leader + 1) % StoreCluster.Size, "failover", new CallOptions(cancellationToken: end.Token));
+            await cluster.PutAsync(
+                (leader + 1) % StoreCluster.Size,
+                "failover",
+                new CallOptions(cancellationToken: end.Token)
+            );
             return clock.Elapsed.TotalSeconds;
         }
 

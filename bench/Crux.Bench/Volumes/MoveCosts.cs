@@ -9,7 +9,8 @@ namespace Crux.Bench.Volumes;
 /// <summary>The gap, the time and the memory of a move.</summary>
 internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
 {
-    private const int Runs = 3, FilesPerMebibyte = 8;
+    private const int Runs = 3,
+        FilesPerMebibyte = 8;
 
     // With the file "scatter" in its volume, it changes the same number of bytes in every file instead.
     private const string Server = """
@@ -64,7 +65,8 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         chown -R --reference=. new; find new -type f -exec mv -t files {} +; rmdir new; sync -f .
         """;
 
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(3), Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(3),
+        Limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan SamplePeriod = TimeSpan.FromMilliseconds(100);
 
     private FulcrumHost _home = null!;
@@ -93,11 +95,13 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
 
     private static double Median(IEnumerable<double> values) => values.Order().ElementAt(Runs / 2);
 
-    private static Row Ratio(string what, double own, double other, string against, string unit, double? aim) => new(
-        what,
-        Invariant($"{own / other:0.00}x: {own:0.00} {unit} against {other:0.00} {unit} {against}"),
-        aim is null ? "" : Invariant($"<= {aim}x"),
-        aim is null || own / other <= aim);
+    private static Row Ratio(string what, double own, double other, string against, string unit, double? aim) =>
+        new(
+            what,
+            Invariant($"{own / other:0.00}x: {own:0.00} {unit} against {other:0.00} {unit} {against}"),
+            aim is null ? "" : Invariant($"<= {aim}x"),
+            aim is null || own / other <= aim
+        );
 
     private async Task<IReadOnlyList<Row>> RunAsync(int mebibytes)
     {
@@ -111,7 +115,8 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         await ShellAsync(_home, VolumeOn(_home), Fill, $"{mebibytes - (mebibytes / 10)}");
         var large = await MeasureMemoryAsync();
 
-        List<(double Gap, double Whole)> restarts = [], moves = [];
+        List<(double Gap, double Whole)> restarts = [],
+            moves = [];
         var copies = new List<double>();
         for (var run = 0; run < Runs; run++)
         {
@@ -127,9 +132,30 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         return
         [
             Ratio("the client's gap in a move", Median(moves.Select(it => it.Gap)), restart, "in a restart", "s", 2),
-            Ratio("the whole move", Median(moves.Select(it => it.Whole)), Median(copies), "for rsync and sync, without TLS", "s", 1.3),
-            Ratio($"peak memory of both nodes for {mebibytes * FilesPerMebibyte} files", large, small, "for a tenth", "MiB", 1.5),
-            Ratio("the gap when the 1% is spread over all files, in one run", scattered.Gap, restart, "in a restart", "s", aim: null),
+            Ratio(
+                "the whole move",
+                Median(moves.Select(it => it.Whole)),
+                Median(copies),
+                "for rsync and sync, without TLS",
+                "s",
+                1.3
+            ),
+            Ratio(
+                $"peak memory of both nodes for {mebibytes * FilesPerMebibyte} files",
+                large,
+                small,
+                "for a tenth",
+                "MiB",
+                1.5
+            ),
+            Ratio(
+                "the gap when the 1% is spread over all files, in one run",
+                scattered.Gap,
+                restart,
+                "in a restart",
+                "s",
+                aim: null
+            ),
         ];
     }
 
@@ -143,7 +169,11 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
     private async Task RemoveOldCopyAsync()
     {
         await crux.CruxAsync(["volume", "rm", "store1.0.data", "--node", Other.Name], cancellationToken);
-        await ShellAsync(Other, Other.StateDirectory, """while [ -n "$(ls launcher/volumes/.trash)" ]; do sleep 0.2; done; sync -f .""");
+        await ShellAsync(
+            Other,
+            Other.StateDirectory,
+            """while [ -n "$(ls launcher/volumes/.trash)" ]; do sleep 0.2; done; sync -f ."""
+        );
     }
 
     private async Task<double> MeasureMemoryAsync()
@@ -152,7 +182,10 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         var peak = 0L;
         var move = MoveAsync();
         for (; !move.IsCompleted; await Task.Delay(SamplePeriod, cancellationToken))
-            peak = Math.Max(peak, ProcessFamily.ResidentBytesOf(PlacementContest.ProcessesOn(flock.Lab.Hosts).Select(it => it.Pid)));
+            peak = Math.Max(
+                peak,
+                ProcessFamily.ResidentBytesOf(PlacementContest.ProcessesOn(flock.Lab.Hosts).Select(it => it.Pid))
+            );
         await move;
         await RemoveOldCopyAsync();
         return peak / (double)(1 << 20);
@@ -160,25 +193,44 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
 
     private async Task<(double Gap, double Whole)> TimeAsync(Func<Task> change)
     {
-        var answers = flock.Nodes.Select(node => Path.Combine(VolumeOn(node, "client1.0"), "answers")).Single(File.Exists);
+        var answers = flock
+            .Nodes.Select(node => Path.Combine(VolumeOn(node, "client1.0"), "answers"))
+            .Single(File.Exists);
         await Task.Delay(Rest, cancellationToken);
         var before = Read().Count;
         var watch = Stopwatch.StartNew();
         await change();
         var whole = watch.Elapsed.TotalSeconds;
         var ended = Read().Count;
-        await Eventually.HoldsAsync(Limit, () => Read().Count > ended + 10 ? null : "The client gets no answer.", cancellationToken);
+        await Eventually.HoldsAsync(
+            Limit,
+            () => Read().Count > ended + 10 ? null : "The client gets no answer.",
+            cancellationToken
+        );
         var times = Read()[(before - 1)..];
         return (times.Zip(times.Skip(1), (first, next) => next - first).Max(), whole);
 
-        List<double> Read() => [.. File.ReadAllText(answers).Split('\n')[..^1].Select(line => double.Parse(line, CultureInfo.InvariantCulture))];
+        List<double> Read() =>
+            [
+                .. File.ReadAllText(answers)
+                    .Split('\n')[..^1]
+                    .Select(line => double.Parse(line, CultureInfo.InvariantCulture)),
+            ];
     }
 
     private async Task<double> TimeRsyncAsync()
     {
         var settings = flock.Lab.Directory.In("rsyncd.conf");
-        await File.WriteAllTextAsync(settings, $"[data]\npath = {VolumeOn(_home)}\nuid = 0\ngid = 0\nuse chroot = no\n", cancellationToken);
-        var server = _home.Host.Start("rsyncd", "rsync", ["--daemon", "--no-detach", $"--config={settings}", "--log-file=/dev/null"]);
+        await File.WriteAllTextAsync(
+            settings,
+            $"[data]\npath = {VolumeOn(_home)}\nuid = 0\ngid = 0\nuse chroot = no\n",
+            cancellationToken
+        );
+        var server = _home.Host.Start(
+            "rsyncd",
+            "rsync",
+            ["--daemon", "--no-detach", $"--config={settings}", "--log-file=/dev/null"]
+        );
         var source = $"rsync://{_home.Host.Address}/data/";
         await ShellAsync(Other, Other.StateDirectory, $"until rsync {source} >/dev/null; do sleep 0.1; done");
         var watch = Stopwatch.StartNew();

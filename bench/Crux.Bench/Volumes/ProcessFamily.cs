@@ -5,7 +5,8 @@ namespace Crux.Bench.Volumes;
 /// <summary>Measures processes together with their descendants, which may be in other namespaces.</summary>
 internal static class ProcessFamily
 {
-    private const int ParentField = 1, PagesField = 21;
+    private const int ParentField = 1,
+        PagesField = 21;
 
     public static long ResidentBytesOf(IEnumerable<int> ancestors)
     {
@@ -24,8 +25,11 @@ internal static class ProcessFamily
                 return null;
             var line = File.ReadAllText($"{folder}/stat");
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
-            return new(pid, int.Parse(fields[ParentField], CultureInfo.InvariantCulture),
-                long.Parse(fields[PagesField], CultureInfo.InvariantCulture));
+            return new(
+                pid,
+                int.Parse(fields[ParentField], CultureInfo.InvariantCulture),
+                long.Parse(fields[PagesField], CultureInfo.InvariantCulture)
+            );
         }
         catch (IOException)
         {

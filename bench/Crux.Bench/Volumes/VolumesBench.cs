@@ -8,16 +8,24 @@ internal static class VolumesBench
     private const string SizeVariable = "CRUX_VOLUME_MIB";
     private const int FullMebibytes = 2_048;
 
-    private static readonly int Mebibytes =
-        int.TryParse(Environment.GetEnvironmentVariable(SizeVariable), CultureInfo.InvariantCulture, out var size) ? size : FullMebibytes;
+    private static readonly int Mebibytes = int.TryParse(
+        Environment.GetEnvironmentVariable(SizeVariable),
+        CultureInfo.InvariantCulture,
+        out var size
+    )
+        ? size
+        : FullMebibytes;
 
-    public static Bench Bench { get; } = new(
-        "volumes",
-        $"Two nodes on one disk run a server whose volume has {Mebibytes} MiB in files of 128 KiB. It rewrites 1% of them every second, "
-        + "and a client connects through 'uses' every 10 ms. The server is restarted three times and moved three times; medians count. "
-        + "Then an idle volume of that size gets two snapshots in a directory, and two wiped nodes restore the site from there.",
-        async token => [.. await MoveCosts.MeasureAsync(Mebibytes, token), .. await BackupCosts.MeasureAsync(Mebibytes, token)])
-    {
-        NotKept = Mebibytes == FullMebibytes ? null : $"Not kept, because {SizeVariable} is set.",
-    };
+    public static Bench Bench { get; } =
+        new(
+            "volumes",
+            $"Two nodes on one disk run a server whose volume has {Mebibytes} MiB in files of 128 KiB. It rewrites 1% of them every second, "
+                + "and a client connects through 'uses' every 10 ms. The server is restarted three times and moved three times; medians count. "
+                + "Then an idle volume of that size gets two snapshots in a directory, and two wiped nodes restore the site from there.",
+            async token =>
+                [.. await MoveCosts.MeasureAsync(Mebibytes, token), .. await BackupCosts.MeasureAsync(Mebibytes, token)]
+        )
+        {
+            NotKept = Mebibytes == FullMebibytes ? null : $"Not kept, because {SizeVariable} is set.",
+        };
 }

@@ -10,16 +10,24 @@ public static class Plugin
 
     /// <summary>Serves, and sends a heartbeat every second until it is asked to quit.</summary>
     [CruxService(Instance)]
-    public static Task RunAsync(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) => ServeAsync(Instance, alive, network, quit);
+    public static Task RunAsync(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+        ServeAsync(Instance, alive, network, quit);
 
-    internal static async Task ServeAsync(string instance, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network, CancellationToken quit)
+    internal static async Task ServeAsync(
+        string instance,
+        ChannelWriter<Heartbeat[]> alive,
+        IServiceNetwork network,
+        CancellationToken quit
+    )
     {
         await using var point = await network.ServeAsync(new GalumphService(instance), quit);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         try
         {
-            do
-                await alive.WriteAsync([new Heartbeat { Instance = InstanceName.Parse(instance), Address = point.Address }], quit);
+            do await alive.WriteAsync(
+                [new Heartbeat { Instance = InstanceName.Parse(instance), Address = point.Address }],
+                quit
+            );
             while (await timer.WaitForNextTickAsync(quit));
         }
         catch (OperationCanceledException) when (quit.IsCancellationRequested)

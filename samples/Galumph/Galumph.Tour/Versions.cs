@@ -8,9 +8,11 @@ public static class Versions
 {
     /// <summary>The version that the tour starts with.</summary>
     [CruxService("galumph2_3")]
-    public static Task Run3Async(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) => Plugin.ServeAsync("galumph2_3", alive, network, quit);
+    public static Task Run3Async(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+        Plugin.ServeAsync("galumph2_3", alive, network, quit);
 
     /// <summary>The version that it updates to.</summary>
     [CruxService("galumph2_4")]
-    public static Task Run4Async(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) => Plugin.ServeAsync("galumph2_4", alive, network, quit);
+    public static Task Run4Async(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+        Plugin.ServeAsync("galumph2_4", alive, network, quit);
 }

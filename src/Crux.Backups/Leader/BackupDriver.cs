@@ -74,13 +74,24 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (Catalog is not { } catalog || _records is not var (record, parts, flock))
             return null;
         var target = record is null ? null : targets.Check(record.Document);
-        var state = new BackupState { NowUnixMs = NowMs, Target = target, Flock = flock };
+        var state = new BackupState
+        {
+            NowUnixMs = NowMs,
+            Target = target,
+            Flock = flock,
+        };
         state.IsUnclaimed = target is not null && !ClaimRules.MayWrite(record!, flock);
-        var subjects = SiteSubjects.Of(catalog, target).FindAll(subject => Operations.BackupScopes.Matches(query, subject.Name));
+        var subjects = SiteSubjects
+            .Of(catalog, target)
+            .FindAll(subject => Operations.BackupScopes.Matches(query, subject.Name));
         var listed = new List<PartState>();
         foreach (var subject in subjects)
         {
-            var part = StateRules.Describe(subject, target is null ? null : parts.GetValueOrDefault(subject.Name), state.NowUnixMs);
+            var part = StateRules.Describe(
+                subject,
+                target is null ? null : parts.GetValueOrDefault(subject.Name),
+                state.NowUnixMs
+            );
             part.NodeIsAway = subject.Volumes.Count > 0 && JobCalls.FindLive(node, subject.NodeId) is null;
             part.Running = _gate.Contains(subject.Name);
             state.Parts.Add(part);
@@ -91,15 +102,32 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             state.Troubles.Add(StateRules.Trouble("backup-unclaimed", ClaimRules.Unclaimed, ClaimRules.Advice));
         else
             state.Troubles.AddRange(StateRules.TroublesOf(listed, target is not null, state.NowUnixMs));
-        state.Unprotected.AddRange(MountRules.ListUnprotected(catalog).Where(it => Operations.BackupScopes.Matches(query, it.Service)));
+        state.Unprotected.AddRange(
+            MountRules.ListUnprotected(catalog).Where(it => Operations.BackupScopes.Matches(query, it.Service))
+        );
         if (StateRules.TroubleOf(state.Unprotected, target is not null) is { } unprotected)
             state.Troubles.Add(unprotected);
         if (target is null || query.Horde.Length > 0)
             return state;
         state.VerifiedUnixMs = parts.GetValueOrDefault(BackupKeys.Verify)?.SuccessUnixMs ?? 0;
-        Add("backup-damaged", "The last verification of the backups failed.", ProblemOf(BackupKeys.Verify), "Run 'crux backup verify' again.");
-        Add("backup-cleanup", "Old snapshots could not be deleted.", ProblemOf(BackupKeys.Cleanup), "That is tried again within half an hour.");
-        Add("backup-inside", "The backups may be lost together with the flock.", record!.Doubt, "Prefer a bucket at another site.");
+        Add(
+            "backup-damaged",
+            "The last verification of the backups failed.",
+            ProblemOf(BackupKeys.Verify),
+            "Run 'crux backup verify' again."
+        );
+        Add(
+            "backup-cleanup",
+            "Old snapshots could not be deleted.",
+            ProblemOf(BackupKeys.Cleanup),
+            "That is tried again within half an hour."
+        );
+        Add(
+            "backup-inside",
+            "The backups may be lost together with the flock.",
+            record!.Doubt,
+            "Prefer a bucket at another site."
+        );
         return state;
 
         string ProblemOf(string part) => parts.GetValueOrDefault(part)?.Problem ?? "";
@@ -112,29 +140,51 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
     }
 
     /// <param name="cause">If it is a snapshot.</param>
-    public async Task<JobNews> RunAsync(BackupJob job, SnapshotCause cause, Action<JobNews> tell, CancellationToken cancellationToken)
+    public async Task<JobNews> RunAsync(
+        BackupJob job,
+        SnapshotCause cause,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         await _proctor.GetDriverAsync(cancellationToken);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _term.Token);
         var (token, repository) = (end.Token, new RepositoryJobs(node, targets, _parts, _locks, Nodes, tell));
         var owner = Volumes.RestoreOrders.Read(job.Restore.Memory)?.Owner ?? "";
-        var name = job.HasSnapshot ? job.Snapshot : job.HasRestore ? owner : job.HasVerify ? BackupKeys.Verify : JobGate.Everything;
+        var name =
+            job.HasSnapshot ? job.Snapshot
+            : job.HasRestore ? owner
+            : job.HasVerify ? BackupKeys.Verify
+            : JobGate.Everything;
         return await _gate.RunAsync(
             name,
             tell,
-            () => job.KindCase switch
-            {
-                BackupJob.KindOneofCase.Snapshot =>
-                    new SnapshotJob(node, targets, _parts, _locks, Nodes, tell).RunAsync(job.Snapshot, cause, token),
-                BackupJob.KindOneofCase.Restore => new RestoreJob(node, targets, _parts, Nodes, tell).RunAsync(job, token),
-                BackupJob.KindOneofCase.SetTarget => repository.SetTargetAsync(job.SetTarget, token),
-                BackupJob.KindOneofCase.ClaimTarget => repository.ClaimTargetAsync(token),
-                BackupJob.KindOneofCase.RemoveTarget => repository.RemoveTargetAsync(token),
-                BackupJob.KindOneofCase.Verify => repository.VerifyAsync(token),
-                BackupJob.KindOneofCase.Forget => repository.ForgetAsync(job.Forget, token),
-                _ => throw new BackupException("The leader does not know that command. Compare 'crux --version' with 'fulcrum --version'."),
-            },
-            token);
+            () =>
+                job.KindCase switch
+                {
+                    BackupJob.KindOneofCase.Snapshot => new SnapshotJob(
+                        node,
+                        targets,
+                        _parts,
+                        _locks,
+                        Nodes,
+                        tell
+                    ).RunAsync(job.Snapshot, cause, token),
+                    BackupJob.KindOneofCase.Restore => new RestoreJob(node, targets, _parts, Nodes, tell).RunAsync(
+                        job,
+                        token
+                    ),
+                    BackupJob.KindOneofCase.SetTarget => repository.SetTargetAsync(job.SetTarget, token),
+                    BackupJob.KindOneofCase.ClaimTarget => repository.ClaimTargetAsync(token),
+                    BackupJob.KindOneofCase.RemoveTarget => repository.RemoveTargetAsync(token),
+                    BackupJob.KindOneofCase.Verify => repository.VerifyAsync(token),
+                    BackupJob.KindOneofCase.Forget => repository.ForgetAsync(job.Forget, token),
+                    _ => throw new BackupException(
+                        "The leader does not know that command. Compare 'crux --version' with 'fulcrum --version'."
+                    ),
+                },
+            token
+        );
     }
 
     public void Dispose()
@@ -158,13 +208,24 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (record is null || !ClaimRules.MayWrite(record, flock))
             return;
         // A restored site may be incomplete. It leaves the repository alone until its hold is released.
-        if (targets.Check(record.Document) is not { } target || catalog.Intent.StoreHold is not null
-            || _proctor.FindDriver()?.Deans.Snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
+        if (
+            targets.Check(record.Document) is not { } target
+            || catalog.Intent.StoreHold is not null
+            || _proctor.FindDriver()?.Deans.Snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting
+        )
             return;
 
         var subjects = SiteSubjects.Of(catalog, target);
-        var gone = parts.Keys.Except([BackupKeys.Verify, BackupKeys.Cleanup, .. subjects.Select(subject => subject.Name)]);
-        foreach (var name in gone.Where(name => !_gate.Contains(name) && parts[name].AttemptUnixMs < NowMs - ScheduleRules.RetryMs))
+        var gone = parts.Keys.Except([
+            BackupKeys.Verify,
+            BackupKeys.Cleanup,
+            .. subjects.Select(subject => subject.Name),
+        ]);
+        foreach (
+            var name in gone.Where(name =>
+                !_gate.Contains(name) && parts[name].AttemptUnixMs < NowMs - ScheduleRules.RetryMs
+            )
+        )
         {
             _started.Remove(name);
             await _parts.RemoveAsync(name, stopping);
@@ -187,9 +248,12 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
 
     private bool TryStartCleanup(List<Subject> subjects, Dictionary<string, PartRecord> parts)
     {
-        var isWaiting = parts.GetValueOrDefault(BackupKeys.Cleanup) is { Problem.Length: > 0 } last
+        var isWaiting =
+            parts.GetValueOrDefault(BackupKeys.Cleanup) is { Problem.Length: > 0 } last
             && NowMs < last.AttemptUnixMs + ScheduleRules.RetryMs
-            && !parts.Values.Any(part => part is { NeedsCleanup: true, Problem: "" } && part.AttemptUnixMs > last.AttemptUnixMs);
+            && !parts.Values.Any(part =>
+                part is { NeedsCleanup: true, Problem: "" } && part.AttemptUnixMs > last.AttemptUnixMs
+            );
         // After damage was found, an older snapshot may be the only whole one.
         var isDamaged = parts.GetValueOrDefault(BackupKeys.Verify) is { Problem.Length: > 0 };
         if (!_gate.IsIdle || isWaiting || isDamaged || !subjects.Exists(subject => parts[subject.Name].NeedsCleanup))
@@ -200,20 +264,37 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         return true;
     }
 
-    private void StartDue(List<Subject> subjects, Dictionary<string, PartRecord> parts, Dictionary<string, NodeId> running, ulong digest)
+    private void StartDue(
+        List<Subject> subjects,
+        Dictionary<string, PartRecord> parts,
+        Dictionary<string, NodeId> running,
+        ulong digest
+    )
     {
-        foreach (var subject in subjects.OrderBy(it => it.Name == BackupKeys.Site).ThenBy(it => parts[it.Name].AttemptUnixMs))
+        foreach (
+            var subject in subjects.OrderBy(it => it.Name == BackupKeys.Site).ThenBy(it => parts[it.Name].AttemptUnixMs)
+        )
         {
             var record = parts[subject.Name];
             // If the result of the last start could not be stored, as in a full store, it counts as a failure.
             if (_started.TryGetValue(subject.Name, out var started) && started.UnixMs > record.AttemptUnixMs)
                 record = new(record) { AttemptUnixMs = started.UnixMs, Problem = "not recorded" };
-            var isBlocked = running.Count >= MaxScheduled || running.ContainsValue(subject.NodeId)
-                || _gate.Contains(subject.Name) || _gate.Contains(JobGate.Everything);
-            if (subject.Name == BackupKeys.Site && running.Count > 0 && ScheduleRules.WaitsForVolumes(subject.Settings, record, NowMs))
+            var isBlocked =
+                running.Count >= MaxScheduled
+                || running.ContainsValue(subject.NodeId)
+                || _gate.Contains(subject.Name)
+                || _gate.Contains(JobGate.Everything);
+            if (
+                subject.Name == BackupKeys.Site
+                && running.Count > 0
+                && ScheduleRules.WaitsForVolumes(subject.Settings, record, NowMs)
+            )
                 continue;
             var isDue = ScheduleRules.ShouldStart(subject.Settings, record, NowMs);
-            if (isBlocked || !(isDue || (subject.Name == BackupKeys.Site && ScheduleRules.NeedsExtra(record, digest, NowMs))))
+            if (
+                isBlocked
+                || !(isDue || (subject.Name == BackupKeys.Site && ScheduleRules.NeedsExtra(record, digest, NowMs)))
+            )
                 continue;
             running[subject.Name] = subject.NodeId;
             _started[subject.Name] = (subject.NodeId, NowMs);

@@ -27,7 +27,12 @@ internal sealed class JobGate
     }
 
     /// <summary>If nothing is in its way, the job counts as running before this method first returns.</summary>
-    public async Task<T> RunAsync<T>(string name, Action<JobNews> tell, Func<Task<T>> job, CancellationToken cancellationToken)
+    public async Task<T> RunAsync<T>(
+        string name,
+        Action<JobNews> tell,
+        Func<Task<T>> job,
+        CancellationToken cancellationToken
+    )
     {
         var own = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         while (TryEnter(name, own) is { } other)
@@ -52,7 +57,9 @@ internal sealed class JobGate
     {
         lock (_running)
         {
-            var other = _running.FirstOrDefault(it => name == Everything || it.Key == Everything || it.Key == name).Value;
+            var other = _running
+                .FirstOrDefault(it => name == Everything || it.Key == Everything || it.Key == name)
+                .Value;
             if (other is null)
                 _running[name] = own;
             return other?.Task;

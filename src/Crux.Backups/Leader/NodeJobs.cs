@@ -27,7 +27,12 @@ internal sealed class NodeJobs(NodeContext node)
 
     /// <summary>The result has a snapshot.</summary>
     public async Task<JobNews> RunAsync(
-        RepositorySession session, Member member, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
+        RepositorySession session,
+        Member member,
+        VolumeJob job,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupPeers.BackupPeersClient(node.Peers.Connect(member));
         var request = new VolumeJob(job) { Token = session.Server.Token, Password = session.Password };
@@ -35,13 +40,18 @@ internal sealed class NodeJobs(NodeContext node)
         _servers[(member.Id, request.Token)] = session.Server.Address;
         try
         {
-            await session.WatchAsync(token => Loops.UntilFirstEndsAsync(token, FollowAsync, WatchMemberAsync), cancellationToken);
+            await session.WatchAsync(
+                token => Loops.UntilFirstEndsAsync(token, FollowAsync, WatchMemberAsync),
+                cancellationToken
+            );
         }
         finally
         {
             _servers.TryRemove((member.Id, request.Token), out _);
         }
-        return result.Snapshot is null ? throw new BackupException($"{member.Name} ended the work without a result.") : result;
+        return result.Snapshot is null
+            ? throw new BackupException($"{member.Name} ended the work without a result.")
+            : result;
 
         async Task FollowAsync(CancellationToken token) =>
             result = await JobCalls.FollowAsync(client.RunOnVolumes(request, cancellationToken: token), tell, token);
@@ -52,17 +62,23 @@ internal sealed class NodeJobs(NodeContext node)
             {
                 await node.View.WhenAsync(_ => JobCalls.FindLive(node, member.Id) is null, token);
                 await Task.Delay(AwayLimit, node.Clock.Time, token);
-            }
-            while (JobCalls.FindLive(node, member.Id) is not null);
+            } while (JobCalls.FindLive(node, member.Id) is not null);
             throw new BackupException($"The node {member.Name} has gone away.");
         }
     }
 
     /// <summary>Connects a member's restic to the server of its job.</summary>
     public async Task ServeTunnelAsync(
-        NodeId caller, IAsyncStreamReader<TunnelPart> from, IAsyncStreamWriter<TunnelPart> to, CancellationToken cancellationToken)
+        NodeId caller,
+        IAsyncStreamReader<TunnelPart> from,
+        IAsyncStreamWriter<TunnelPart> to,
+        CancellationToken cancellationToken
+    )
     {
-        if (!await from.MoveNext(cancellationToken) || !_servers.TryGetValue((caller, from.Current.Token), out var address))
+        if (
+            !await from.MoveNext(cancellationToken)
+            || !_servers.TryGetValue((caller, from.Current.Token), out var address)
+        )
             throw new BackupException("The leader has given this node no such job.");
 
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

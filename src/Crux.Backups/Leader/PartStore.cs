@@ -15,10 +15,13 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     /// <summary>The target's record, and the parts by name.</summary>
-    public async Task<(TargetRecord? Target, Dictionary<string, PartRecord> Parts)> ReadAsync(CancellationToken cancellationToken)
+    public async Task<(TargetRecord? Target, Dictionary<string, PartRecord> Parts)> ReadAsync(
+        CancellationToken cancellationToken
+    )
     {
         var entries = (await _info.ListAsync(BackupKeys.Prefix, cancellationToken)).Entries;
-        var parts = entries.Where(entry => entry.Key.StartsWith(BackupKeys.Parts, StringComparison.Ordinal))
+        var parts = entries
+            .Where(entry => entry.Key.StartsWith(BackupKeys.Parts, StringComparison.Ordinal))
             .ToDictionary(entry => entry.Key[BackupKeys.Parts.Length..], Read);
         return (TargetStore.Read(entries.FirstOrDefault(entry => entry.Key == BackupKeys.Target)), parts);
     }
@@ -34,7 +37,11 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
             var bytes = record.ToByteArray();
             if (entry?.Value.Span.SequenceEqual(bytes) == true)
                 return;
-            if ((await _info.CommitAsync(new([new(key, entry?.Revision ?? 0)], [new(key, bytes)]), cancellationToken)).Succeeded)
+            if (
+                (
+                    await _info.CommitAsync(new([new(key, entry?.Revision ?? 0)], [new(key, bytes)]), cancellationToken)
+                ).Succeeded
+            )
                 return;
         }
         throw new BackupException($"The record of {part} kept changing. Try again.");
@@ -44,7 +51,11 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
         _info.CommitAsync(new([], [new(BackupKeys.Parts + part, null)]), cancellationToken);
 
     /// <summary>Makes the records of these subjects agree with the repository. No snapshot may be under way.</summary>
-    public async Task MatchAsync(IEnumerable<string> subjects, SnapshotList inventory, CancellationToken cancellationToken)
+    public async Task MatchAsync(
+        IEnumerable<string> subjects,
+        SnapshotList inventory,
+        CancellationToken cancellationToken
+    )
     {
         var flock = await targets.GetFlockAsync(cancellationToken);
         var bySubject = inventory.Complete.ToLookup(snapshot => snapshot.Subject);
@@ -57,12 +68,17 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
                     record.Newest = SnapshotList.NewestOf(bySubject[subject], flock);
                     record.Count = bySubject[subject].Count();
                 },
-                cancellationToken);
+                cancellationToken
+            );
         }
     }
 
     private PartRecord Read(InfoEntry? entry) =>
         entry is not null && Messages.TryParse(PartRecord.Parser, entry.Value) is { Version: BackupKeys.Version } record
             ? record
-            : new() { Version = BackupKeys.Version, SinceUnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+            : new()
+            {
+                Version = BackupKeys.Version,
+                SinceUnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            };
 }

@@ -10,7 +10,13 @@ namespace Crux.Backups.Leader;
 
 /// <summary>The leader's work on the repository as a whole.</summary>
 internal sealed class RepositoryJobs(
-    NodeContext node, TargetStore targets, PartStore parts, StaleLocks locks, NodeJobs nodes, Action<JobNews> tell)
+    NodeContext node,
+    TargetStore targets,
+    PartStore parts,
+    StaleLocks locks,
+    NodeJobs nodes,
+    Action<JobNews> tell
+)
 {
     /// <summary>Deleting unused data reads the whole index and rewrites packs, so it is done at most this often.</summary>
     private const long PrunePeriodMs = 20 * 3_600_000;
@@ -38,7 +44,13 @@ internal sealed class RepositoryJobs(
         }
         await targets.ReplaceAsync(wanted, doubt, writer, cancellationToken);
         await MatchAsync(inventory, cancellationToken);
-        return new() { Warnings = { doubt.Length == 0 ? [] : new[] { $"The backups may be lost together with the flock. {doubt}" } } };
+        return new()
+        {
+            Warnings =
+            {
+                doubt.Length == 0 ? [] : new[] { $"The backups may be lost together with the flock. {doubt}" },
+            },
+        };
     }
 
     public async Task<JobNews> ClaimTargetAsync(CancellationToken cancellationToken)
@@ -56,7 +68,10 @@ internal sealed class RepositoryJobs(
     public async Task<JobNews> ForgetAsync(string id, CancellationToken cancellationToken)
     {
         var restic = await targets.OpenForWritingAsync(cancellationToken);
-        if ((await restic.ListAsync(cancellationToken)).Complete.Where(it => SnapshotList.HasId(it, id)).ToList() is not [var snapshot])
+        if (
+            (await restic.ListAsync(cancellationToken)).Complete.Where(it => SnapshotList.HasId(it, id)).ToList()
+            is not [var snapshot]
+        )
             throw new BackupException("That is not the id of one snapshot. 'crux backup ls' lists them.");
         await locks.RemoveAsync(restic, cancellationToken);
         await restic.ForgetAsync([snapshot], cancellationToken);
@@ -74,45 +89,65 @@ internal sealed class RepositoryJobs(
         async Task<JobNews> VerifyAllAsync()
         {
             var complete = (await restic.ListAsync(cancellationToken)).Complete;
-            var lost = records.Values.Select(record => record.Newest).FirstOrDefault(it => it is not null && complete.All(other => other.Id != it.Id));
+            var lost = records
+                .Values.Select(record => record.Newest)
+                .FirstOrDefault(it => it is not null && complete.All(other => other.Id != it.Id));
             if (lost is not null)
-                throw new BackupException($"The repository no longer has the snapshot {SnapshotList.ShortId(lost)} of {lost.Subject}. Take a new one.");
-            await restic.CheckAsync(line => tell(new() { Step = $"Reading everything back: {line}" }), cancellationToken);
+                throw new BackupException(
+                    $"The repository no longer has the snapshot {SnapshotList.ShortId(lost)} of {lost.Subject}. Take a new one."
+                );
+            await restic.CheckAsync(
+                line => tell(new() { Step = $"Reading everything back: {line}" }),
+                cancellationToken
+            );
             if (complete.LastOrDefault(it => it.Subject == BackupKeys.Site) is { } site)
                 await SiteBackup.ReadAsync(restic, site, cancellationToken);
-            await parts.ChangeAsync(BackupKeys.Verify, record => record.SuccessUnixMs = Now.ToUnixTimeMilliseconds(), cancellationToken);
+            await parts.ChangeAsync(
+                BackupKeys.Verify,
+                record => record.SuccessUnixMs = Now.ToUnixTimeMilliseconds(),
+                cancellationToken
+            );
             return new() { Verified = complete.Count };
         }
     }
 
     /// <summary>Deletes the snapshots that new ones have made surplus. No other job may run.</summary>
-    public Task<JobNews> CleanUpAsync(List<Subject> subjects, CancellationToken cancellationToken) => RecordAsync(
-        BackupKeys.Cleanup,
-        async () =>
-        {
-            var restic = await targets.OpenForWritingAsync(cancellationToken);
-            var (_, records) = await parts.ReadAsync(cancellationToken);
-            var due = subjects.FindAll(subject => records.GetValueOrDefault(subject.Name)?.NeedsCleanup == true);
-            var inventory = await restic.ListAsync(cancellationToken);
-            List<Snapshot> surplus = [.. due.SelectMany(it => RetentionRules.Surplus(inventory, records[it.Name], it.Settings.Keep))];
-            if (surplus.Count > 0)
+    public Task<JobNews> CleanUpAsync(List<Subject> subjects, CancellationToken cancellationToken) =>
+        RecordAsync(
+            BackupKeys.Cleanup,
+            async () =>
             {
-                await locks.RemoveAsync(restic, cancellationToken);
-                await restic.ForgetAsync(surplus, cancellationToken);
-            }
-            var left = inventory with { Complete = [.. inventory.Complete.Except(surplus)] };
-            await parts.MatchAsync(due.Select(subject => subject.Name), left, cancellationToken);
-            var prunedMs = records.GetValueOrDefault(BackupKeys.Cleanup)?.SuccessUnixMs ?? 0;
-            if (surplus.Count > 0 && Now.ToUnixTimeMilliseconds() > prunedMs + PrunePeriodMs)
-            {
-                await restic.PruneAsync(cancellationToken);
-                await parts.ChangeAsync(BackupKeys.Cleanup, record => record.SuccessUnixMs = Now.ToUnixTimeMilliseconds(), cancellationToken);
-            }
-            foreach (var subject in due)
-                await parts.ChangeAsync(subject.Name, record => record.NeedsCleanup = false, cancellationToken);
-            return new();
-        },
-        cancellationToken);
+                var restic = await targets.OpenForWritingAsync(cancellationToken);
+                var (_, records) = await parts.ReadAsync(cancellationToken);
+                var due = subjects.FindAll(subject => records.GetValueOrDefault(subject.Name)?.NeedsCleanup == true);
+                var inventory = await restic.ListAsync(cancellationToken);
+                List<Snapshot> surplus =
+                [
+                    .. due.SelectMany(it => RetentionRules.Surplus(inventory, records[it.Name], it.Settings.Keep)),
+                ];
+                if (surplus.Count > 0)
+                {
+                    await locks.RemoveAsync(restic, cancellationToken);
+                    await restic.ForgetAsync(surplus, cancellationToken);
+                }
+                var left = inventory with { Complete = [.. inventory.Complete.Except(surplus)] };
+                await parts.MatchAsync(due.Select(subject => subject.Name), left, cancellationToken);
+                var prunedMs = records.GetValueOrDefault(BackupKeys.Cleanup)?.SuccessUnixMs ?? 0;
+                if (surplus.Count > 0 && Now.ToUnixTimeMilliseconds() > prunedMs + PrunePeriodMs)
+                {
+                    await restic.PruneAsync(cancellationToken);
+                    await parts.ChangeAsync(
+                        BackupKeys.Cleanup,
+                        record => record.SuccessUnixMs = Now.ToUnixTimeMilliseconds(),
+                        cancellationToken
+                    );
+                }
+                foreach (var subject in due)
+                    await parts.ChangeAsync(subject.Name, record => record.NeedsCleanup = false, cancellationToken);
+                return new();
+            },
+            cancellationToken
+        );
 
     private async Task<JobNews> RecordAsync(string part, Func<Task<JobNews>> work, CancellationToken cancellationToken)
     {
@@ -130,12 +165,18 @@ internal sealed class RepositoryJobs(
         }
 
         Task NoteAsync(string problem) =>
-            parts.ChangeAsync(part, record => (record.Problem, record.AttemptUnixMs) = (problem, Now.ToUnixTimeMilliseconds()), cancellationToken);
+            parts.ChangeAsync(
+                part,
+                record => (record.Problem, record.AttemptUnixMs) = (problem, Now.ToUnixTimeMilliseconds()),
+                cancellationToken
+            );
     }
 
     private async Task MatchAsync(SnapshotList inventory, CancellationToken cancellationToken)
     {
-        var owners = SiteSubjects.AllBindingsOf(await new IntentReader(node).ReadAsync(cancellationToken)).Select(it => it.Id.Owner);
+        var owners = SiteSubjects
+            .AllBindingsOf(await new IntentReader(node).ReadAsync(cancellationToken))
+            .Select(it => it.Id.Owner);
         await parts.MatchAsync(owners.Distinct().Append(BackupKeys.Site), inventory, cancellationToken);
     }
 
@@ -150,7 +191,9 @@ internal sealed class RepositoryJobs(
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(url.IdnHost, cancellationToken);
-            var host = node.View.Current.Members.FirstOrDefault(member => addresses.Contains(member.Address.ToIPAddress()))?.Name
+            var host = node.View.Current.Members.FirstOrDefault(member =>
+                addresses.Contains(member.Address.ToIPAddress())
+            )?.Name
                 ?? (addresses.Any(IPAddress.IsLoopback) ? node.Facts.Name : null);
             return host is null ? "" : $"The bucket is on {host}, a node of this flock.";
         }

@@ -15,7 +15,13 @@ using Google.Protobuf;
 namespace Crux.Backups.Leader;
 
 /// <summary>Has a node restore a snapshot, and then binds the volumes to it.</summary>
-internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStore parts, NodeJobs nodes, Action<JobNews> tell)
+internal sealed class RestoreJob(
+    NodeContext node,
+    TargetStore targets,
+    PartStore parts,
+    NodeJobs nodes,
+    Action<JobNews> tell
+)
 {
     private const int MaxAttempts = 8;
 
@@ -26,14 +32,26 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
     public async Task<JobNews> RunAsync(BackupJob job, CancellationToken cancellationToken)
     {
         var (order, _) = await RestoreOrders.CheckAsync(node, job.Restore.Memory, cancellationToken);
-        var to = JobCalls.FindLive(node, NodeId.Read(order.NodeId.Span)) ?? throw new BackupException("That node is away. Name another with --to.");
+        var to = JobCalls.FindLive(node, NodeId.Read(order.NodeId.Span))
+            ?? throw new BackupException("That node is away. Name another with --to.");
         var restic = await targets.OpenForReadingAsync(cancellationToken);
         await using var session = await nodes.OpenAsync(restic, mayAdd: false, cancellationToken);
         var inventory = await restic.ListAsync(cancellationToken);
         var snapshot = RestoreOrders.Find(inventory, order);
-        await DemandReplaceableAsync(await _reader.ReadCatalogAsync(cancellationToken), order, snapshot, to, cancellationToken);
+        await DemandReplaceableAsync(
+            await _reader.ReadCatalogAsync(cancellationToken),
+            order,
+            snapshot,
+            to,
+            cancellationToken
+        );
         var rawLinks = ByteString.CopyFrom(await restic.ReadRawLinksAsync(snapshot, cancellationToken));
-        var request = new VolumeJob { Restore = job.Restore, Restored = snapshot, RawLinks = rawLinks };
+        var request = new VolumeJob
+        {
+            Restore = job.Restore,
+            Restored = snapshot,
+            RawLinks = rawLinks,
+        };
         var result = await nodes.RunAsync(session, to, request, tell, cancellationToken);
         await BindAsync(order, snapshot, to, result, cancellationToken);
         await parts.MatchAsync([order.Owner], inventory, cancellationToken);
@@ -42,11 +60,18 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
 
     // The new node checks its own copy. This is about one on another node, which would no longer count.
     private async Task DemandReplaceableAsync(
-        Catalog catalog, RestoreOrder order, Snapshot snapshot, Member to, CancellationToken cancellationToken)
+        Catalog catalog,
+        RestoreOrder order,
+        Snapshot snapshot,
+        Member to,
+        CancellationToken cancellationToken
+    )
     {
         var intent = catalog.Intent;
         if (intent.Moves.GetValueOrDefault(order.Owner)?.IsUnderWay() == true && !order.IsLost)
-            throw new BackupException($"The volumes of {order.Owner} are moving. Wait for that, or cancel it with 'crux volume move'.");
+            throw new BackupException(
+                $"The volumes of {order.Owner} are moving. Wait for that, or cancel it with 'crux volume move'."
+            );
         var restored = MountRules.Match(catalog, order.Owner, snapshot.Volumes).Values.Select(mount => mount.Source);
         foreach (var ofNode in BindingsInUse(catalog, order.Owner).Select(it => it.Binding).GroupBy(VolumeBook.NodeOf))
         {
@@ -59,55 +84,93 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
             if (RestoreRules.FindRefusal(order, name, present, snapshot.Volumes) is { } refusal)
                 throw new BackupException(refusal);
             if (present is not null && paths.Except(restored).FirstOrDefault() is { } left)
-                throw new BackupException($"The snapshot lacks {left}, so the instance would lose what {name} has there. Restore it on {name}.");
+                throw new BackupException(
+                    $"The snapshot lacks {left}, so the instance would lose what {name} has there. Restore it on {name}."
+                );
         }
 
         async Task<LocalVolumes> InspectAsync(Member home, List<string> paths) =>
             await new BackupPeers.BackupPeersClient(node.Peers.Connect(home)).InspectAsync(
-                new() { Subject = order.Owner, Paths = { paths } }, deadline: DateTime.UtcNow + InspectLimit, cancellationToken: cancellationToken);
+                new() { Subject = order.Owner, Paths = { paths } },
+                deadline: DateTime.UtcNow + InspectLimit,
+                cancellationToken: cancellationToken
+            );
     }
 
     // A mount keeps its binding when the service no longer has it.
     private static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsInUse(Catalog catalog, string owner)
     {
-        var listed = SiteSubjects.ServiceOf(catalog, owner) is { } service ? catalog.Intent.BindingMountsOf(service) : null;
-        var mounts = MountRules.BindingsOf(catalog.Intent, owner).Where(it => listed?.Exists(mount => mount.Name == it.Id.Name) != false);
+        var listed = SiteSubjects.ServiceOf(catalog, owner) is { } service
+            ? catalog.Intent.BindingMountsOf(service)
+            : null;
+        var mounts = MountRules
+            .BindingsOf(catalog.Intent, owner)
+            .Where(it => listed?.Exists(mount => mount.Name == it.Id.Name) != false);
         return SiteSubjects.BindingsOf(catalog.Intent, owner).Concat(mounts);
     }
 
     // Returns the writes that bind the instance to the node that has got the snapshot, and what the operator should know of them.
-    private static (List<InfoWrite> Writes, List<string> Warnings) Bind(Catalog catalog, RestoreOrder order, Snapshot snapshot, Member to)
+    private static (List<InfoWrite> Writes, List<string> Warnings) Bind(
+        Catalog catalog,
+        RestoreOrder order,
+        Snapshot snapshot,
+        Member to
+    )
     {
         var owner = order.Owner;
-        var binding = new VolumeBinding { Version = VolumeBook.Version, NodeId = order.NodeId, Node = to.Name, Created = true };
+        var binding = new VolumeBinding
+        {
+            Version = VolumeBook.Version,
+            NodeId = order.NodeId,
+            Node = to.Name,
+            Created = true,
+        };
         var mounts = MountRules.Match(catalog, owner, snapshot.Volumes);
         var volumes = snapshot.Volumes.Except(mounts.Keys).ToList();
         var lacking = SiteSubjects.BindingsOf(catalog.Intent, owner).Select(it => it.Id.Name).Except(volumes).ToList();
         var stranded = BindingsInUse(catalog, owner)
-            .Where(it => it.Binding.Path.Length > 0 && it.Binding.NodeId != order.NodeId && mounts.Values.All(mount => mount.Name != it.Id.Name))
+            .Where(it =>
+                it.Binding.Path.Length > 0
+                && it.Binding.NodeId != order.NodeId
+                && mounts.Values.All(mount => mount.Name != it.Id.Name)
+            )
             .ToList();
         List<InfoWrite> writes =
         [
             .. volumes.Select(name => new InfoWrite($"{IntentKeys.Volumes}{owner}.{name}", binding.ToByteArray())),
             .. lacking.Select(name => new InfoWrite($"{IntentKeys.Volumes}{owner}.{name}", null)),
-            .. mounts.Values.Select(mount =>
-                new InfoWrite($"{IntentKeys.Mounts}{owner}.{mount.Name}", new VolumeBinding(binding) { Path = mount.Source }.ToByteArray())),
+            .. mounts.Values.Select(mount => new InfoWrite(
+                $"{IntentKeys.Mounts}{owner}.{mount.Name}",
+                new VolumeBinding(binding) { Path = mount.Source }.ToByteArray()
+            )),
             // Proctor binds nothing during the hold that follows the restore of a site, so the instance would not start.
-            .. stranded.Select(it =>
-                new InfoWrite(IntentKeys.Mounts + it.Id, new VolumeBinding(binding) { Path = it.Binding.Path, Created = false }.ToByteArray())),
+            .. stranded.Select(it => new InfoWrite(
+                IntentKeys.Mounts + it.Id,
+                new VolumeBinding(binding) { Path = it.Binding.Path, Created = false }.ToByteArray()
+            )),
             new(IntentKeys.Moves + owner, null),
         ];
         List<string> warnings =
         [
             .. lacking.Select(name => $"The snapshot lacks {owner}.{name}, so that volume starts empty."),
-            .. stranded.Select(it => $"The snapshot lacks {it.Binding.Path}, so the instance gets whatever {to.Name} has there."),
-            .. volumes.Where(MountLine.IsName).Select(name => $"{owner} has no such mount, so {name} is now a volume of that name."),
+            .. stranded.Select(it =>
+                $"The snapshot lacks {it.Binding.Path}, so the instance gets whatever {to.Name} has there."
+            ),
+            .. volumes
+                .Where(MountLine.IsName)
+                .Select(name => $"{owner} has no such mount, so {name} is now a volume of that name."),
         ];
         return (writes, warnings);
     }
 
     // Only now that the data is in place: an instance starts as soon as its binding names a node that has the volumes.
-    private async Task BindAsync(RestoreOrder order, Snapshot snapshot, Member to, JobNews result, CancellationToken cancellationToken)
+    private async Task BindAsync(
+        RestoreOrder order,
+        Snapshot snapshot,
+        Member to,
+        JobNews result,
+        CancellationToken cancellationToken
+    )
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -123,10 +186,19 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
             if (!(await node.Get<IGroupInfo>().CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
                 continue;
             result.Warnings.AddRange(warnings);
-            if (bound.Exists(it => VolumeBook.NodeOf(it.Binding) != to.Id && JobCalls.FindLive(node, VolumeBook.NodeOf(it.Binding)) is not null))
-                result.Warnings.Add($"Any earlier data stays on {bound[0].Binding.Node} as an orphan. See 'crux volume ls'.");
+            if (
+                bound.Exists(it =>
+                    VolumeBook.NodeOf(it.Binding) != to.Id
+                    && JobCalls.FindLive(node, VolumeBook.NodeOf(it.Binding)) is not null
+                )
+            )
+                result.Warnings.Add(
+                    $"Any earlier data stays on {bound[0].Binding.Node} as an orphan. See 'crux volume ls'."
+                );
             return;
         }
-        throw new BackupException($"The data is on {to.Name}, but the bindings of {order.Owner} kept changing. See 'crux volume ls'.");
+        throw new BackupException(
+            $"The data is on {to.Name}, but the bindings of {order.Owner} kept changing. See 'crux volume ls'."
+        );
     }
 }

@@ -10,7 +10,13 @@ namespace Crux.Backups.Leader;
 
 /// <summary>Has one snapshot taken, and records the result.</summary>
 internal sealed class SnapshotJob(
-    NodeContext node, TargetStore targets, PartStore parts, StaleLocks locks, NodeJobs nodes, Action<JobNews> tell)
+    NodeContext node,
+    TargetStore targets,
+    PartStore parts,
+    StaleLocks locks,
+    NodeJobs nodes,
+    Action<JobNews> tell
+)
 {
     private readonly BackupReporter _reporter = new(node.Loggers);
     private volatile bool _hasFrozen;
@@ -24,8 +30,11 @@ internal sealed class SnapshotJob(
         var mounts = MountRules.BindingsOf(catalog.Intent, subject).Where(it => saved.ContainsKey(it.Id.Name));
         var bindings = SiteSubjects.BindingsOf(catalog.Intent, subject).Concat(mounts).ToList();
         if (subject != BackupKeys.Site && bindings.Count == 0)
-            throw new BackupException($"{subject} has no volume, and no mount whose line says 'snapshot'. See 'crux volume ls'.");
-        var target = (await parts.ReadAsync(cancellationToken)).Target ?? throw new BackupException(TargetStore.NoTarget);
+            throw new BackupException(
+                $"{subject} has no volume, and no mount whose line says 'snapshot'. See 'crux volume ls'."
+            );
+        var target = (await parts.ReadAsync(cancellationToken)).Target
+            ?? throw new BackupException(TargetStore.NoTarget);
         var flock = await targets.GetFlockAsync(cancellationToken);
         // Here too, so that the refusal is not recorded as a failed backup.
         if (!ClaimRules.MayWrite(target, flock))
@@ -45,10 +54,12 @@ internal sealed class SnapshotJob(
             var digest = subject == BackupKeys.Site ? await AccessDigest.ReadAsync(node, cancellationToken) : 0;
             var result = await DespiteStaleLocksAsync(
                 restic,
-                () => subject == BackupKeys.Site
-                    ? new SiteWriter(node, restic, tell).WriteAsync(labels, cancellationToken)
-                    : AskNodeAsync(restic, labels, bindings[0].Binding, cancellationToken),
-                cancellationToken);
+                () =>
+                    subject == BackupKeys.Site
+                        ? new SiteWriter(node, restic, tell).WriteAsync(labels, cancellationToken)
+                        : AskNodeAsync(restic, labels, bindings[0].Binding, cancellationToken),
+                cancellationToken
+            );
             await parts.ChangeAsync(subject, record => NoteSuccess(record, result, digest), cancellationToken);
             _reporter.Taken(subject, result.Snapshot.Id);
             return result;
@@ -63,7 +74,11 @@ internal sealed class SnapshotJob(
     }
 
     // A cleanup that was killed has left a lock that stops all backups.
-    private async Task<JobNews> DespiteStaleLocksAsync(Restic restic, Func<Task<JobNews>> take, CancellationToken cancellationToken)
+    private async Task<JobNews> DespiteStaleLocksAsync(
+        Restic restic,
+        Func<Task<JobNews>> take,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -77,12 +92,24 @@ internal sealed class SnapshotJob(
         }
     }
 
-    private async Task<JobNews> AskNodeAsync(Restic restic, Snapshot labels, VolumeBinding binding, CancellationToken cancellationToken)
+    private async Task<JobNews> AskNodeAsync(
+        Restic restic,
+        Snapshot labels,
+        VolumeBinding binding,
+        CancellationToken cancellationToken
+    )
     {
-        var member = JobCalls.FindLive(node, VolumeBook.NodeOf(binding)) ?? throw new BackupException($"The node {binding.Node} is away.");
+        var member = JobCalls.FindLive(node, VolumeBook.NodeOf(binding))
+            ?? throw new BackupException($"The node {binding.Node} is away.");
         tell(new() { Step = "Opening the repository" });
         await using var session = await nodes.OpenAsync(restic, mayAdd: true, cancellationToken);
-        var result = await nodes.RunAsync(session, member, new() { Snapshot = labels.Subject }, Follow, cancellationToken);
+        var result = await nodes.RunAsync(
+            session,
+            member,
+            new() { Snapshot = labels.Subject },
+            Follow,
+            cancellationToken
+        );
 
         tell(new() { Step = "Writing the receipt" });
         // Retention goes by these fields, so the node has no say in them.
@@ -121,7 +148,9 @@ internal sealed class SnapshotJob(
         record.Count++;
         record.Problem = result.Snapshot.MissingFiles > 0 ? warnings : "";
         record.Note = result.Snapshot.MissingFiles > 0 ? "" : warnings;
-        record.CostlyFailures = result.Snapshot is { MissingFiles: > 0, Subject: not BackupKeys.Site } ? record.CostlyFailures + 1 : 0;
+        record.CostlyFailures = result.Snapshot is { MissingFiles: > 0, Subject: not BackupKeys.Site }
+            ? record.CostlyFailures + 1
+            : 0;
         record.AccessDigest = digest;
         record.AttemptUnixMs = NowMs;
         record.NeedsCleanup = true;

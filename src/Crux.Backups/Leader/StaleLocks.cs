@@ -38,22 +38,40 @@ internal sealed class StaleLocks(NodeContext node) : IDisposable
     private async Task<bool> AreStaleAsync(List<RepositoryLock> locks, CancellationToken cancellationToken)
     {
         var view = node.View.Current;
-        var asked = view.Members.Where(member => member.Status == MemberStatus.Alive)
-            .OrderByDescending(member => locks.Exists(held => held.Hostname.StartsWith(member.Name, StringComparison.OrdinalIgnoreCase)))
+        var asked = view
+            .Members.Where(member => member.Status == MemberStatus.Alive)
+            .OrderByDescending(member =>
+                locks.Exists(held => held.Hostname.StartsWith(member.Name, StringComparison.OrdinalIgnoreCase))
+            )
             .Take(MaxAsked);
         var replies = await Task.WhenAll(asked.Select(member => AskAsync(member, locks, cancellationToken)));
         var answers = replies.OfType<LockHolders>().Where(reply => reply.Holders.Count == locks.Count).ToList();
         var nowMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return locks.Index().All(it =>
-            LockRules.IsStale(it.Item, answers.ConvertAll(reply => reply.Holders[it.Index]), answers.Count >= view.Size, nowMs));
+        return locks
+            .Index()
+            .All(it =>
+                LockRules.IsStale(
+                    it.Item,
+                    answers.ConvertAll(reply => reply.Holders[it.Index]),
+                    answers.Count >= view.Size,
+                    nowMs
+                )
+            );
     }
 
-    private async Task<LockHolders?> AskAsync(Member member, List<RepositoryLock> locks, CancellationToken cancellationToken)
+    private async Task<LockHolders?> AskAsync(
+        Member member,
+        List<RepositoryLock> locks,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             var call = new CallOptions(deadline: DateTime.UtcNow + AnswerLimit, cancellationToken: cancellationToken);
-            return await new BackupPeers.BackupPeersClient(node.Peers.Connect(member)).FindHoldersAsync(new() { Locks = { locks } }, call);
+            return await new BackupPeers.BackupPeersClient(node.Peers.Connect(member)).FindHoldersAsync(
+                new() { Locks = { locks } },
+                call
+            );
         }
         catch (Exception problem) when (JobCalls.IsExpected(problem) && !cancellationToken.IsCancellationRequested)
         {

@@ -11,8 +11,18 @@ internal sealed class BackupMetrics : IDisposable
     /// <param name="read">Returns null unless this node leads.</param>
     public BackupMetrics(Func<BackupState?> read)
     {
-        _meter.CreateObservableGauge("crux.backup.age", () => AgesOf(read()), "s", "The age of a subject's newest snapshot.");
-        _meter.CreateObservableGauge("crux.backup.behind", () => BehindOf(read()), null, "1 if a subject's backup is late or has failed.");
+        _meter.CreateObservableGauge(
+            "crux.backup.age",
+            () => AgesOf(read()),
+            "s",
+            "The age of a subject's newest snapshot."
+        );
+        _meter.CreateObservableGauge(
+            "crux.backup.behind",
+            () => BehindOf(read()),
+            null,
+            "1 if a subject's backup is late or has failed."
+        );
     }
 
     public void Dispose() => _meter.Dispose();
@@ -32,6 +42,9 @@ internal sealed class BackupMetrics : IDisposable
             yield return new(isBehind ? 1 : 0, Tag(part.Subject));
         }
         if (state?.Target is not null)
-            yield return new(state.Troubles.Any(trouble => trouble.Code == "backup-damaged") ? 1 : 0, Tag(BackupKeys.Verify));
+            yield return new(
+                state.Troubles.Any(trouble => trouble.Code == "backup-damaged") ? 1 : 0,
+                Tag(BackupKeys.Verify)
+            );
     }
 }

@@ -15,7 +15,11 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
     public override Task<BackupState> GetState(BackupQuery request, ServerCallContext context) =>
         JobCalls.RefuseFailuresAsync(() => driver.GetStateAsync(request, context.CancellationToken));
 
-    public override async Task ListSnapshots(BackupQuery request, IServerStreamWriter<Snapshot> responseStream, ServerCallContext context)
+    public override async Task ListSnapshots(
+        BackupQuery request,
+        IServerStreamWriter<Snapshot> responseStream,
+        ServerCallContext context
+    )
     {
         var token = context.CancellationToken;
         var inventory = await JobCalls.RefuseFailuresAsync(async () =>
@@ -29,38 +33,69 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
     }
 
     public override Task<LockHolders> FindHolders(RepositoryLocks request, ServerCallContext context) =>
-        Task.FromResult(new LockHolders { Holders = { request.Locks.Select(held => LocalLocks.FindHolder(held, local.IsBusy)) } });
+        Task.FromResult(
+            new LockHolders { Holders = { request.Locks.Select(held => LocalLocks.FindHolder(held, local.IsBusy)) } }
+        );
 
     public override Task Run(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
     {
         var token = context.CancellationToken;
-        return JobCalls.ServeAsync(responseStream, tell => driver.RunAsync(request, SnapshotCause.Command, tell, token), token);
+        return JobCalls.ServeAsync(
+            responseStream,
+            tell => driver.RunAsync(request, SnapshotCause.Command, tell, token),
+            token
+        );
     }
 
     public override Task Tunnel(
-        IAsyncStreamReader<TunnelPart> requestStream, IServerStreamWriter<TunnelPart> responseStream, ServerCallContext context) =>
+        IAsyncStreamReader<TunnelPart> requestStream,
+        IServerStreamWriter<TunnelPart> responseStream,
+        ServerCallContext context
+    ) =>
         JobCalls.RefuseFailuresAsync(async () =>
         {
-            await driver.Nodes.ServeTunnelAsync(PeerCaller.Of(context), requestStream, responseStream, context.CancellationToken);
+            await driver.Nodes.ServeTunnelAsync(
+                PeerCaller.Of(context),
+                requestStream,
+                responseStream,
+                context.CancellationToken
+            );
             return true;
         });
 
-    public override Task RunOnVolumes(VolumeJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
+    public override Task RunOnVolumes(
+        VolumeJob request,
+        IServerStreamWriter<JobNews> responseStream,
+        ServerCallContext context
+    )
     {
         var token = context.CancellationToken;
-        return JobCalls.ServeAsync(responseStream, tell => local.RunAsync(PeerCaller.Of(context), request, tell, token), token);
+        return JobCalls.ServeAsync(
+            responseStream,
+            tell => local.RunAsync(PeerCaller.Of(context), request, tell, token),
+            token
+        );
     }
 
     public override Task<LocalVolumes> Inspect(BackupQuery request, ServerCallContext context) =>
-        JobCalls.RefuseFailuresAsync(() => local.InspectAsync(new(request.Subject, request.Paths), context.CancellationToken));
+        JobCalls.RefuseFailuresAsync(() =>
+            local.InspectAsync(new(request.Subject, request.Paths), context.CancellationToken)
+        );
 
-    public override Task RunHere(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
+    public override Task RunHere(
+        BackupJob request,
+        IServerStreamWriter<JobNews> responseStream,
+        ServerCallContext context
+    )
     {
         var token = context.CancellationToken;
         return JobCalls.ServeAsync(responseStream, WorkAsync, token);
 
-        Task<JobNews> WorkAsync(Action<JobNews> tell) => request.HasSetAttributes
-            ? AttributeOrders.ObeyAsync(node, request, token)
-            : throw new BackupException($"{node.Facts.Name} runs another release than the leader. See 'crux members'.");
+        Task<JobNews> WorkAsync(Action<JobNews> tell) =>
+            request.HasSetAttributes
+                ? AttributeOrders.ObeyAsync(node, request, token)
+                : throw new BackupException(
+                    $"{node.Facts.Name} runs another release than the leader. See 'crux members'."
+                );
     }
 }

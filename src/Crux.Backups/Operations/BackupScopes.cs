@@ -8,7 +8,8 @@ namespace Crux.Backups.Operations;
 internal static class BackupScopes
 {
     public static bool Matches(BackupQuery query, string subject) =>
-        (query.Subject.Length == 0 || query.Subject == subject) && (query.Horde.Length == 0 || query.Horde == HordeNames.HordeOf(subject));
+        (query.Subject.Length == 0 || query.Subject == subject)
+        && (query.Horde.Length == 0 || query.Horde == HordeNames.HordeOf(subject));
 
     public static void AddTo(ScopeTable table)
     {
@@ -18,7 +19,9 @@ internal static class BackupScopes
             reply.Target = reply.Target is null ? null : new();
             call.Localize(reply);
         });
-        table.Add<BackupQuery, Snapshot>(service, "ListSnapshots", HordeRights.View, Limit, (reply, call) => call.Localize(reply));
+        table.Add<BackupQuery, Snapshot>(service, "ListSnapshots", HordeRights.View, Limit, (reply, call) =>
+            call.Localize(reply)
+        );
         table.Add<BackupJob, JobNews>(service, "Run", HordeRights.Deploy, Limit, (reply, call) => call.Localize(reply));
     }
 

@@ -18,7 +18,9 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
     /// <summary>How every message about a failed run begins.</summary>
     internal const string FailureStart = "'restic ";
 
-    private const int SigInt = 2, MaxMessageLength = 8 << 10, ChunkBytes = 64 << 10;
+    private const int SigInt = 2,
+        MaxMessageLength = 8 << 10,
+        ChunkBytes = 64 << 10;
 
     /// <summary>restic itself retries for minutes when a bucket is down, or waits for ever.</summary>
     private static readonly TimeSpan ProbeLimit = TimeSpan.FromSeconds(30);
@@ -43,27 +45,41 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
 
     /// <summary>What the repository holds.</summary>
     public async Task<SnapshotList> ListAsync(CancellationToken cancellationToken) =>
-        SnapshotList.Parse(await ReadAsync(["snapshots", "--json", "--no-lock"], TimeSpan.FromMinutes(10), cancellationToken));
+        SnapshotList.Parse(
+            await ReadAsync(["snapshots", "--json", "--no-lock"], TimeSpan.FromMinutes(10), cancellationToken)
+        );
 
     /// <summary>Gives a file of a snapshot to <paramref name="read"/>, or a folder as a tar archive.</summary>
-    public Task DumpAsync(string id, string path, Func<Stream, CancellationToken, Task> read, CancellationToken cancellationToken) =>
-        RunAsync(new(["dump", "--no-lock", id, path], DumpLimit), (output, watch) => PipeAsync(output, read, watch), cancellationToken);
+    public Task DumpAsync(
+        string id,
+        string path,
+        Func<Stream, CancellationToken, Task> read,
+        CancellationToken cancellationToken
+    ) =>
+        RunAsync(
+            new(["dump", "--no-lock", id, path], DumpLimit),
+            (output, watch) => PipeAsync(output, read, watch),
+            cancellationToken
+        );
 
     /// <summary>Whether a message says that another program's lock is in the way.</summary>
     internal static bool IsAboutLock(string message) => message.Contains("already locked", StringComparison.Ordinal);
 
     /// <summary>The variables that every run needs. The secrets are never among the arguments.</summary>
-    internal static Dictionary<string, string> VariablesOf(string repository, string password) => new()
-    {
-        ["RESTIC_REPOSITORY"] = repository,
-        ["RESTIC_PASSWORD"] = password,
-        ["RESTIC_PROGRESS_FPS"] = "2",
-    };
+    internal static Dictionary<string, string> VariablesOf(string repository, string password) =>
+        new()
+        {
+            ["RESTIC_REPOSITORY"] = repository,
+            ["RESTIC_PASSWORD"] = password,
+            ["RESTIC_PROGRESS_FPS"] = "2",
+        };
 
     /// <summary>Makes a few sentences of restic's standard error, which must hold no secret.</summary>
     internal static string Describe(string verb, string machine, string messages, string otherwise)
     {
-        var advice = IsAboutLock(messages) ? " Crux removes that lock once its node says that restic has ended, or after 30 minutes." : "";
+        var advice = IsAboutLock(messages)
+            ? " Crux removes that lock once its node says that restic has ended, or after 30 minutes."
+            : "";
         return $"{FailureStart}{verb}' failed on {machine}: {ResticOutput.Summarize(messages) ?? otherwise}{advice}";
     }
 
@@ -72,17 +88,27 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
 
     /// <summary>For a failure of this process's own access to the repository's files.</summary>
     internal BackupException ExplainAccess(string cause) =>
-        new($"{machine} can't use {target.Repository}: {ResticOutput.Summarize(WithoutSecrets(cause))}{AdviceFor(cause)}");
+        new(
+            $"{machine} can't use {target.Repository}: {ResticOutput.Summarize(WithoutSecrets(cause))}{AdviceFor(cause)}"
+        );
 
     internal async Task<string> ReadAsync(string[] arguments, TimeSpan limit, CancellationToken cancellationToken)
     {
         using var output = new MemoryStream();
-        await RunAsync(new(arguments, limit), (stream, watch) => stream.CopyToAsync(output, watch.Token), cancellationToken);
+        await RunAsync(
+            new(arguments, limit),
+            (stream, watch) => stream.CopyToAsync(output, watch.Token),
+            cancellationToken
+        );
         return Encoding.UTF8.GetString(output.ToArray());
     }
 
     /// <param name="read">Gets its output, and notes its progress.</param>
-    internal async Task RunAsync(ResticRun run, Func<Stream, ProgressWatch, Task> read, CancellationToken cancellationToken)
+    internal async Task RunAsync(
+        ResticRun run,
+        Func<Stream, ProgressWatch, Task> read,
+        CancellationToken cancellationToken
+    )
     {
         var arguments = run.Arguments;
         using var watch = new ProgressWatch(run.Limit, TimeProvider.System, cancellationToken);
@@ -99,7 +125,11 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
         catch (Exception) when (watch.HasStalled)
         {
             await StopAsync(process);
-            throw Explain(arguments[0], await messages, $"{target.Repository} gave no result within {run.Limit.TotalSeconds:0} s.");
+            throw Explain(
+                arguments[0],
+                await messages,
+                $"{target.Repository} gave no result within {run.Limit.TotalSeconds:0} s."
+            );
         }
         catch (EndOfStreamException)
         {
@@ -124,14 +154,21 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
     private string AdviceFor(string messages) => IsAboutReadOnlyFolder(messages) ? $" {ReadOnlyAdvice()}" : "";
 
     // A volume's own disk may be read-only too, so the line must name the repository.
-    private bool IsAboutReadOnlyFolder(string messages) => TargetRules.UrlOf(target.Repository) is null
-        && messages.Split('\n').Any(line => line.Contains(target.Repository, StringComparison.Ordinal)
-            && line.Contains("read-only file system", StringComparison.OrdinalIgnoreCase));
+    private bool IsAboutReadOnlyFolder(string messages) =>
+        TargetRules.UrlOf(target.Repository) is null
+        && messages
+            .Split('\n')
+            .Any(line =>
+                line.Contains(target.Repository, StringComparison.Ordinal)
+                && line.Contains("read-only file system", StringComparison.OrdinalIgnoreCase)
+            );
 
     // The directory comes first, because systemd does not start a unit whose ReadWritePaths names a missing one.
     private string ReadOnlyAdvice()
     {
-        var path = target.Repository.Contains(' ', StringComparison.Ordinal) ? $"\"{target.Repository}\"" : target.Repository;
+        var path = target.Repository.Contains(' ', StringComparison.Ordinal)
+            ? $"\"{target.Repository}\""
+            : target.Repository;
         return "The packaged unit lets fulcrum write only to its own directories. On every node that may lead, create this one for the user crux, "
             + $"put the lines '[Service]' and 'ReadWritePaths={path}' into /etc/systemd/system/fulcrum.service.d/backups.conf, "
             + "and run 'systemctl daemon-reload && systemctl restart fulcrum'.";
@@ -202,10 +239,16 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
 
     private Process Start(string[] arguments, string? folder)
     {
-        var program = Spawner.FindTool(Program) ?? throw new BackupException($"restic is missing on {machine}. Run 'apt-get install restic' there.");
+        var program = Spawner.FindTool(Program)
+            ?? throw new BackupException($"restic is missing on {machine}. Run 'apt-get install restic' there.");
         // Without keys, restic would ask the machine's metadata service for some.
-        if (TargetRules.UrlOf(target.Repository) is not null && (secrets.AccessKey.Length == 0 || secrets.SecretKey.Length == 0))
-            throw new BackupException("A bucket needs keys. Put them into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+        if (
+            TargetRules.UrlOf(target.Repository) is not null
+            && (secrets.AccessKey.Length == 0 || secrets.SecretKey.Length == 0)
+        )
+            throw new BackupException(
+                "A bucket needs keys. Put them into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+            );
         string[] caching = cache is null || arguments.Contains("--no-cache") ? ["--no-cache"] : ["--cache-dir", cache];
         var start = new ProcessStartInfo(program, [.. arguments, .. caching])
         {

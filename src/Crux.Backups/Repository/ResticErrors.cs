@@ -10,14 +10,23 @@ internal sealed class ResticErrors(bool filesMayVanish)
     /// <summary>Of the messages, so much of the start is kept, and restic's last word.</summary>
     private const int MaxKeptLength = 8 << 10;
 
-    private const int Missing = 2, NoDirectory = 20, NameTooLong = 36, IsLink = 40;
+    private const int Missing = 2,
+        NoDirectory = 20,
+        NameTooLong = 36,
+        IsLink = 40;
     private const string TooLongText = "file name too long";
 
     private static readonly string[] VanishedTexts =
-        ["no such file or directory", "not a directory", "too many levels of symbolic links", "changed type"];
+    [
+        "no such file or directory",
+        "not a directory",
+        "too many levels of symbolic links",
+        "changed type",
+    ];
 
     private readonly StringBuilder _messages = new();
-    private int _failures, _excused;
+    private int _failures,
+        _excused;
 
     /// <summary>All but the excused ones.</summary>
     public string Messages => _messages.ToString();
@@ -30,7 +39,10 @@ internal sealed class ResticErrors(bool filesMayVanish)
 
     public void Add(string line)
     {
-        if (ResticOutput.TryParse(line) is { ValueKind: JsonValueKind.Object } json && json.Text("message_type") == "error")
+        if (
+            ResticOutput.TryParse(line) is { ValueKind: JsonValueKind.Object } json
+            && json.Text("message_type") == "error"
+        )
         {
             // The scan only counts the files, for the progress.
             if (json.Text("during") != "scan")
@@ -64,7 +76,8 @@ internal sealed class ResticErrors(bool filesMayVanish)
 
         // Without a reason, the caller's own walk of the tree finds a folder that is there and can't be read.
         var hasNoReason = number == 0 && text.Length == 0;
-        var hasVanished = number is Missing or NoDirectory or IsLink
+        var hasVanished =
+            number is Missing or NoDirectory or IsLink
             || VanishedTexts.Any(it => text.Contains(it, StringComparison.Ordinal));
         return filesMayVanish && (hasVanished || hasNoReason);
     }

@@ -17,7 +17,8 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
 
     internal const string ReceiptFile = "receipt";
 
-    private const string DataTag = "crux-data-v1", ReceiptTag = "crux-receipt-v1";
+    private const string DataTag = "crux-data-v1",
+        ReceiptTag = "crux-receipt-v1";
 
     /// <summary>The start of a snapshot's id, as restic shows it.</summary>
     public static string ShortId(Snapshot snapshot) => snapshot.Id[..Math.Min(ShortIdLength, snapshot.Id.Length)];
@@ -36,11 +37,17 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
     {
         var entries = ResticOutput.TryParse(text) switch
         {
-            { ValueKind: JsonValueKind.Array } all => all.EnumerateArray().Where(it => it.ValueKind == JsonValueKind.Object).Select(Read).ToList(),
+            { ValueKind: JsonValueKind.Array } all => all.EnumerateArray()
+                .Where(it => it.ValueKind == JsonValueKind.Object)
+                .Select(Read)
+                .ToList(),
             { ValueKind: JsonValueKind.Null } => [],
             _ => throw new BackupException("restic's list of snapshots can't be read. Use restic 0.14 or later."),
         };
-        var data = entries.Where(it => it.Tags.Contains(DataTag)).Select(it => it.Snapshot).ToLookup(it => (it.Subject, ShortId(it)));
+        var data = entries
+            .Where(it => it.Tags.Contains(DataTag))
+            .Select(it => it.Snapshot)
+            .ToLookup(it => (it.Subject, ShortId(it)));
         var complete = new Dictionary<string, Snapshot>();
         var unfinished = new List<Snapshot>();
         foreach (var (receipt, tags) in entries.Where(it => it.Tags.Contains(ReceiptTag)))
@@ -63,11 +70,20 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
     {
         string[] tags =
         [
-            ReceiptTag, $"of={snapshot.Id}", $"flock={snapshot.Flock}", $"node={Uri.EscapeDataString(snapshot.Node)}",
-            $"volumes={string.Join('+', snapshot.Volumes)}", $"bytes={snapshot.Bytes}", $"added={snapshot.AddedBytes}",
-            $"frozen-ms={snapshot.FrozenMs}", $"missing={snapshot.MissingFiles}", $"disk={snapshot.DiskBytes}",
-            $"extra={(snapshot.IsExtra ? 1 : 0)}", $"manual={(snapshot.IsManual ? 1 : 0)}",
-            $"tree={snapshot.TreeHash}", $"raw-links={(snapshot.HasRawLinks ? 1 : 0)}",
+            ReceiptTag,
+            $"of={snapshot.Id}",
+            $"flock={snapshot.Flock}",
+            $"node={Uri.EscapeDataString(snapshot.Node)}",
+            $"volumes={string.Join('+', snapshot.Volumes)}",
+            $"bytes={snapshot.Bytes}",
+            $"added={snapshot.AddedBytes}",
+            $"frozen-ms={snapshot.FrozenMs}",
+            $"missing={snapshot.MissingFiles}",
+            $"disk={snapshot.DiskBytes}",
+            $"extra={(snapshot.IsExtra ? 1 : 0)}",
+            $"manual={(snapshot.IsManual ? 1 : 0)}",
+            $"tree={snapshot.TreeHash}",
+            $"raw-links={(snapshot.HasRawLinks ? 1 : 0)}",
         ];
         string[] source = ["--stdin", $"--stdin-filename={ReceiptFile}", $"--host={snapshot.Subject}"];
         return ["backup", "--quiet", "--force", .. source, .. tags.Select(it => $"--tag={it}")];
@@ -75,31 +91,44 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
 
     private static (Snapshot Snapshot, List<string> Tags) Read(JsonElement json)
     {
-        List<string> tags = json.TryGetProperty("tags", out var all) && all.ValueKind == JsonValueKind.Array
-            ? [.. all.EnumerateArray().Select(tag => tag.ToString())]
-            : [];
-        return (new() { Id = json.Text("id"), Subject = json.Text("hostname"), UnixMs = json.UnixMs(), Flock = ValueOf(tags, "flock") }, tags);
+        List<string> tags =
+            json.TryGetProperty("tags", out var all) && all.ValueKind == JsonValueKind.Array
+                ? [.. all.EnumerateArray().Select(tag => tag.ToString())]
+                : [];
+        return (
+            new()
+            {
+                Id = json.Text("id"),
+                Subject = json.Text("hostname"),
+                UnixMs = json.UnixMs(),
+                Flock = ValueOf(tags, "flock"),
+            },
+            tags
+        );
     }
 
-    private static Snapshot Describe(Snapshot snapshot, Snapshot receipt, List<string> tags) => new(snapshot)
-    {
-        Receipt = receipt.Id,
-        Node = Uri.UnescapeDataString(ValueOf(tags, "node")),
-        Volumes = { ValueOf(tags, "volumes").Split('+', StringSplitOptions.RemoveEmptyEntries) },
-        Bytes = NumberOf(tags, "bytes"),
-        AddedBytes = NumberOf(tags, "added"),
-        FrozenMs = NumberOf(tags, "frozen-ms"),
-        DiskBytes = NumberOf(tags, "disk"),
-        IsExtra = NumberOf(tags, "extra") == 1,
-        IsManual = NumberOf(tags, "manual") == 1,
-        TreeHash = ValueOf(tags, "tree"),
-        HasRawLinks = NumberOf(tags, "raw-links") == 1,
-        MissingFiles = (int)Math.Min(int.MaxValue, NumberOf(tags, "missing")),
-    };
+    private static Snapshot Describe(Snapshot snapshot, Snapshot receipt, List<string> tags) =>
+        new(snapshot)
+        {
+            Receipt = receipt.Id,
+            Node = Uri.UnescapeDataString(ValueOf(tags, "node")),
+            Volumes = { ValueOf(tags, "volumes").Split('+', StringSplitOptions.RemoveEmptyEntries) },
+            Bytes = NumberOf(tags, "bytes"),
+            AddedBytes = NumberOf(tags, "added"),
+            FrozenMs = NumberOf(tags, "frozen-ms"),
+            DiskBytes = NumberOf(tags, "disk"),
+            IsExtra = NumberOf(tags, "extra") == 1,
+            IsManual = NumberOf(tags, "manual") == 1,
+            TreeHash = ValueOf(tags, "tree"),
+            HasRawLinks = NumberOf(tags, "raw-links") == 1,
+            MissingFiles = (int)Math.Min(int.MaxValue, NumberOf(tags, "missing")),
+        };
 
     private static string ValueOf(List<string> tags, string name) =>
         tags.Find(tag => tag.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..] ?? "";
 
     private static long NumberOf(List<string> tags, string name) =>
-        long.TryParse(ValueOf(tags, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+        long.TryParse(ValueOf(tags, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : 0;
 }

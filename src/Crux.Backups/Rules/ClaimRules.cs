@@ -30,13 +30,16 @@ public static class ClaimRules
 
         // The target may have been removed or replaced since, and be another site's by now.
         var now = Read(present?.FirstOrDefault(it => it.Key == BackupKeys.Target));
-        var holds = present is null ? record.Writer == flock : now is not null && MayWrite(now, flock) && IsSameRepository(now, record);
+        var holds = present is null
+            ? record.Writer == flock
+            : now is not null && MayWrite(now, flock) && IsSameRepository(now, record);
         record.Writer = holds ? flock : NoFlock;
         item!.Value = record.ToByteString();
         return !holds;
     }
 
-    internal static bool MayWrite(TargetRecord record, string flock) => record.Writer.Length == 0 || record.Writer == flock;
+    internal static bool MayWrite(TargetRecord record, string flock) =>
+        record.Writer.Length == 0 || record.Writer == flock;
 
     /// <summary>The writer of a target that is being set.</summary>
     /// <param name="before">The present target, if it names the same repository.</param>
@@ -47,7 +50,8 @@ public static class ClaimRules
         return inventory.Complete is [.., var newest] && newest.Flock != flock ? NoFlock : flock;
     }
 
-    private static TargetRecord? Read(Item? item) => item is null ? null : Messages.TryParse(TargetRecord.Parser, item.Value.Memory);
+    private static TargetRecord? Read(Item? item) =>
+        item is null ? null : Messages.TryParse(TargetRecord.Parser, item.Value.Memory);
 
     private static bool IsSameRepository(TargetRecord one, TargetRecord other) =>
         TargetRules.Read(one)?.Repository == TargetRules.Read(other)?.Repository;

@@ -8,7 +8,12 @@ internal static class LockRules
 
     /// <param name="answers">What the nodes say of its holder.</param>
     /// <param name="haveAllAnswered">Whether no member is missing from those.</param>
-    public static bool IsStale(RepositoryLock held, IReadOnlyCollection<LockHolder> answers, bool haveAllAnswered, long nowMs)
+    public static bool IsStale(
+        RepositoryLock held,
+        IReadOnlyCollection<LockHolder> answers,
+        bool haveAllAnswered,
+        long nowMs
+    )
     {
         if (held.UnixMs < nowMs - StaleAgeMs)
             return true;

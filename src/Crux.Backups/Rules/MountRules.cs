@@ -13,27 +13,39 @@ internal static class MountRules
     /// <summary>The paths that a snapshot holds, by their names in it.</summary>
     public static Dictionary<string, string> SavedOf(Catalog catalog, string owner) =>
         SiteSubjects.ServiceOf(catalog, owner) is { } service
-            ? SavedOf(catalog.Intent, service).DistinctBy(mount => mount.Name).ToDictionary(mount => mount.Name, mount => mount.Source)
+            ? SavedOf(catalog.Intent, service)
+                .DistinctBy(mount => mount.Name)
+                .ToDictionary(mount => mount.Name, mount => mount.Source)
             : [];
 
     public static IEnumerable<UnprotectedMount> ListUnprotected(Catalog catalog)
     {
-        var services = catalog.Services.Values.Select(it => it.Effective).OfType<ListedService>()
+        var services = catalog
+            .Services.Values.Select(it => it.Effective)
+            .OfType<ListedService>()
             .Where(it => it.Statement.Program is { Beside: null, Snapshots.IsUnwanted: false });
         foreach (var service in services.OrderBy(it => it.Name, StringComparer.Ordinal))
         {
-            var open = WritableOf(catalog.Intent, service).Where(mount => mount.IsSaved != false).Select(mount => mount.Source);
+            var open = WritableOf(catalog.Intent, service)
+                .Where(mount => mount.IsSaved != false)
+                .Select(mount => mount.Source);
             foreach (var path in open.Except(SavedOf(catalog.Intent, service).Select(mount => mount.Source)))
                 yield return new() { Service = service.Name, Path = path };
         }
     }
 
-    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(IntentSnapshot intent, string? owner = null) =>
-        SiteSubjects.Parse(intent.Mounts, owner);
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(
+        IntentSnapshot intent,
+        string? owner = null
+    ) => SiteSubjects.Parse(intent.Mounts, owner);
 
     /// <summary>For each name in a snapshot that is a mount of the order's instance, its path. The other names become volumes.</summary>
     /// <remarks>The path is empty if the node has another instance's restored data there, which must stay.</remarks>
-    public static Dictionary<string, string> DestinationsOf(Catalog catalog, RestoreOrder order, IEnumerable<string> names)
+    public static Dictionary<string, string> DestinationsOf(
+        Catalog catalog,
+        RestoreOrder order,
+        IEnumerable<string> names
+    )
     {
         var others = BindingsOf(catalog.Intent)
             .Where(it => it.Id.Owner != order.Owner && it.Binding.Created && it.Binding.NodeId == order.NodeId)
@@ -52,8 +64,14 @@ internal static class MountRules
         var service = SiteSubjects.ServiceOf(catalog, owner);
         var free = service is not null
             ? catalog.Intent.BindingMountsOf(service)
-            : [.. BindingsOf(catalog.Intent, owner).Select(it => new MountLine(it.Binding.Path, "", IsReadOnly: false))];
-        var matched = free.Where(mount => names.Contains(mount.Name)).DistinctBy(mount => mount.Name).ToDictionary(mount => mount.Name);
+            :
+            [
+                .. BindingsOf(catalog.Intent, owner)
+                    .Select(it => new MountLine(it.Binding.Path, "", IsReadOnly: false)),
+            ];
+        var matched = free.Where(mount => names.Contains(mount.Name))
+            .DistinctBy(mount => mount.Name)
+            .ToDictionary(mount => mount.Name);
         var open = names.Except(matched.Keys).ToList();
         var left = free.Where(mount => service is not null && !matched.ContainsKey(mount.Name)).ToList();
         foreach (var name in open)
@@ -74,8 +92,12 @@ internal static class MountRules
 
     private static IEnumerable<MountLine> WritableOf(IntentSnapshot intent, ListedService service)
     {
-        var sidecars = (intent.Lists.GetValueOrDefault(service.List)?.WithMounts ?? []).Select(it => it.Statement.Program)
+        var sidecars = (intent.Lists.GetValueOrDefault(service.List)?.WithMounts ?? [])
+            .Select(it => it.Statement.Program)
             .Where(program => program.Beside == service.Name && !program.Snapshots.IsUnwanted);
-        return sidecars.Prepend(service.Statement.Program).SelectMany(program => program.Container.Mounts).Where(mount => !mount.IsReadOnly);
+        return sidecars
+            .Prepend(service.Statement.Program)
+            .SelectMany(program => program.Container.Mounts)
+            .Where(mount => !mount.IsReadOnly);
     }
 }

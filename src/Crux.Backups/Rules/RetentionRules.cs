@@ -19,9 +19,15 @@ internal static class RetentionRules
         var scheduled = older.Append(newest).Where(it => it is { IsExtra: false, IsManual: false }).ToList();
         // A partial snapshot never takes the place of a whole one.
         var kept = scheduled.TakeLast(keep).Union(scheduled.Where(it => it.MissingFiles == 0).TakeLast(keep)).ToList();
-        var replaced = older.Where(it => !it.IsManual && !kept.Contains(it) && !(it.IsExtra && it.MissingFiles < newest.MissingFiles));
+        var replaced = older.Where(it =>
+            !it.IsManual && !kept.Contains(it) && !(it.IsExtra && it.MissingFiles < newest.MissingFiles)
+        );
         return [.. keep > 0 ? replaced : [], .. inventory.Unfinished.Where(IsOlder)];
 
-        bool IsOlder(Snapshot it) => it.Subject == newest.Subject && it.Flock == newest.Flock && it.UnixMs <= newest.UnixMs && it.Id != newest.Id;
+        bool IsOlder(Snapshot it) =>
+            it.Subject == newest.Subject
+            && it.Flock == newest.Flock
+            && it.UnixMs <= newest.UnixMs
+            && it.Id != newest.Id;
     }
 }

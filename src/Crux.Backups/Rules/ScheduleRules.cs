@@ -18,7 +18,8 @@ internal static class ScheduleRules
     private const int MaxCostlyFailures = 3;
 
     /// <summary>The first scheduled time that no snapshot has followed; null without a schedule.</summary>
-    public static long? DueOf(SnapshotSettings settings, PartRecord record) => NextAfter(settings, record.Newest?.UnixMs ?? record.SinceUnixMs);
+    public static long? DueOf(SnapshotSettings settings, PartRecord record) =>
+        NextAfter(settings, record.Newest?.UnixMs ?? record.SinceUnixMs);
 
     public static bool ShouldStart(SnapshotSettings settings, PartRecord record, long nowMs)
     {
@@ -26,9 +27,11 @@ internal static class ScheduleRules
         if (record is { Problem.Length: > 0, CostlyFailures: >= MaxCostlyFailures })
             return nowMs >= NextAfter(settings, record.AttemptUnixMs);
         if (record.Problem.Length > 0)
-            return NextAfter(settings, record.AttemptUnixMs) is { } next && nowMs >= Math.Min(next, record.AttemptUnixMs + RetryMs);
+            return NextAfter(settings, record.AttemptUnixMs) is { } next
+                && nowMs >= Math.Min(next, record.AttemptUnixMs + RetryMs);
         // The snapshot has the time of its node, which may be behind. That must not start one after the other.
-        return nowMs >= DueOf(settings, record) && (record.Newest is null || nowMs >= NextAfter(settings, record.AttemptUnixMs));
+        return nowMs >= DueOf(settings, record)
+            && (record.Newest is null || nowMs >= NextAfter(settings, record.AttemptUnixMs));
     }
 
     /// <summary>For a snapshot that the leader starts. One that only repeats a failed command must cost no other its place.</summary>
@@ -43,20 +46,26 @@ internal static class ScheduleRules
 
     /// <summary>Whether a restore from the site's newest snapshot would undo a change of keys or rules, such as a revocation.</summary>
     public static bool NeedsExtra(PartRecord record, ulong accessDigest, long nowMs) =>
-        record is { Problem: "", AccessDigest: not 0, Newest: { } newest } && record.AccessDigest != accessDigest
+        record is { Problem: "", AccessDigest: not 0, Newest: { } newest }
+        && record.AccessDigest != accessDigest
         && (!newest.IsExtra || nowMs >= record.AttemptUnixMs + ExtraPauseMs);
 
-    public static string StateOf(SnapshotSettings settings, PartRecord record, long nowMs) => DueOf(settings, record) switch
-    {
-        _ when settings.IsUnwanted => PartStates.Unwanted,
-        _ when record.Problem.Length > 0 => PartStates.Failed,
-        null => PartStates.Unscheduled,
-        var due when nowMs > due + GraceMs => PartStates.Late,
-        _ => record.Newest is null ? PartStates.Pending : PartStates.Ok,
-    };
+    public static string StateOf(SnapshotSettings settings, PartRecord record, long nowMs) =>
+        DueOf(settings, record) switch
+        {
+            _ when settings.IsUnwanted => PartStates.Unwanted,
+            _ when record.Problem.Length > 0 => PartStates.Failed,
+            null => PartStates.Unscheduled,
+            var due when nowMs > due + GraceMs => PartStates.Late,
+            _ => record.Newest is null ? PartStates.Pending : PartStates.Ok,
+        };
 
     // Where the zone is unknown, a backup at another hour is better than none.
-    private static long? NextAfter(SnapshotSettings settings, long unixMs) => settings.Schedule?.NextAfter(
-        DateTimeOffset.FromUnixTimeMilliseconds(unixMs),
-        TimeZoneInfo.TryFindSystemTimeZoneById(settings.Schedule.Zone, out var zone) ? zone : TimeZoneInfo.Utc)?.ToUnixTimeMilliseconds();
+    private static long? NextAfter(SnapshotSettings settings, long unixMs) =>
+        settings
+            .Schedule?.NextAfter(
+                DateTimeOffset.FromUnixTimeMilliseconds(unixMs),
+                TimeZoneInfo.TryFindSystemTimeZoneById(settings.Schedule.Zone, out var zone) ? zone : TimeZoneInfo.Utc
+            )
+            ?.ToUnixTimeMilliseconds();
 }

@@ -21,17 +21,21 @@ internal static class SiteSubjects
             var settings = SettingsOf(catalog, owner);
             var saved = MountRules.SavedOf(catalog, owner);
             // Without a list, any of the mounts may have snapshots that a restore asks for.
-            var held = volumes[owner].Concat(mounts[owner].Where(it => settings is null || saved.ContainsKey(it.Id.Name))).ToList();
+            var held = volumes[owner]
+                .Concat(mounts[owner].Where(it => settings is null || saved.ContainsKey(it.Id.Name)))
+                .ToList();
             if (held is not [var (_, first), ..])
                 continue;
 
-            subjects.Add(new(owner, settings is null ? SnapshotSettings.Default : Complete(settings, target))
-            {
-                Volumes = [.. held.Select(it => it.Id.Name)],
-                NodeId = VolumeBook.NodeOf(first),
-                Node = first.Node,
-                IsListed = settings is not null,
-            });
+            subjects.Add(
+                new(owner, settings is null ? SnapshotSettings.Default : Complete(settings, target))
+                {
+                    Volumes = [.. held.Select(it => it.Id.Name)],
+                    NodeId = VolumeBook.NodeOf(first),
+                    Node = first.Node,
+                    IsListed = settings is not null,
+                }
+            );
         }
         if (target is not null)
             subjects.Add(new(BackupKeys.Site, Complete(SnapshotSettings.Default, target)));
@@ -42,24 +46,36 @@ internal static class SiteSubjects
     public static SnapshotSettings Complete(SnapshotSettings settings, Target? target) =>
         target is null || settings.IsUnwanted || settings.Schedule is not null
             ? settings
-            : settings with { Schedule = new(target.Schedule, target.Zone), Keep = target.Keep };
+            : settings with
+            {
+                Schedule = new(target.Schedule, target.Zone),
+                Keep = target.Keep,
+            };
 
     /// <summary>Null unless a list with a valid signature has the instance's service.</summary>
     public static ListedService? ServiceOf(Catalog catalog, string owner) =>
         catalog.Services.GetValueOrDefault(owner[..Math.Max(0, owner.LastIndexOf('.'))])?.Effective;
 
-    public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) => ServiceOf(catalog, owner)?.Statement.Program.Snapshots;
+    public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) =>
+        ServiceOf(catalog, owner)?.Statement.Program.Snapshots;
 
     /// <summary>Those of volumes.</summary>
-    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(IntentSnapshot intent, string? owner = null) =>
-        Parse(intent.Volumes, owner);
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(
+        IntentSnapshot intent,
+        string? owner = null
+    ) => Parse(intent.Volumes, owner);
 
     /// <summary>Those of volumes, and then those of mounts.</summary>
-    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> AllBindingsOf(IntentSnapshot intent, string? owner = null) =>
-        BindingsOf(intent, owner).Concat(MountRules.BindingsOf(intent, owner));
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> AllBindingsOf(
+        IntentSnapshot intent,
+        string? owner = null
+    ) => BindingsOf(intent, owner).Concat(MountRules.BindingsOf(intent, owner));
 
     /// <param name="owner">Null for all.</param>
-    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> Parse(IReadOnlyDictionary<string, VolumeBinding> bindings, string? owner)
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> Parse(
+        IReadOnlyDictionary<string, VolumeBinding> bindings,
+        string? owner
+    )
     {
         foreach (var (name, binding) in bindings)
         {

@@ -16,7 +16,8 @@ internal static class StagingRules
     {
         var needed = ReserveOf(room, volumeBytes) + (isCloned ? 0 : volumeBytes);
         return room.TotalBytes == 0 ? "The free space of its disk is unknown."
-            : room.FreeBytes < needed ? $"Its disk has {DiskText.Size(room.FreeBytes)} free, and that needs {DiskText.Size(needed)}."
+            : room.FreeBytes < needed
+                ? $"Its disk has {DiskText.Size(room.FreeBytes)} free, and that needs {DiskText.Size(needed)}."
             : null;
     }
 
@@ -31,5 +32,6 @@ internal static class StagingRules
     public static bool NeedsAnotherPass(int passes, TimeSpan last, TimeSpan before, TimeSpan freezeLimit) =>
         passes < MaxRunningPasses && last >= ShortPass && (last < before / 2 || last > freezeLimit / 2);
 
-    private static long ReserveOf(DiskRoom room, long volumeBytes) => Math.Min(room.TotalBytes / 10, Math.Max(LeastReserveBytes, volumeBytes));
+    private static long ReserveOf(DiskRoom room, long volumeBytes) =>
+        Math.Min(room.TotalBytes / 10, Math.Max(LeastReserveBytes, volumeBytes));
 }

@@ -11,15 +11,22 @@ internal static class AttributeOrders
     private const long LimitMs = 900_000;
 
     public static Member FindNode(NodeContext node, BackupJob job) =>
-        JobCalls.FindLive(node, NodeId.Read(Check(node, job).NodeId.Span)) ?? throw new BackupException("The node is away.");
+        JobCalls.FindLive(node, NodeId.Read(Check(node, job).NodeId.Span))
+        ?? throw new BackupException("The node is away.");
 
     public static async Task<JobNews> ObeyAsync(NodeContext node, BackupJob job, CancellationToken cancellationToken)
     {
         var order = Check(node, job);
-        if (NodeId.Read(order.NodeId.Span) != node.Facts.Id || node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() - order.SignedUnixMs > LimitMs)
+        if (
+            NodeId.Read(order.NodeId.Span) != node.Facts.Id
+            || node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() - order.SignedUnixMs > LimitMs
+        )
             throw new BackupException($"The order is not for {node.Facts.Name}, or is too old by its clock.");
         var present = (await node.Orders.LookAsync(cancellationToken)).Attributes;
-        var added = order.Attributes.ExceptBy(present.Keys, it => it.Key).Select(it => KeyValuePair.Create(it.Key, (string?)it.Value)).ToList();
+        var added = order
+            .Attributes.ExceptBy(present.Keys, it => it.Key)
+            .Select(it => KeyValuePair.Create(it.Key, (string?)it.Value))
+            .ToList();
         var problem = added.Count == 0 ? null : await node.Orders.SetAttributesAsync(added, cancellationToken);
         problem ??= await node.Orders.FindUnwrittenAsync(cancellationToken);
         return problem is null ? new() : throw new BackupException(problem);

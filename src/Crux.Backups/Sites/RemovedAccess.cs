@@ -10,7 +10,8 @@ public static class RemovedAccess
     /// <summary>Where the records of hordes are.</summary>
     public const string HordePrefix = HordeKeys.Prefix;
 
-    private const string Operators = HordeKeys.Prefix + "operators/", Peers = HordeKeys.Prefix + "peers/";
+    private const string Operators = HordeKeys.Prefix + "operators/",
+        Peers = HordeKeys.Prefix + "peers/";
 
     /// <summary>Each lock is written with the first record of its kinds and never deleted.</summary>
     private static readonly (string Lock, string[] Prefixes)[] Kinds =
@@ -31,7 +32,11 @@ public static class RemovedAccess
         // Without its lock the store is a new one, and lacks the records without anybody having removed them.
         foreach (var (lockKey, prefixes) in Kinds.Where(kind => known.ContainsKey(kind.Lock)))
         {
-            foreach (var item in backup.Items.Where(it => prefixes.Any(prefix => it.Key.StartsWith(prefix, StringComparison.Ordinal))).ToList())
+            foreach (
+                var item in backup
+                    .Items.Where(it => prefixes.Any(prefix => it.Key.StartsWith(prefix, StringComparison.Ordinal)))
+                    .ToList()
+            )
             {
                 var newer = known.GetValueOrDefault(item.Key);
                 if (newer?.Value != item.Value && NameOf(item) is { } name)
@@ -52,7 +57,8 @@ public static class RemovedAccess
     private static string? NameOf(Item item) =>
         item.Key.StartsWith(Operators, StringComparison.Ordinal) ? $"the operator {item.Key[Operators.Length..]}"
         : item.Key.StartsWith(Peers, StringComparison.Ordinal) ? $"the peer {item.Key[Peers.Length..]}"
-        : item.Key.StartsWith(KeyFormat.KeysPrefix, StringComparison.Ordinal) && KeyFormat.TryRead(item.Value.Memory, out _, out var key)
+        : item.Key.StartsWith(KeyFormat.KeysPrefix, StringComparison.Ordinal)
+        && KeyFormat.TryRead(item.Value.Memory, out _, out var key)
             ? $"the S3 key {key.Name}"
         : null;
 }

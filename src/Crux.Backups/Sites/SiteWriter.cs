@@ -21,10 +21,19 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
 {
     private const int MaxNamed = 100;
 
-    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(10), ReportLimit = TimeSpan.FromMinutes(1), LookPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(10),
+        ReportLimit = TimeSpan.FromMinutes(1),
+        LookPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>A new machine finds these out for itself.</summary>
-    private static readonly string[] OfMachine = ["arch", "cores", "memory-mib", ImageRules.RuntimeAttribute, NetworkMapper.Attribute];
+    private static readonly string[] OfMachine =
+    [
+        "arch",
+        "cores",
+        "memory-mib",
+        ImageRules.RuntimeAttribute,
+        NetworkMapper.Attribute,
+    ];
 
     private readonly string _folder = Path.Combine(node.FlockDirectory, "backup", "site");
     private readonly PasticheSystem _pastiche = node.Get<PasticheSystem>();
@@ -43,9 +52,19 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
             DurableFile.Replace(Path.Combine(_folder, SiteBackup.ContentsFile), contents.Contents.ToByteArray());
 
             var saved = new Snapshot();
-            string[] command = [.. SnapshotList.DataCommand(BackupKeys.Site, labels.Flock), "--force", SiteBackup.ContentsFile, SiteBackup.FilesFolder];
+            string[] command =
+            [
+                .. SnapshotList.DataCommand(BackupKeys.Site, labels.Flock),
+                "--force",
+                SiteBackup.ContentsFile,
+                SiteBackup.FilesFolder,
+            ];
             var run = new ResticRun(command, StallLimit) { Folder = _folder };
-            await restic.RunAsync(run, async (output, watch) => saved = await FollowAsync(output, watch), cancellationToken);
+            await restic.RunAsync(
+                run,
+                async (output, watch) => saved = await FollowAsync(output, watch),
+                cancellationToken
+            );
             var described = new Snapshot(labels)
             {
                 Id = saved.Id,
@@ -54,9 +73,14 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
                 Node = node.Facts.Name,
                 MissingFiles = contents.MissingFiles,
             };
-            var result = new JobNews { Snapshot = await restic.ConfirmAsync(described, rawLinks: default, cancellationToken) };
+            var result = new JobNews
+            {
+                Snapshot = await restic.ConfirmAsync(described, rawLinks: default, cancellationToken),
+            };
             if (contents.MissingFiles > 0)
-                result.Warnings.Add($"It lacks {contents.MissingFiles} of its files, such as that of {contents.Contents.Missing[0]}: {contents.Reason}");
+                result.Warnings.Add(
+                    $"It lacks {contents.MissingFiles} of its files, such as that of {contents.Contents.Missing[0]}: {contents.Reason}"
+                );
             return result;
         }
         finally
@@ -74,12 +98,21 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
         void NoteProgress(long doneBytes, long totalBytes)
         {
             watch.Note();
-            tell(new() { Step = "Copying the site", DoneBytes = doneBytes, TotalBytes = totalBytes });
+            tell(
+                new()
+                {
+                    Step = "Copying the site",
+                    DoneBytes = doneBytes,
+                    TotalBytes = totalBytes,
+                }
+            );
         }
     }
 
     private async Task<(SiteContents Contents, int MissingFiles, string Reason)> CollectAsync(
-        Machines.Flock.Authority.FlockAuthority authority, CancellationToken cancellationToken)
+        Machines.Flock.Authority.FlockAuthority authority,
+        CancellationToken cancellationToken
+    )
     {
         var rules = node.Rules.Current;
         if (rules.IsMissing)
@@ -130,20 +163,31 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     private async Task<IEnumerable<SiteNode>> ListNodesAsync(CancellationToken cancellationToken)
     {
         var deans = (await node.Get<ProctorSystem>().GetDriverAsync(cancellationToken)).Deans;
-        for (var end = node.Clock.Now() + ReportLimit; deans.Snapshot.Situation.Restraint == Restraint.Starting && node.Clock.Now() < end;)
+        for (
+            var end = node.Clock.Now() + ReportLimit;
+            deans.Snapshot.Situation.Restraint == Restraint.Starting && node.Clock.Now() < end;
+
+        )
             await Task.Delay(LookPeriod, node.Clock.Time, cancellationToken);
         return deans.Snapshot.Situation.Book.Nodes.Values.Select(it => new SiteNode
         {
             NodeId = BytesOf(it.Id.ToArray()),
             Name = it.Inventory.Name,
-            Attributes = { it.Inventory.Attributes.Where(pair => !OfMachine.Contains(pair.Key) && !NodeNeeds.IsOwn(pair.Key)).ToDictionary() },
+            Attributes =
+            {
+                it
+                    .Inventory.Attributes.Where(pair => !OfMachine.Contains(pair.Key) && !NodeNeeds.IsOwn(pair.Key))
+                    .ToDictionary(),
+            },
         });
     }
 
     // No record names these. The listing is exact in a small flock, and the leader's table is complete in a large one.
     private async Task<ILookup<Checksum, string>> ListStandaloneAsync(CancellationToken cancellationToken)
     {
-        var listed = (await _pastiche.ListAsync([], cancellationToken)).Files.Where(file => file.Marks != 0).Select(file => file.Checksum);
+        var listed = (await _pastiche.ListAsync([], cancellationToken))
+            .Files.Where(file => file.Marks != 0)
+            .Select(file => file.Checksum);
         return listed.Union(_pastiche.ListMarked()).ToLookup(Checksum.Parse, sum => $"'crux files put' with {sum}");
     }
 
@@ -156,11 +200,21 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
             RootKey = BytesOf(node.Operators.RootKey.Span),
             TakenUnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             Revision = listing.Revision,
-            Items = { listing.Entries.Select(entry => new Item { Key = entry.Key, Value = BytesOf(entry.Value.Span), Revision = entry.Revision }) },
+            Items =
+            {
+                listing.Entries.Select(entry => new Item
+                {
+                    Key = entry.Key,
+                    Value = BytesOf(entry.Value.Span),
+                    Revision = entry.Revision,
+                }),
+            },
         };
         return BackupCodec.Fits(info)
             ? info
-            : throw new BackupException($"Group info holds more than {InfoLimits.MaxStoreBytes >> 20} MiB, and could not be restored. Delete keys.");
+            : throw new BackupException(
+                $"Group info holds more than {InfoLimits.MaxStoreBytes >> 20} MiB, and could not be restored. Delete keys."
+            );
     }
 
     // A second name keeps the content even if the cache evicts its copy.

@@ -13,7 +13,8 @@ namespace Crux.Backups.Storage;
 internal sealed class AppendOnlyFiles(IRepositoryFiles stored, bool mayAdd) : IRepositoryFiles
 {
     /// <summary>Further ones are refused. A job makes one for each pass, and each has under 1 KiB.</summary>
-    private const int MaxHeldSnapshots = 16, MaxSnapshotBytes = 64 << 10;
+    private const int MaxHeldSnapshots = 16,
+        MaxSnapshotBytes = 64 << 10;
 
     /// <summary>Further ones are refused. restic has two while it renews one, and a run that was killed leaves one.</summary>
     private const int MaxOwnLocks = 16;
@@ -22,7 +23,9 @@ internal sealed class AppendOnlyFiles(IRepositoryFiles stored, bool mayAdd) : IR
     private readonly ConcurrentDictionary<RepositoryFile, bool> _ownLocks = [];
 
     public async IAsyncEnumerable<(string Name, long Bytes)> ListAsync(
-        string kind, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string kind,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         await foreach (var file in stored.ListAsync(kind, cancellationToken))
             yield return file;
@@ -33,18 +36,30 @@ internal sealed class AppendOnlyFiles(IRepositoryFiles stored, bool mayAdd) : IR
     public async Task<long?> FindSizeAsync(RepositoryFile file, CancellationToken cancellationToken) =>
         _held.TryGetValue(file, out var content) ? content.Length : await stored.FindSizeAsync(file, cancellationToken);
 
-    public async Task<Stream> OpenAsync(RepositoryFile file, long offset, long count, CancellationToken cancellationToken) =>
+    public async Task<Stream> OpenAsync(
+        RepositoryFile file,
+        long offset,
+        long count,
+        CancellationToken cancellationToken
+    ) =>
         _held.TryGetValue(file, out var content)
             ? new MemoryStream(content, (int)offset, (int)count)
             : await stored.OpenAsync(file, offset, count, cancellationToken);
 
     /// <exception cref="RefusedChangeException">The job may not add it, or its content is not what its name says.</exception>
-    public async Task SaveAsync(RepositoryFile file, Stream content, Action progressed, CancellationToken cancellationToken)
+    public async Task SaveAsync(
+        RepositoryFile file,
+        Stream content,
+        Action progressed,
+        CancellationToken cancellationToken
+    )
     {
         if (!mayAdd || file.Kind is "" or RepositoryFile.Keys)
             throw new RefusedChangeException($"This job may not write {file.Path}.");
         if (Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken)) != file.Name)
-            throw new RefusedChangeException($"The content of {file.Path} does not have that checksum. Check the node's memory.");
+            throw new RefusedChangeException(
+                $"The content of {file.Path} does not have that checksum. Check the node's memory."
+            );
         content.Position = 0;
 
         // The name is the checksum, so a file that exists has this content: restic has repeated a request.

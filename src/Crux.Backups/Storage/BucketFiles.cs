@@ -25,7 +25,12 @@ internal sealed class BucketFiles : IRepositoryFiles
     }
 
     /// <param name="region">Empty to ask the bucket, as restic does.</param>
-    public static async Task<BucketFiles> OpenAsync(Uri url, string region, TargetSecrets secrets, CancellationToken cancellationToken)
+    public static async Task<BucketFiles> OpenAsync(
+        Uri url,
+        string region,
+        TargetSecrets secrets,
+        CancellationToken cancellationToken
+    )
     {
         if (region.Length > 0)
             return new(url, region, secrets);
@@ -36,7 +41,9 @@ internal sealed class BucketFiles : IRepositoryFiles
     }
 
     public async IAsyncEnumerable<(string Name, long Bytes)> ListAsync(
-        string kind, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string kind,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = $"{_prefix}{kind}/" };
         do
@@ -45,25 +52,37 @@ internal sealed class BucketFiles : IRepositoryFiles
             foreach (var entry in page.S3Objects ?? [])
                 yield return (Path.GetFileName(entry.Key), entry.Size ?? 0);
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
-        }
-        while (request.ContinuationToken is not null);
+        } while (request.ContinuationToken is not null);
     }
 
-    public Task<long?> FindSizeAsync(RepositoryFile file, CancellationToken cancellationToken) => CallAsync<long?>(async () =>
-    {
-        try
+    public Task<long?> FindSizeAsync(RepositoryFile file, CancellationToken cancellationToken) =>
+        CallAsync<long?>(async () =>
         {
-            return (await _client.GetObjectMetadataAsync(_bucket, _prefix + file.Path, cancellationToken)).ContentLength;
-        }
-        catch (AmazonS3Exception problem) when (problem.StatusCode == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    });
+            try
+            {
+                return (
+                    await _client.GetObjectMetadataAsync(_bucket, _prefix + file.Path, cancellationToken)
+                ).ContentLength;
+            }
+            catch (AmazonS3Exception problem) when (problem.StatusCode == HttpStatusCode.NotFound)
+            {
+                return null;
+            }
+        });
 
-    public async Task<Stream> OpenAsync(RepositoryFile file, long offset, long count, CancellationToken cancellationToken)
+    public async Task<Stream> OpenAsync(
+        RepositoryFile file,
+        long offset,
+        long count,
+        CancellationToken cancellationToken
+    )
     {
-        var request = new GetObjectRequest { BucketName = _bucket, Key = _prefix + file.Path, ByteRange = new(offset, offset + count - 1) };
+        var request = new GetObjectRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + file.Path,
+            ByteRange = new(offset, offset + count - 1),
+        };
         return (await CallAsync(() => _client.GetObjectAsync(request, cancellationToken))).ResponseStream;
     }
 
@@ -89,9 +108,10 @@ internal sealed class BucketFiles : IRepositoryFiles
 
     public void Dispose() => _client.Dispose();
 
-    private static string GuessRegion(Uri url) => url.Host.EndsWith(".amazonaws.com", StringComparison.Ordinal)
-        ? Amazon.Util.AWSSDKUtils.DetermineRegion(url.Host) ?? DefaultRegion
-        : DefaultRegion;
+    private static string GuessRegion(Uri url) =>
+        url.Host.EndsWith(".amazonaws.com", StringComparison.Ordinal)
+            ? Amazon.Util.AWSSDKUtils.DetermineRegion(url.Host) ?? DefaultRegion
+            : DefaultRegion;
 
     private static AmazonS3Config ConfigOf(Uri url, string region)
     {
@@ -122,8 +142,14 @@ internal sealed class BucketFiles : IRepositoryFiles
         {
             return await call();
         }
-        catch (Exception problem) when (problem is AmazonServiceException or AmazonClientException or HttpRequestException
-            or TimeoutException or System.Net.Sockets.SocketException)
+        catch (Exception problem)
+            when (problem
+                    is AmazonServiceException
+                        or AmazonClientException
+                        or HttpRequestException
+                        or TimeoutException
+                        or System.Net.Sockets.SocketException
+            )
         {
             var cause = problem is HttpRequestException ? problem.GetBaseException() : problem;
             throw new IOException(cause.Message, problem);

@@ -12,10 +12,15 @@ internal sealed class FolderFiles(string folder) : IRepositoryFiles
     private const int ChunkBytes = 64 << 10;
 
     public async IAsyncEnumerable<(string Name, long Bytes)> ListAsync(
-        string kind, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string kind,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var top = new DirectoryInfo(Path.Combine(folder, kind));
-        DirectoryInfo[] folders = await RunAsync(() => top.Exists ? top.GetDirectories().Append(top).ToArray() : [], cancellationToken);
+        DirectoryInfo[] folders = await RunAsync(
+            () => top.Exists ? top.GetDirectories().Append(top).ToArray() : [],
+            cancellationToken
+        );
         foreach (var inner in folders)
         {
             foreach (var file in await RunAsync(() => List(inner), cancellationToken))
@@ -24,21 +29,29 @@ internal sealed class FolderFiles(string folder) : IRepositoryFiles
     }
 
     public Task<long?> FindSizeAsync(RepositoryFile file, CancellationToken cancellationToken) =>
-        RunAsync(() => DurableFile.IsThere(PathOf(file)) ? new FileInfo(PathOf(file)).Length : (long?)null, cancellationToken);
+        RunAsync(
+            () => DurableFile.IsThere(PathOf(file)) ? new FileInfo(PathOf(file)).Length : (long?)null,
+            cancellationToken
+        );
 
-    public Task<Stream> OpenAsync(RepositoryFile file, long offset, long count, CancellationToken cancellationToken) => RunAsync<Stream>(
-        () => new FileStream(PathOf(file), FileMode.Open, FileAccess.Read, FileShare.ReadWrite) { Position = offset },
-        cancellationToken);
+    public Task<Stream> OpenAsync(RepositoryFile file, long offset, long count, CancellationToken cancellationToken) =>
+        RunAsync<Stream>(
+            () =>
+                new FileStream(PathOf(file), FileMode.Open, FileAccess.Read, FileShare.ReadWrite) { Position = offset },
+            cancellationToken
+        );
 
-    public Task SaveAsync(RepositoryFile file, Stream content, Action progressed, CancellationToken cancellationToken) =>
-        Task.Run(() => Save(PathOf(file), content, progressed), cancellationToken).WaitAsync(cancellationToken);
+    public Task SaveAsync(
+        RepositoryFile file,
+        Stream content,
+        Action progressed,
+        CancellationToken cancellationToken
+    ) => Task.Run(() => Save(PathOf(file), content, progressed), cancellationToken).WaitAsync(cancellationToken);
 
     public Task DeleteAsync(RepositoryFile file, CancellationToken cancellationToken) =>
         Task.Run(() => File.Delete(PathOf(file)), cancellationToken).WaitAsync(cancellationToken);
 
-    public void Dispose()
-    {
-    }
+    public void Dispose() { }
 
     private static Task<T> RunAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
         Task.Run(call, cancellationToken).WaitAsync(cancellationToken);

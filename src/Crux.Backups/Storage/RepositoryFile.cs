@@ -16,22 +16,24 @@ internal readonly record struct RepositoryFile(string Kind, string Name)
     public static RepositoryFile Config { get; } = new("", "config");
 
     /// <summary>Below the repository's root.</summary>
-    public string Path => Kind switch
-    {
-        "" => Name,
-        Data => $"{Data}/{Name[..2]}/{Name}",
-        _ => $"{Kind}/{Name}",
-    };
+    public string Path =>
+        Kind switch
+        {
+            "" => Name,
+            Data => $"{Data}/{Name[..2]}/{Name}",
+            _ => $"{Kind}/{Name}",
+        };
 
     public static bool IsKind(string text) => text is Data or Index or Keys or Locks or Snapshots;
 
     public static bool IsId(string text) => text.Length == IdLength && text.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Reads the parts of a path of restic's REST protocol; null if they name no file.</summary>
-    public static RepositoryFile? Parse(string[] parts) => parts switch
-    {
-        ["config"] => Config,
-        [var kind, var name] when IsKind(kind) && IsId(name) => new RepositoryFile(kind, name),
-        _ => null,
-    };
+    public static RepositoryFile? Parse(string[] parts) =>
+        parts switch
+        {
+            ["config"] => Config,
+            [var kind, var name] when IsKind(kind) && IsId(name) => new RepositoryFile(kind, name),
+            _ => null,
+        };
 }

@@ -14,7 +14,13 @@ internal sealed class RepositorySession : IAsyncDisposable
     private readonly AppendOnlyFiles _files;
     private readonly TimeProvider _time;
 
-    private RepositorySession(Restic restic, IRepositoryFiles stored, AppendOnlyFiles files, ResticServer server, TimeProvider time)
+    private RepositorySession(
+        Restic restic,
+        IRepositoryFiles stored,
+        AppendOnlyFiles files,
+        ResticServer server,
+        TimeProvider time
+    )
     {
         _restic = restic;
         _stored = stored;
@@ -30,7 +36,12 @@ internal sealed class RepositorySession : IAsyncDisposable
     /// <summary>Fails unless the repository answers, so that a bucket that is down costs no instance a freeze.</summary>
     /// <param name="mayAdd">False for a restore.</param>
     public static async Task<RepositorySession> OpenAsync(
-        Restic restic, bool mayAdd, string spoolFolder, TimeProvider time, CancellationToken cancellationToken)
+        Restic restic,
+        bool mayAdd,
+        string spoolFolder,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         var stored = await CallAsync(restic, time, token => ProbeAsync(restic, token), cancellationToken);
         return await StartAsync(restic, stored, mayAdd, spoolFolder, time, cancellationToken);
@@ -38,10 +49,22 @@ internal sealed class RepositorySession : IAsyncDisposable
 
     /// <summary>The same with files that are open. The session disposes them.</summary>
     public static async Task<RepositorySession> StartAsync(
-        Restic restic, IRepositoryFiles stored, bool mayAdd, string spoolFolder, TimeProvider time, CancellationToken cancellationToken)
+        Restic restic,
+        IRepositoryFiles stored,
+        bool mayAdd,
+        string spoolFolder,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         var files = new AppendOnlyFiles(stored, mayAdd);
-        return new(restic, stored, files, await ResticServer.StartAsync(files, spoolFolder, time, cancellationToken), time);
+        return new(
+            restic,
+            stored,
+            files,
+            await ResticServer.StartAsync(files, spoolFolder, time, cancellationToken),
+            time
+        );
     }
 
     /// <summary>Waits for a node's job, and ends it if the repository stalls.</summary>
@@ -51,7 +74,8 @@ internal sealed class RepositorySession : IAsyncDisposable
         {
             await Loops.UntilFirstEndsAsync(cancellationToken, job, FailOnStallAsync);
         }
-        catch (Exception problem) when (Server is { Problem: { } cause, Stalled.IsCompleted: false } && IsOfRestic(problem))
+        catch (Exception problem)
+            when (Server is { Problem: { } cause, Stalled.IsCompleted: false } && IsOfRestic(problem))
         {
             // The node's restic knows only an HTTP status.
             throw _restic.ExplainAccess(cause);
@@ -65,7 +89,11 @@ internal sealed class RepositorySession : IAsyncDisposable
     }
 
     /// <summary>Stores the snapshot that the node has made, with its receipt. Returns it as the repository lists it.</summary>
-    public async Task<Snapshot> ConfirmAsync(Snapshot snapshot, ReadOnlyMemory<byte> rawLinks, CancellationToken cancellationToken)
+    public async Task<Snapshot> ConfirmAsync(
+        Snapshot snapshot,
+        ReadOnlyMemory<byte> rawLinks,
+        CancellationToken cancellationToken
+    )
     {
         var file = await CallAsync(_restic, _time, token => _files.CommitAsync(snapshot.Id, token), cancellationToken);
         try
@@ -91,7 +119,8 @@ internal sealed class RepositorySession : IAsyncDisposable
     }
 
     private static bool IsOfRestic(Exception problem) =>
-        JobCalls.IsExpected(problem) && JobCalls.Describe(problem).StartsWith(Restic.FailureStart, StringComparison.Ordinal);
+        JobCalls.IsExpected(problem)
+        && JobCalls.Describe(problem).StartsWith(Restic.FailureStart, StringComparison.Ordinal);
 
     private static async Task<IRepositoryFiles> ProbeAsync(Restic restic, CancellationToken cancellationToken)
     {
@@ -111,7 +140,11 @@ internal sealed class RepositorySession : IAsyncDisposable
     }
 
     private static async Task<T> CallAsync<T>(
-        Restic restic, TimeProvider time, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+        Restic restic,
+        TimeProvider time,
+        Func<CancellationToken, Task<T>> call,
+        CancellationToken cancellationToken
+    )
     {
         using var watch = new ProgressWatch(CallLimit, time, cancellationToken);
         try

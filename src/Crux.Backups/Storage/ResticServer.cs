@@ -40,13 +40,15 @@ internal sealed class ResticServer : IHostLifetime, IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = "/" });
         // The default one would take the daemon's signals.
         builder.Services.AddSingleton<IHostLifetime>(this);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.Listen(IPAddress.Loopback, 0);
-            kestrel.Limits.MaxRequestBodySize = MaxFileBytes;
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Limits.MinResponseDataRate = null;
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.Listen(IPAddress.Loopback, 0);
+                kestrel.Limits.MaxRequestBodySize = MaxFileBytes;
+                kestrel.Limits.MinRequestBodyDataRate = null;
+                kestrel.Limits.MinResponseDataRate = null;
+            });
         _app = builder.Build();
         _app.Run(ServeAsync);
     }
@@ -64,7 +66,11 @@ internal sealed class ResticServer : IHostLifetime, IAsyncDisposable
 
     /// <param name="spoolFolder">Holds each upload until it is verified.</param>
     public static async Task<ResticServer> StartAsync(
-        IRepositoryFiles files, string spoolFolder, TimeProvider time, CancellationToken cancellationToken)
+        IRepositoryFiles files,
+        string spoolFolder,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         var server = new ResticServer(files, Directory.CreateDirectory(spoolFolder).FullName, time);
         await server._app.StartAsync(cancellationToken);
@@ -81,7 +87,10 @@ internal sealed class ResticServer : IHostLifetime, IAsyncDisposable
     {
         var expected = $"Basic {Convert.ToBase64String(Encoding.ASCII.GetBytes($"{User}:{Token}"))}";
         var given = $"{request.Headers.Authorization}";
-        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(given));
+        return CryptographicOperations.FixedTimeEquals(
+            Encoding.ASCII.GetBytes(expected),
+            Encoding.ASCII.GetBytes(given)
+        );
     }
 
     private async Task ServeAsync(HttpContext http)
@@ -108,7 +117,8 @@ internal sealed class ResticServer : IHostLifetime, IAsyncDisposable
             Problem ??= refusal.Message;
             http.Response.StatusCode = StatusCodes.Status403Forbidden;
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException && !watch.Token.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is IOException or UnauthorizedAccessException && !watch.Token.IsCancellationRequested)
         {
             Problem = problem.Message;
             throw;
@@ -139,7 +149,9 @@ internal sealed class ResticServer : IHostLifetime, IAsyncDisposable
         response.ContentType = ListType;
         await using var json = new Utf8JsonWriter(response.Body);
         json.WriteStartArray();
-        await foreach (var (name, bytes) in _files.ListAsync(kind, watch.Token).Where(it => RepositoryFile.IsId(it.Name)))
+        await foreach (
+            var (name, bytes) in _files.ListAsync(kind, watch.Token).Where(it => RepositoryFile.IsId(it.Name))
+        )
         {
             watch.Note();
             json.WriteStartObject();

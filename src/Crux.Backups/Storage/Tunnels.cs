@@ -17,7 +17,8 @@ internal static class Tunnels
         IAsyncStreamReader<TunnelPart> from,
         IAsyncStreamWriter<TunnelPart> to,
         Action received,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken
+    )
     {
         socket.NoDelay = true;
         await using var stream = new NetworkStream(socket);
@@ -27,7 +28,10 @@ internal static class Tunnels
         {
             var buffer = new byte[ChunkBytes];
             while (await stream.ReadAsync(buffer, token) is > 0 and var count)
-                await to.WriteAsync(new TunnelPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, token);
+                await to.WriteAsync(
+                    new TunnelPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) },
+                    token
+                );
         }
 
         async Task ReceiveAsync(CancellationToken token)

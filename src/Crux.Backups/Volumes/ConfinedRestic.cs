@@ -16,14 +16,23 @@ internal sealed class ConfinedRestic(LeaderRelay relay, VolumeJob job)
     /// <summary>Whether this machine's restic restores holes as holes, as from 0.15 on.</summary>
     public static async Task<bool> WritesHolesAsync(string machine, CancellationToken cancellationToken)
     {
-        var help = await new Restic(new(), new(), machine).ReadAsync(["restore", "--help"], TimeSpan.FromSeconds(30), cancellationToken);
+        var help = await new Restic(new(), new(), machine).ReadAsync(
+            ["restore", "--help"],
+            TimeSpan.FromSeconds(30),
+            cancellationToken
+        );
         return help.Contains("--sparse", StringComparison.Ordinal);
     }
 
     /// <summary>Paths that are too long are left out.</summary>
     /// <param name="filesMayVanish">Whether the instance runs meanwhile.</param>
     public Task<Snapshot> BackUpAsync(
-        ConfinedShell from, string[] arguments, bool filesMayVanish, Action<long, long> progressed, CancellationToken cancellationToken)
+        ConfinedShell from,
+        string[] arguments,
+        bool filesMayVanish,
+        Action<long, long> progressed,
+        CancellationToken cancellationToken
+    )
     {
         return from.WithinAsync(ConfinedShell.StallLimit, RunAsync, cancellationToken);
 
@@ -35,7 +44,8 @@ internal sealed class ConfinedRestic(LeaderRelay relay, VolumeJob job)
             var isSaved = end.ExitCode == 0 || (end.ExitCode == Incomplete && errors.AreAllExcused);
             return isSaved && saved.Id.Length > 0 ? saved : throw Explain("backup", from, errors, end);
 
-            async Task FollowAsync(Stream output) => saved = await ResticOutput.FollowBackupAsync(output, NoteProgress, errors.Add, watch.Token);
+            async Task FollowAsync(Stream output) =>
+                saved = await ResticOutput.FollowBackupAsync(output, NoteProgress, errors.Add, watch.Token);
 
             void NoteProgress(long doneBytes, long totalBytes)
             {
@@ -50,7 +60,17 @@ internal sealed class ConfinedRestic(LeaderRelay relay, VolumeJob job)
     public async Task RestoreAsync(ConfinedShell to, string id, bool writesHoles, CancellationToken cancellationToken)
     {
         // Without a lock, because one that the lost site has left behind must not stand in the way.
-        string[] arguments = ["restore", id, "--target", ".", "--verify", "--no-lock", "--quiet", .. writesHoles ? ["--sparse"] : (string[])[]];
+        string[] arguments =
+        [
+            "restore",
+            id,
+            "--target",
+            ".",
+            "--verify",
+            "--no-lock",
+            "--quiet",
+            .. writesHoles ? ["--sparse"] : (string[])[],
+        ];
         var errors = new ResticErrors(filesMayVanish: false);
         // It downloads nothing while it reads the files back. A repository that stalls is the leader's to notice.
         var end = await to.WithinAsync(to.SilentLimit, RunAsync, cancellationToken);
@@ -82,7 +102,12 @@ internal sealed class ConfinedRestic(LeaderRelay relay, VolumeJob job)
         return new(Restic.Describe(verb, shell.Machine, messages, $"exit code {end.ExitCode}."));
     }
 
-    private Task<VolumeRunEnd> RunResticAsync(ConfinedShell shell, string[] arguments, Func<Stream, Task> read, ProgressWatch watch)
+    private Task<VolumeRunEnd> RunResticAsync(
+        ConfinedShell shell,
+        string[] arguments,
+        Func<Stream, Task> read,
+        ProgressWatch watch
+    )
     {
         var run = new VolumeRun(shell.Volumes)
         {

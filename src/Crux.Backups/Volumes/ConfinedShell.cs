@@ -25,9 +25,10 @@ internal sealed record ConfinedShell(VolumeAccess Access, VolumeRun Volumes, Tim
     public long? Bytes { get; init; }
 
     /// <summary>The deadline of a step that may read or write all data, and reports no progress.</summary>
-    public TimeSpan SilentLimit => Bytes is { } bytes
-        ? StallLimit + TimeSpan.FromSeconds(Math.Min(bytes / SlowestBytesPerSecond, MaxSilentLimit.TotalSeconds))
-        : TimeSpan.FromHours(1);
+    public TimeSpan SilentLimit =>
+        Bytes is { } bytes
+            ? StallLimit + TimeSpan.FromSeconds(Math.Min(bytes / SlowestBytesPerSecond, MaxSilentLimit.TotalSeconds))
+            : TimeSpan.FromHours(1);
 
     /// <summary>The same on an incoming copy of the volumes.</summary>
     public ConfinedShell On(VolumeChange copy) => this with { Volumes = new(Volumes) { Incoming = copy.Id } };
@@ -39,31 +40,46 @@ internal sealed record ConfinedShell(VolumeAccess Access, VolumeRun Volumes, Tim
         return end.ExitCode == 0 ? output : null;
     }
 
-    public VolumeRun RunOf(string script) => new(Volumes) { Command = { VolumeScripts.CommandOf(script, Volumes.Names) } };
+    public VolumeRun RunOf(string script) =>
+        new(Volumes) { Command = { VolumeScripts.CommandOf(script, Volumes.Names) } };
 
-    public async Task<(VolumeRunEnd End, string Output)> RunAsync(VolumeRun run, ReadOnlyMemory<byte> input, CancellationToken cancellationToken)
+    public async Task<(VolumeRunEnd End, string Output)> RunAsync(
+        VolumeRun run,
+        ReadOnlyMemory<byte> input,
+        CancellationToken cancellationToken
+    )
     {
         using var output = new MemoryStream();
         var end = await WithinAsync(
-            SilentLimit, watch => RunAsync(run, input, stream => stream.CopyToAsync(output, watch.Token), watch.Token), cancellationToken);
+            SilentLimit,
+            watch => RunAsync(run, input, stream => stream.CopyToAsync(output, watch.Token), watch.Token),
+            cancellationToken
+        );
         return (end, Encoding.UTF8.GetString(output.ToArray()));
     }
 
     /// <exception cref="BackupException">Something can't be read.</exception>
-    public Task<TreeSurvey> SurveyAsync(CancellationToken cancellationToken) => WithinAsync(StallLimit, SurveyAsync, cancellationToken);
+    public Task<TreeSurvey> SurveyAsync(CancellationToken cancellationToken) =>
+        WithinAsync(StallLimit, SurveyAsync, cancellationToken);
 
     /// <summary>For a change that may flush all data.</summary>
-    public Task ChangeAsync(VolumeChange change, CancellationToken cancellationToken) => WithinAsync(
-        SilentLimit,
-        async watch =>
-        {
-            await Access.ChangeAsync(change, watch.Token);
-            return true;
-        },
-        cancellationToken);
+    public Task ChangeAsync(VolumeChange change, CancellationToken cancellationToken) =>
+        WithinAsync(
+            SilentLimit,
+            async watch =>
+            {
+                await Access.ChangeAsync(change, watch.Token);
+                return true;
+            },
+            cancellationToken
+        );
 
     /// <summary>Does some work, and fails if it notes no progress for so long.</summary>
-    public async Task<T> WithinAsync<T>(TimeSpan limit, Func<ProgressWatch, Task<T>> work, CancellationToken cancellationToken)
+    public async Task<T> WithinAsync<T>(
+        TimeSpan limit,
+        Func<ProgressWatch, Task<T>> work,
+        CancellationToken cancellationToken
+    )
     {
         using var watch = new ProgressWatch(limit, Time, cancellationToken);
         try
@@ -73,13 +89,18 @@ internal sealed record ConfinedShell(VolumeAccess Access, VolumeRun Volumes, Tim
         catch (Exception) when (watch.HasStalled)
         {
             throw new BackupException(
-                $"A step on {Machine} made no progress for {limit.TotalMinutes:0} minutes, and was undone. Check the disk of its volumes.");
+                $"A step on {Machine} made no progress for {limit.TotalMinutes:0} minutes, and was undone. Check the disk of its volumes."
+            );
         }
     }
 
     /// <summary>Without a deadline of its own.</summary>
     public async Task<VolumeRunEnd> RunAsync(
-        VolumeRun run, ReadOnlyMemory<byte> input, Func<Stream, Task> read, CancellationToken cancellationToken)
+        VolumeRun run,
+        ReadOnlyMemory<byte> input,
+        Func<Stream, Task> read,
+        CancellationToken cancellationToken
+    )
     {
         await using var process = await Access.StartAsync(run, cancellationToken);
         if (!input.IsEmpty)

@@ -3,7 +3,10 @@ namespace Crux.Backups.Volumes;
 /// <summary>Uploads the volumes themselves: most data while the instance runs, and what has changed meanwhile while it is frozen.</summary>
 /// <param name="upload">Takes the step's name, the parent's id and whether files may vanish.</param>
 internal sealed class DirectPasses(
-    ConfinedShell confined, Freezer freezer, Func<string, string?, bool, CancellationToken, Task<Snapshot>> upload)
+    ConfinedShell confined,
+    Freezer freezer,
+    Func<string, string?, bool, CancellationToken, Task<Snapshot>> upload
+)
 {
     /// <summary>File times may be this much behind the clock.</summary>
     public static readonly TimeSpan FileTimeError = TimeSpan.FromSeconds(2);
@@ -26,15 +29,23 @@ internal sealed class DirectPasses(
             if (last is not null)
                 await Task.Delay(PassPause, time, cancellationToken);
             var began = time.GetUtcNow();
-            var isFlushed = await confined.TryRunAsync(VolumeScripts.Flush, writes: false, cancellationToken) is not null;
+            var isFlushed =
+                await confined.TryRunAsync(VolumeScripts.Flush, writes: false, cancellationToken) is not null;
             var saved = await upload("Uploading while the instance runs", parent, true, cancellationToken);
             last = new(saved.Id, began, isFlushed);
             if (passes == MaxRunningPasses || time.GetUtcNow() - began < ShortPass)
                 break;
         }
         return await freezer.RunAsync(
-            async token => await upload("Uploading while the instance is frozen", await FindParentAsync(last, token), false, token),
-            cancellationToken);
+            async token =>
+                await upload(
+                    "Uploading while the instance is frozen",
+                    await FindParentAsync(last, token),
+                    false,
+                    token
+                ),
+            cancellationToken
+        );
     }
 
     // restic skips a file whose times are as in the parent. One that was written during that pass may have changed again under the same

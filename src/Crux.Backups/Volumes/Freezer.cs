@@ -7,7 +7,8 @@ namespace Crux.Backups.Volumes;
 /// <summary>Freezes an instance for the last pass of a snapshot, and surveys its volumes meanwhile.</summary>
 internal sealed class Freezer(SnapshotAccess access, ConfinedShell volumes, TimeSpan limit, Action<JobNews> tell)
 {
-    private const int AdvisedFactor = 5, MaxAdvisedMinutes = 60;
+    private const int AdvisedFactor = 5,
+        MaxAdvisedMinutes = 60;
 
     public TimeSpan Limit => limit;
 
@@ -30,9 +31,12 @@ internal sealed class Freezer(SnapshotAccess access, ConfinedShell volumes, Time
             Duration = volumes.Time.GetElapsedTime(began);
             return result;
         }
-        catch (InstanceRefusedException problem) when (problem.Message.StartsWith(FreezeSession.TooLong, StringComparison.Ordinal))
+        catch (InstanceRefusedException problem)
+            when (problem.Message.StartsWith(FreezeSession.TooLong, StringComparison.Ordinal))
         {
-            throw new BackupException($"{FreezeSession.TooLong} {limit.TotalSeconds:0} s, so the instance runs on. {Advice()}");
+            throw new BackupException(
+                $"{FreezeSession.TooLong} {limit.TotalSeconds:0} s, so the instance runs on. {Advice()}"
+            );
         }
 
         async Task<T> PassAndSurveyAsync(CancellationToken token)

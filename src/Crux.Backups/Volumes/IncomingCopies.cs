@@ -10,19 +10,27 @@ namespace Crux.Backups.Volumes;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class IncomingCopies(NodeContext node, PicketSystem picket)
 {
-    private static readonly TimeSpan DiscardLimit = TimeSpan.FromSeconds(5), LookPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DiscardLimit = TimeSpan.FromSeconds(5),
+        LookPeriod = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<ulong, bool> _own = [];
 
     /// <summary>Creates a copy, does some work with it, and deletes it unless the work has made volumes of it.</summary>
     /// <param name="wanted">It has no kind and no id yet.</param>
-    public async Task<T> UseAsync<T>(VolumeChange wanted, Func<VolumeChange, Task<T>> work, CancellationToken cancellationToken)
+    public async Task<T> UseAsync<T>(
+        VolumeChange wanted,
+        Func<VolumeChange, Task<T>> work,
+        CancellationToken cancellationToken
+    )
     {
         var copy = new VolumeChange(wanted) { Id = SnapshotAccess.FirstRestoreId | (ulong)Random.Shared.NextInt64() };
         _own[copy.Id] = true;
         try
         {
-            await new VolumeAccess(picket).ChangeAsync(new(copy) { Kind = VolumeChangeKind.Prepare }, cancellationToken);
+            await new VolumeAccess(picket).ChangeAsync(
+                new(copy) { Kind = VolumeChangeKind.Prepare },
+                cancellationToken
+            );
             return await work(copy);
         }
         finally
@@ -67,7 +75,8 @@ internal sealed class IncomingCopies(NodeContext node, PicketSystem picket)
     private async Task TryDiscardAsync(VolumeChange copy)
     {
         using var limit = new CancellationTokenSource(DiscardLimit);
-        await new VolumeAccess(picket).ChangeAsync(new(copy) { Kind = VolumeChangeKind.Discard }, limit.Token)
+        await new VolumeAccess(picket)
+            .ChangeAsync(new(copy) { Kind = VolumeChangeKind.Discard }, limit.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -28,16 +28,26 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
     /// <summary>Whether a confined restic may be running.</summary>
     public bool IsBusy => !_busy.IsEmpty;
 
-    private PicketSystem Picket => node.Get<IPicket>() as PicketSystem ?? throw new BackupException($"{node.Facts.Name} has no volumes.");
+    private PicketSystem Picket =>
+        node.Get<IPicket>() as PicketSystem ?? throw new BackupException($"{node.Facts.Name} has no volumes.");
 
     public async Task<LocalVolumes> InspectAsync(StorageUse storage, CancellationToken cancellationToken)
     {
         Picket.Link.Demand();
         await Picket.Link.WhenAsync(1, cancellationToken);
-        return new() { Names = { VolumesOf(storage.Owner).Select(it => it.Name) }, InUse = new SnapshotAccess(Picket).IsInUse(storage) };
+        return new()
+        {
+            Names = { VolumesOf(storage.Owner).Select(it => it.Name) },
+            InUse = new SnapshotAccess(Picket).IsInUse(storage),
+        };
     }
 
-    public async Task<JobNews> RunAsync(NodeId caller, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
+    public async Task<JobNews> RunAsync(
+        NodeId caller,
+        VolumeJob job,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         // The caller gets the data, and names the password.
         if (ProctorLink.LeaderOf(node.View.Current) is not { } leader || leader.Id != caller)
@@ -55,26 +65,50 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
             : await AloneAsync(job.Snapshot, () => SnapshotAsync(restic, job.Snapshot, tell, cancellationToken));
     }
 
-    public Task SettleLeftoversAsync(CancellationToken stopping) => _copies?.SettleLeftoversAsync(stopping) ?? Task.CompletedTask;
+    public Task SettleLeftoversAsync(CancellationToken stopping) =>
+        _copies?.SettleLeftoversAsync(stopping) ?? Task.CompletedTask;
 
-    private async Task<JobNews> SnapshotAsync(ConfinedRestic restic, string owner, Action<JobNews> tell, CancellationToken cancellationToken)
+    private async Task<JobNews> SnapshotAsync(
+        ConfinedRestic restic,
+        string owner,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         var names = (await InspectAsync(new(owner, []), cancellationToken)).Names;
         // From the signed list, and not from the leader: it may name a command.
         var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
-        var bound = SiteSubjects.BindingsOf(catalog.Intent, owner).Where(it => it.Binding.Created).Select(it => it.Id.Name).ToList();
+        var bound = SiteSubjects
+            .BindingsOf(catalog.Intent, owner)
+            .Where(it => it.Binding.Created)
+            .Select(it => it.Id.Name)
+            .ToList();
         var mounts = MountRules.SavedOf(catalog, owner);
         DemandMountSupport(mounts);
         if (bound.Count + mounts.Count == 0 || bound.Except(names).Any() || VolumesOf(owner).Any(it => it.IsSealed))
-            throw new BackupException($"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'.");
+            throw new BackupException(
+                $"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'."
+            );
 
         var settings = SiteSubjects.SettingsOf(catalog, owner) ?? SnapshotSettings.Default;
-        var volumes = ShellOn(new() { Owner = owner, Names = { names.Union(mounts.Keys) }, Mounts = { mounts } });
+        var volumes = ShellOn(
+            new()
+            {
+                Owner = owner,
+                Names = { names.Union(mounts.Keys) },
+                Mounts = { mounts },
+            }
+        );
         var taker = new SnapshotTaker(Picket, _copies!, restic, volumes, tell);
         return await taker.TakeAsync(settings, await targets.GetFlockAsync(cancellationToken), cancellationToken);
     }
 
-    private async Task<JobNews> RestoreAsync(ConfinedRestic restic, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
+    private async Task<JobNews> RestoreAsync(
+        ConfinedRestic restic,
+        VolumeJob job,
+        Action<JobNews> tell,
+        CancellationToken cancellationToken
+    )
     {
         var (order, signer) = await RestoreOrders.CheckAsync(node, job.Restore.Memory, cancellationToken);
         if (!order.NodeId.Span.SequenceEqual(node.Facts.Id.ToArray()))
@@ -82,14 +116,23 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
         if (job.Restored is not { } snapshot || snapshot.Id != order.Snapshot || snapshot.Subject != order.Subject)
             throw new BackupException("The restore is meant for another snapshot.");
         if ((node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() - order.SignedUnixMs) > OrderLimit.TotalMilliseconds)
-            throw new BackupException($"By the clock of {node.Facts.Name}, the restore was signed over {OrderLimit.TotalMinutes} minutes ago. Try again.");
+            throw new BackupException(
+                $"By the clock of {node.Facts.Name}, the restore was signed over {OrderLimit.TotalMinutes} minutes ago. Try again."
+            );
         new BackupReporter(node.Loggers).Restoring(signer, order.Snapshot, order.Owner);
 
         return await AloneAsync(order.Owner, async () =>
         {
-            var mounts = MountRules.DestinationsOf(await new IntentReader(node).ReadCatalogAsync(cancellationToken), order, snapshot.Volumes);
+            var mounts = MountRules.DestinationsOf(
+                await new IntentReader(node).ReadCatalogAsync(cancellationToken),
+                order,
+                snapshot.Volumes
+            );
             DemandMountSupport(mounts);
-            var volumes = ShellOn(new() { Owner = order.Owner, Names = { snapshot.Volumes } }) with { Bytes = snapshot.Bytes };
+            var volumes = ShellOn(new() { Owner = order.Owner, Names = { snapshot.Volumes } }) with
+            {
+                Bytes = snapshot.Bytes,
+            };
             var restore = new LocalRestore(order, volumes, mounts, InspectAsync);
             await restore.DemandAllowedAsync(cancellationToken);
             await RestoreOrders.AuditAsync(node, job.Restore.Memory, signer, cancellationToken);

@@ -8,19 +8,31 @@ namespace Crux.Backups.Volumes;
 /// <param name="mounts">See <see cref="MountRules.DestinationsOf"/>.</param>
 /// <param name="inspect">Says what this node has of the instance now.</param>
 internal sealed class LocalRestore(
-    RestoreOrder order, ConfinedShell volumes, Dictionary<string, string> mounts, Func<StorageUse, CancellationToken, Task<LocalVolumes>> inspect)
+    RestoreOrder order,
+    ConfinedShell volumes,
+    Dictionary<string, string> mounts,
+    Func<StorageUse, CancellationToken, Task<LocalVolumes>> inspect
+)
 {
     /// <exception cref="BackupException">The order does not allow to replace what the node has, or the node lacks a path.</exception>
     public async Task DemandAllowedAsync(CancellationToken cancellationToken)
     {
         var present = await InspectAsync(cancellationToken);
-        present.FilledPaths.AddRange(await new MountRestorer(volumes, id: 0, mounts).ListFilledAsync(cancellationToken));
+        present.FilledPaths.AddRange(
+            await new MountRestorer(volumes, id: 0, mounts).ListFilledAsync(cancellationToken)
+        );
         Demand(present);
     }
 
     public Task<JobNews> RunAsync(IncomingCopies copies, SnapshotRestorer restorer, CancellationToken cancellationToken)
     {
-        var wanted = new VolumeChange { Owner = order.Owner, Names = { volumes.Volumes.Names }, Mounts = { mounts }, Bytes = restorer.Bytes };
+        var wanted = new VolumeChange
+        {
+            Owner = order.Owner,
+            Names = { volumes.Volumes.Names },
+            Mounts = { mounts },
+            Bytes = restorer.Bytes,
+        };
         return copies.UseAsync(wanted, UseAsync, cancellationToken);
 
         async Task<JobNews> UseAsync(VolumeChange copy)
@@ -30,10 +42,15 @@ internal sealed class LocalRestore(
             if (mounts.Count > 0)
                 await ExchangeAsync(new(volumes, copy.Id, mounts), cancellationToken);
             else
-                await volumes.ChangeAsync(new(copy) { Kind = order.Overwrites ? VolumeChangeKind.Replace : VolumeChangeKind.Activate }, cancellationToken);
+                await volumes.ChangeAsync(
+                    new(copy) { Kind = order.Overwrites ? VolumeChangeKind.Replace : VolumeChangeKind.Activate },
+                    cancellationToken
+                );
 
             if (mounts.ContainsValue(""))
-                result.Warnings.Add($"A mount of {order.Owner} is also another instance's on {volumes.Machine}, so its files stay as they are.");
+                result.Warnings.Add(
+                    $"A mount of {order.Owner} is also another instance's on {volumes.Machine}, so its files stay as they are."
+                );
             return result;
         }
     }

@@ -22,11 +22,14 @@ internal sealed class MountRestorer(ConfinedShell shell, ulong id, IReadOnlyDict
     }
 
     /// <summary>Copies the new content beside the old.</summary>
-    public Task PrepareAsync(CancellationToken cancellationToken) => RunAsync(MountScripts.Prepare, isCommitted: false, cancellationToken);
+    public Task PrepareAsync(CancellationToken cancellationToken) =>
+        RunAsync(MountScripts.Prepare, isCommitted: false, cancellationToken);
 
-    public Task AbortAsync(CancellationToken cancellationToken) => RunAsync(MountScripts.Abort, isCommitted: false, cancellationToken);
+    public Task AbortAsync(CancellationToken cancellationToken) =>
+        RunAsync(MountScripts.Abort, isCommitted: false, cancellationToken);
 
-    public Task CommitAsync(CancellationToken cancellationToken) => ChangeAsync(VolumeChangeKind.Commit, cancellationToken);
+    public Task CommitAsync(CancellationToken cancellationToken) =>
+        ChangeAsync(VolumeChangeKind.Commit, cancellationToken);
 
     /// <summary>After the commit. It can be repeated.</summary>
     public async Task FinishAsync(CancellationToken cancellationToken)
@@ -36,22 +39,36 @@ internal sealed class MountRestorer(ConfinedShell shell, ulong id, IReadOnlyDict
     }
 
     private Task ChangeAsync(VolumeChangeKind kind, CancellationToken cancellationToken) =>
-        shell.ChangeAsync(new() { Kind = kind, Owner = shell.Volumes.Owner, Id = id }, cancellationToken);
+        shell.ChangeAsync(
+            new()
+            {
+                Kind = kind,
+                Owner = shell.Volumes.Owner,
+                Id = id,
+            },
+            cancellationToken
+        );
 
-    private VolumeRun RunOf(string script) => new()
-    {
-        Owner = shell.Volumes.Owner,
-        Names = { _filled.Keys },
-        Mounts = { _filled },
-        Command = { VolumeScripts.CommandOf(script, _filled.Keys) },
-    };
+    private VolumeRun RunOf(string script) =>
+        new()
+        {
+            Owner = shell.Volumes.Owner,
+            Names = { _filled.Keys },
+            Mounts = { _filled },
+            Command = { VolumeScripts.CommandOf(script, _filled.Keys) },
+        };
 
     private async Task RunAsync(string script, bool isCommitted, CancellationToken cancellationToken)
     {
         if (_filled.Count == 0)
             return;
 
-        var run = new VolumeRun(RunOf(script)) { SourceCopy = id, SourceCommitted = isCommitted, Environment = { ["COPY"] = $"{id}" } };
+        var run = new VolumeRun(RunOf(script))
+        {
+            SourceCopy = id,
+            SourceCommitted = isCommitted,
+            Environment = { ["COPY"] = $"{id}" },
+        };
         Demand((await shell.RunAsync(run, input: default, cancellationToken)).End);
     }
 
@@ -60,7 +77,9 @@ internal sealed class MountRestorer(ConfinedShell shell, ulong id, IReadOnlyDict
         if (end.ExitCode == 0)
             return;
 
-        var messages = _filled.Aggregate(end.Messages, (text, mount) => text.Replace(mount.Key, mount.Value, StringComparison.Ordinal));
+        var messages = _filled.Aggregate(end.Messages, (text, mount) =>
+            text.Replace(mount.Key, mount.Value, StringComparison.Ordinal)
+        );
         var reason = ResticOutput.Summarize(messages) ?? $"exit code {end.ExitCode}.";
         throw new BackupException($"{shell.Machine} can't restore {string.Join(" and ", _filled.Values)}: {reason}");
     }

@@ -8,7 +8,8 @@ internal sealed class SnapshotRestorer(ConfinedRestic restic, VolumeJob job, boo
     private readonly Snapshot _snapshot = job.Restored;
 
     /// <summary>The room that the copy needs.</summary>
-    public long Bytes => writesHoles && _snapshot.DiskBytes > 0 ? Math.Min(_snapshot.DiskBytes, _snapshot.Bytes) : _snapshot.Bytes;
+    public long Bytes =>
+        writesHoles && _snapshot.DiskBytes > 0 ? Math.Min(_snapshot.DiskBytes, _snapshot.Bytes) : _snapshot.Bytes;
 
     /// <summary>Returns the result of the restore. The copy is on disk then.</summary>
     public async Task<JobNews> FillAsync(ConfinedShell volumes, VolumeChange copy, CancellationToken cancellationToken)
@@ -23,7 +24,12 @@ internal sealed class SnapshotRestorer(ConfinedRestic restic, VolumeJob job, boo
         await target.ChangeAsync(new(copy) { Kind = VolumeChangeKind.Complete }, cancellationToken);
         // Most of the data is better than none, so a difference does not stop the restore.
         var flaws = FindFlaws(survey).ToList();
-        return new JobNews { Snapshot = _snapshot, Warnings = { flaws }, IsPartial = flaws.Count > 0 };
+        return new JobNews
+        {
+            Snapshot = _snapshot,
+            Warnings = { flaws },
+            IsPartial = flaws.Count > 0,
+        };
     }
 
     private IEnumerable<string> FindFlaws(TreeSurvey survey)

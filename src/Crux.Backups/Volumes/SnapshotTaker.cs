@@ -10,7 +10,13 @@ using Google.Protobuf;
 namespace Crux.Backups.Volumes;
 
 /// <summary>Takes one snapshot of an instance's volumes, through a staging copy if the disk has room for one.</summary>
-internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, ConfinedRestic restic, ConfinedShell volumes, Action<JobNews> tell)
+internal sealed class SnapshotTaker(
+    PicketSystem picket,
+    IncomingCopies copies,
+    ConfinedRestic restic,
+    ConfinedShell volumes,
+    Action<JobNews> tell
+)
 {
     private const int KeptOutputBytes = 300;
 
@@ -29,12 +35,21 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
         if (settings.Command.Count > 0)
             await RunCommandAsync(settings, cancellationToken);
         var measured = await _volumes.TryRunAsync(VolumeScripts.Measure, writes: false, cancellationToken);
-        _volumes = _volumes with { Bytes = long.TryParse(measured, CultureInfo.InvariantCulture, out var bytes) ? bytes : null };
+        _volumes = _volumes with
+        {
+            Bytes = long.TryParse(measured, CultureInfo.InvariantCulture, out var bytes) ? bytes : null,
+        };
 
         TreeSurvey survey;
         if (settings.FreezeLimit == TimeSpan.Zero)
         {
-            _result.Snapshot = await UploadAsync(_volumes, "Uploading", parent: null, filesMayVanish: true, cancellationToken);
+            _result.Snapshot = await UploadAsync(
+                _volumes,
+                "Uploading",
+                parent: null,
+                filesMayVanish: true,
+                cancellationToken
+            );
             survey = await _volumes.SurveyAsync(cancellationToken);
         }
         else
@@ -57,7 +72,10 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
         snapshot.MissingFiles = survey.MissingCount;
         _result.RawLinks = ByteString.CopyFrom(survey.RawLinks.Span);
         if (survey.FirstMissing is { } missing)
-            _result.Warnings.Insert(0, $"The snapshot of {_owner} lacks {survey.MissingCount} of its entries, and has all others. {missing}");
+            _result.Warnings.Insert(
+                0,
+                $"The snapshot of {_owner} lacks {survey.MissingCount} of its entries, and has all others. {missing}"
+            );
         return _result;
     }
 
@@ -70,14 +88,16 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
         }
         catch (StagingException problem)
         {
-            reason = $"{_volumes.Machine} could make no staging copy of {_owner}, so the freeze includes an upload. {problem.Message}";
+            reason =
+                $"{_volumes.Machine} could make no staging copy of {_owner}, so the freeze includes an upload. {problem.Message}";
         }
 
         try
         {
             _result.Warnings.Add(reason);
-            var passes = new DirectPasses(
-                _volumes, freezer, (step, parent, mayVanish, token) => UploadAsync(_volumes, step, parent, mayVanish, token));
+            var passes = new DirectPasses(_volumes, freezer, (step, parent, mayVanish, token) =>
+                UploadAsync(_volumes, step, parent, mayVanish, token)
+            );
             return await passes.RunAsync(cancellationToken);
         }
         catch (Exception problem) when (problem is InstanceRefusedException or BackupException)
@@ -91,7 +111,12 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
         var isCreated = false;
         try
         {
-            var wanted = new VolumeChange { Owner = _owner, Names = { _volumes.Volumes.Names }, IsStaging = true };
+            var wanted = new VolumeChange
+            {
+                Owner = _owner,
+                Names = { _volumes.Volumes.Names },
+                IsStaging = true,
+            };
             return await copies.UseAsync(wanted, UseAsync, cancellationToken);
         }
         catch (InstanceRefusedException problem) when (!isCreated)
@@ -104,12 +129,19 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
         {
             isCreated = true;
             return new StagedPasses(_access, _volumes, copy, freezer, tell).RunAsync(
-                token => UploadAsync(_volumes.On(copy), "Uploading", parent: null, filesMayVanish: false, token), cancellationToken);
+                token => UploadAsync(_volumes.On(copy), "Uploading", parent: null, filesMayVanish: false, token),
+                cancellationToken
+            );
         }
     }
 
     private async Task<Snapshot> UploadAsync(
-        ConfinedShell from, string step, string? parent, bool filesMayVanish, CancellationToken cancellationToken)
+        ConfinedShell from,
+        string step,
+        string? parent,
+        bool filesMayVanish,
+        CancellationToken cancellationToken
+    )
     {
         tell(new() { Step = step });
         var saved = await restic.BackUpAsync(
@@ -117,8 +149,17 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
             [.. _command, parent is null ? "--force" : $"--parent={parent}"],
             filesMayVanish,
             // Its first totals are of the few files that it has seen so far.
-            (done, total) => tell(new() { Step = step, DoneBytes = done, TotalBytes = done == 0 ? 0 : total }),
-            cancellationToken);
+            (done, total) =>
+                tell(
+                    new()
+                    {
+                        Step = step,
+                        DoneBytes = done,
+                        TotalBytes = done == 0 ? 0 : total,
+                    }
+                ),
+            cancellationToken
+        );
         _addedBytes += saved.AddedBytes;
         return saved;
     }
@@ -126,25 +167,37 @@ internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, 
     private async Task RunCommandAsync(SnapshotSettings settings, CancellationToken cancellationToken)
     {
         tell(new() { Step = "Running 'before snapshot'" });
-        var id = _access.FindRunning(_owner) ?? throw new BackupException("The instance does not run, so 'before snapshot' can't.");
+        var id = _access.FindRunning(_owner)
+            ?? throw new BackupException("The instance does not run, so 'before snapshot' can't.");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(settings.CommandLimit);
         byte[] errors = [];
         try
         {
-            await foreach (var output in picket.ExecAsync(id, settings.Command, AsyncEnumerable.Empty<ReadOnlyMemory<byte>>(), limit.Token))
+            await foreach (
+                var output in picket.ExecAsync(
+                    id,
+                    settings.Command,
+                    AsyncEnumerable.Empty<ReadOnlyMemory<byte>>(),
+                    limit.Token
+                )
+            )
             {
                 errors = [.. errors.Concat(output.Error).TakeLast(KeptOutputBytes)];
                 if (output is { HasExitCode: true, ExitCode: not 0 })
                 {
                     var text = Encoding.UTF8.GetString(errors).ReplaceLineEndings(" ").Trim().TrimEnd('.');
-                    throw new BackupException($"'before snapshot' exited with {output.ExitCode}{(text.Length > 0 ? $": {text}" : "")}.");
+                    throw new BackupException(
+                        $"'before snapshot' exited with {output.ExitCode}{(text.Length > 0 ? $": {text}" : "")}."
+                    );
                 }
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new BackupException($"'before snapshot' did not end within {settings.CommandLimit.TotalSeconds:0} s, and was killed.");
+            throw new BackupException(
+                $"'before snapshot' did not end within {settings.CommandLimit.TotalSeconds:0} s, and was killed."
+            );
         }
     }
 }

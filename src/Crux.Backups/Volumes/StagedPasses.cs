@@ -9,7 +9,13 @@ namespace Crux.Backups.Volumes;
 
 /// <summary>Copies the volumes on their own disk, and uploads that copy. The instance is frozen only for the last local pass.</summary>
 /// <param name="copy">The staging copy, which is empty.</param>
-internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes, VolumeChange copy, Freezer freezer, Action<JobNews> tell)
+internal sealed class StagedPasses(
+    SnapshotAccess access,
+    ConfinedShell volumes,
+    VolumeChange copy,
+    Freezer freezer,
+    Action<JobNews> tell
+)
 {
     private static readonly TimeSpan RoomPeriod = TimeSpan.FromMilliseconds(100);
 
@@ -17,7 +23,10 @@ internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes,
 
     /// <param name="upload">Stores the finished copy.</param>
     /// <exception cref="StagingException">The disk lacks the room, or the copy has failed.</exception>
-    public async Task<Snapshot> RunAsync(Func<CancellationToken, Task<Snapshot>> upload, CancellationToken cancellationToken)
+    public async Task<Snapshot> RunAsync(
+        Func<CancellationToken, Task<Snapshot>> upload,
+        CancellationToken cancellationToken
+    )
     {
         // A copy of unknown size could fill the disk under the instances.
         var volumeBytes = volumes.Bytes ?? throw new StagingException("The size of the volumes could not be measured.");
@@ -36,9 +45,10 @@ internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes,
         async Task WatchRoomAsync(CancellationToken token)
         {
             var before = access.Room.FreeBytes;
-            do
-                await Task.Delay(RoomPeriod, volumes.Time, token);
-            while (access.Room is var room && (room.FreeBytes >= before || !StagingRules.IsCrowding(room, volumeBytes)));
+            do await Task.Delay(RoomPeriod, volumes.Time, token);
+            while (
+                access.Room is var room && (room.FreeBytes >= before || !StagingRules.IsCrowding(room, volumeBytes))
+            );
             throw new StagingException("Its disk was about to fill.");
         }
     }
@@ -47,9 +57,15 @@ internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes,
     {
         var time = volumes.Time;
         var cancellationToken = watch.Token;
-        await using var process = await _copy.Access.StartAsync(new(_copy.RunOf(VolumeScripts.Stage)) { WithSource = true }, cancellationToken);
+        await using var process = await _copy.Access.StartAsync(
+            new(_copy.RunOf(VolumeScripts.Stage)) { WithSource = true },
+            cancellationToken
+        );
         using var answers = new StreamReader(process.Stream, leaveOpen: true);
-        if (StagingRules.FindLack(access.Room, volumeBytes, await AskAsync("", cancellationToken) == "clones") is { } lack)
+        if (
+            StagingRules.FindLack(access.Room, volumeBytes, await AskAsync("", cancellationToken) == "clones") is
+            { } lack
+        )
             throw new StagingException(lack);
 
         tell(new() { Step = "Making a staging copy while the instance runs" });
@@ -84,7 +100,9 @@ internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes,
                 // It has exited, and its messages say why.
             }
             var end = await process.WaitAsync(token);
-            throw new StagingException(ResticOutput.Summarize(end.Messages) ?? $"The copy ended with exit code {end.ExitCode}.");
+            throw new StagingException(
+                ResticOutput.Summarize(end.Messages) ?? $"The copy ended with exit code {end.ExitCode}."
+            );
         }
     }
 }

@@ -32,14 +32,15 @@ internal sealed class TreeSurvey
     /// Prints two fields for each entry, each ended by a NUL: its type, size and path, and its target. The type L stands for a path
     /// that is too long, and E for the end. Sockets are left out, as restic does. Any message means that something can't be read.
     /// </summary>
-    public static string Script { get; } = $$"""
-        export LC_ALL=C
-        long=$(printf '%{{MaxPathBytes + 1}}s' '' | tr ' ' '?')
-        { { find "$@" -path "$long*" -prune -printf 'L 0 %p\0\0' -o -type s \
-            -o -type f -printf 'f %s %p\0\0' -o -printf '%y 0 %p\0%l\0'
-          [ $? -gt 1 ] || printf 'E\0\0'
-        } 2>&1 >&3 | grep -v ': No such file or directory$' >&2 || true; } 3>&1
-        """;
+    public static string Script { get; } =
+        $$"""
+            export LC_ALL=C
+            long=$(printf '%{{MaxPathBytes + 1}}s' '' | tr ' ' '?')
+            { { find "$@" -path "$long*" -prune -printf 'L 0 %p\0\0' -o -type s \
+                -o -type f -printf 'f %s %p\0\0' -o -printf '%y 0 %p\0%l\0'
+              [ $? -gt 1 ] || printf 'E\0\0'
+            } 2>&1 >&3 | grep -v ': No such file or directory$' >&2 || true; } 3>&1
+            """;
 
     /// <summary>Whether the walk has come to its end.</summary>
     public bool IsComplete { get; private set; }

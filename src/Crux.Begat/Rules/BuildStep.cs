@@ -8,8 +8,9 @@ public sealed class BuildStep
 {
     private const int UsualScriptLength = 64;
 
-    private static readonly SearchValues<char> PlainCharacters =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./");
+    private static readonly SearchValues<char> PlainCharacters = SearchValues.Create(
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
+    );
 
     private readonly List<string> _arguments = [];
 
@@ -55,15 +56,16 @@ public sealed class BuildStep
     private static IReadOnlyList<string> AsPaths(IReadOnlyList<string> names) =>
         names is [[not '-', ..]] ? names : [.. names.Select(AsPath)];
 
-    private IReadOnlyList<string> WordsOf(string variable, string? stem, Dictionary<string, List<Item>> variables) => variable switch
-    {
-        "in" => AsPaths(Inputs),
-        "in.first" => Inputs.Count == 0 ? [] : [AsPath(Inputs[0])],
-        "out" => AsPaths(Outputs),
-        "out.first" => [AsPath(Name)],
-        "stem" => [stem ?? ""],
-        _ => variables[variable].ConvertAll(item => item.IsGlobbed ? AsPath(item.Text) : item.Text),
-    };
+    private IReadOnlyList<string> WordsOf(string variable, string? stem, Dictionary<string, List<Item>> variables) =>
+        variable switch
+        {
+            "in" => AsPaths(Inputs),
+            "in.first" => Inputs.Count == 0 ? [] : [AsPath(Inputs[0])],
+            "out" => AsPaths(Outputs),
+            "out.first" => [AsPath(Name)],
+            "stem" => [stem ?? ""],
+            _ => variables[variable].ConvertAll(item => item.IsGlobbed ? AsPath(item.Text) : item.Text),
+        };
 
     private void AppendWords(StringBuilder script, IReadOnlyList<string> words)
     {

@@ -10,8 +10,14 @@ internal sealed record Item(string Text, Token At, bool IsPattern = false, bool 
     public string? StemOf(string name)
     {
         var at = Text.IndexOf('%', StringComparison.Ordinal);
-        return name.Length >= Text.Length && name.AsSpan().StartsWith(Text.AsSpan(0, at)) && name.AsSpan().EndsWith(Text.AsSpan(at + 1)) ? name.Substring(at, name.Length - Text.Length + 1) : null;
+        return
+            name.Length >= Text.Length
+            && name.AsSpan().StartsWith(Text.AsSpan(0, at))
+            && name.AsSpan().EndsWith(Text.AsSpan(at + 1))
+            ? name.Substring(at, name.Length - Text.Length + 1)
+            : null;
     }
 
-    public string With(string? stem) => IsPattern && stem is not null ? Text.Replace("%", stem, StringComparison.Ordinal) : Text;
+    public string With(string? stem) =>
+        IsPattern && stem is not null ? Text.Replace("%", stem, StringComparison.Ordinal) : Text;
 }

@@ -53,17 +53,39 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
         }
         else
         {
-            rule.Outputs.AddRange(tokens.TryTake("build") ? Files() : throw tokens.Unexpected("'build', 'let' or 'default'", Example, "build", "let", "default"));
-            if (rule.Outputs.Count == 0 || rule.Outputs.Exists(output => output.IsPattern != rule.IsPattern || (output.IsPattern && output.Text.Count('%') > 1)))
-                throw new SyntaxException(rule.At, "A rule needs outputs, either all with one % or all without.", $"For example: {Example}");
+            rule.Outputs.AddRange(
+                tokens.TryTake("build")
+                    ? Files()
+                    : throw tokens.Unexpected("'build', 'let' or 'default'", Example, "build", "let", "default")
+            );
+            if (
+                rule.Outputs.Count == 0
+                || rule.Outputs.Exists(output =>
+                    output.IsPattern != rule.IsPattern || (output.IsPattern && output.Text.Count('%') > 1)
+                )
+            )
+                throw new SyntaxException(
+                    rule.At,
+                    "A rule needs outputs, either all with one % or all without.",
+                    $"For example: {Example}"
+                );
             if (rule.Outputs.Find(output => output.IsGlobbed) is { } source)
-                throw new SyntaxException(rule.At, $"'{source.Text}' comes from a glob, so it can't be an output.", "Name the outputs, or derive all of them with replace.");
+                throw new SyntaxException(
+                    rule.At,
+                    $"'{source.Text}' comes from a glob, so it can't be an output.",
+                    "Name the outputs, or derive all of them with replace."
+                );
             if (tokens.TryTake("from"))
                 rule.Inputs.AddRange(Files());
         }
     }
 
-    private List<Item> Files() => items.Items().ConvertAll(item => FileNames.Check(item.Text, item.At) is var name && name == item.Text ? item : item with { Text = name });
+    private List<Item> Files() =>
+        items
+            .Items()
+            .ConvertAll(item =>
+                FileNames.Check(item.Text, item.At) is var name && name == item.Text ? item : item with { Text = name }
+            );
 
     private void Block(Rule rule)
     {
@@ -88,7 +110,9 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
             tokens.Take();
             return known;
         }
-        var parts = items.Parts(BuiltIn).Select(part => (part.Text.Replace("'", @"'\''", StringComparison.Ordinal), part.IsVariable));
+        var parts = items
+            .Parts(BuiltIn)
+            .Select(part => (part.Text.Replace("'", @"'\''", StringComparison.Ordinal), part.IsVariable));
         // Without eval, 'sh -e' would go on after a failure on the left of &&.
         return _commands[text] = [("eval '", false), .. parts, ("'\n", false)];
     }
@@ -96,7 +120,10 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
     private void Setting(Rule rule)
     {
         const string EnvExample = "env LANG = \"C\"";
-        switch (Array.Find(Settings, tokens.TryTake) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", Example, Settings))
+        switch (
+            Array.Find(Settings, tokens.TryTake)
+            ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", Example, Settings)
+        )
         {
             case "run":
                 rule.Script.AddRange(Command());
@@ -114,7 +141,11 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
                 break;
             case "publish":
                 if (rule.Outputs is [{ IsPattern: true }, ..])
-                    throw new SyntaxException(tokens.Next, "A pattern rule can't publish.", "Give each published program a rule of its own.");
+                    throw new SyntaxException(
+                        tokens.Next,
+                        "A pattern rule can't publish.",
+                        "Give each published program a rule of its own."
+                    );
                 var (api, instance) = new ValueParser(tokens).ServiceName("publish web1");
                 rule.PublishAs = instance?.ToString() ?? api;
                 break;

@@ -16,12 +16,15 @@ public static class Digests
 
     /// <summary>Whether a text is a digest.</summary>
     public static bool IsValid(string text) =>
-        text.Length >= HexLength && !text.AsSpan(0, HexLength).ContainsAnyExcept(HexDigits) && text.AsSpan(HexLength) is "" or "x";
+        text.Length >= HexLength
+        && !text.AsSpan(0, HexLength).ContainsAnyExcept(HexDigits)
+        && text.AsSpan(HexLength) is "" or "x";
 
     internal static string OfFile(string path)
     {
         using var file = File.OpenRead(path);
-        return Convert.ToHexStringLower(SHA256.HashData(file)) + (File.GetUnixFileMode(file.SafeFileHandle).HasFlag(UnixFileMode.UserExecute) ? "x" : "");
+        return Convert.ToHexStringLower(SHA256.HashData(file))
+            + (File.GetUnixFileMode(file.SafeFileHandle).HasFlag(UnixFileMode.UserExecute) ? "x" : "");
     }
 
     /// <summary>Also writes the archive to <paramref name="copy"/>.</summary>

@@ -8,13 +8,17 @@ internal sealed class GlobFolder(string path) : DirectoryInfoWrapper(new Directo
 {
     /// <summary>Returns the path of a match.</summary>
     /// <exception cref="BuildException">It is not UTF-8, so the build would go on without that input.</exception>
-    public static string DemandText(string match) => NameText.IsDamaged(match)
-        ? throw new BuildException($"The name of '{match}' is not valid UTF-8. Rename it, or exclude it from the glob with '!'.")
-        : match;
+    public static string DemandText(string match) =>
+        NameText.IsDamaged(match)
+            ? throw new BuildException(
+                $"The name of '{match}' is not valid UTF-8. Rename it, or exclude it from the glob with '!'."
+            )
+            : match;
 
     public override IEnumerable<FileSystemInfoBase> EnumerateFileSystemInfos()
     {
         DemandText(FullName);
-        return base.EnumerateFileSystemInfos().Select(entry => entry is DirectoryInfoBase ? new GlobFolder(entry.FullName) : entry);
+        return base.EnumerateFileSystemInfos()
+            .Select(entry => entry is DirectoryInfoBase ? new GlobFolder(entry.FullName) : entry);
     }
 }

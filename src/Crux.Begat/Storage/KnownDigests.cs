@@ -28,7 +28,11 @@ internal sealed class KnownDigests
         _stored.EnsureCapacity(records.Count);
         foreach (var words in records)
         {
-            if (words is [var name, var text, var digest] && FileStamp.Parse(text) is { } stamp && FileStamp.Of(root, name) == stamp)
+            if (
+                words is [var name, var text, var digest]
+                && FileStamp.Parse(text) is { } stamp
+                && FileStamp.Of(root, name) == stamp
+            )
                 _stored[name] = new Entry(stamp, digest);
         }
     }

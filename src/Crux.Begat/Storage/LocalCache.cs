@@ -9,19 +9,25 @@ internal sealed class LocalCache
     /// <summary>Older builds of a step are forgotten, with their outputs.</summary>
     private const int BuildsKept = 4;
 
-    private const UnixFileMode Runnable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+    private const UnixFileMode Runnable =
+        UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private readonly Lock _gate = new();
-    private readonly RecordFile _history, _folderFile;
+    private readonly RecordFile _history,
+        _folderFile;
     private readonly HashSet<string> _folders;
     private readonly string _files;
     private readonly List<BuildRecord> _records;
-    private readonly Dictionary<string, BuildRecord> _byKey = [], _byName = [];
+    private readonly Dictionary<string, BuildRecord> _byKey = [],
+        _byName = [];
     private bool _hasChanged;
 
     public LocalCache(string folder)
     {
-        (_history, _files) = (new RecordFile(Path.Combine(folder, "history")), Directory.CreateDirectory(Path.Combine(folder, "files")).FullName);
+        (_history, _files) = (
+            new RecordFile(Path.Combine(folder, "history")),
+            Directory.CreateDirectory(Path.Combine(folder, "files")).FullName
+        );
         _folderFile = new RecordFile(Path.Combine(folder, "folders"));
         _folders = [.. _folderFile.Read().Select(words => words[0])];
         _records = [.. _history.Read().Select(BuildRecord.Read).OfType<BuildRecord>()];
@@ -65,7 +71,8 @@ internal sealed class LocalCache
         }
     }
 
-    public bool Holds(string digest) => File.Exists(PathOf(digest)) && Digests.HexOf(Digests.OfFile(PathOf(digest))) == Digests.HexOf(digest);
+    public bool Holds(string digest) =>
+        File.Exists(PathOf(digest)) && Digests.HexOf(Digests.OfFile(PathOf(digest))) == Digests.HexOf(digest);
 
     /// <summary>Copies a recipe's output in, and returns its digest.</summary>
     public async Task<string> StoreAsync(string path, CancellationToken cancellationToken)
@@ -113,7 +120,9 @@ internal sealed class LocalCache
             return;
         var kept = _records.GroupBy(record => record.Name).SelectMany(step => step.TakeLast(BuildsKept)).ToList();
         _history.Replace(kept.Select(record => record.ToWords()));
-        foreach (var unused in Directory.GetFiles(_files).Except(kept.SelectMany(record => record.Outputs).Select(PathOf)))
+        foreach (
+            var unused in Directory.GetFiles(_files).Except(kept.SelectMany(record => record.Outputs).Select(PathOf))
+        )
             File.Delete(unused);
     }
 }

@@ -21,7 +21,12 @@ public sealed class Workspace : IDisposable
         var folder = Directory.CreateDirectory(Path.Combine(Root, FileNames.CacheFolder, "v1")).FullName;
         try
         {
-            _lock = new FileStream(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            _lock = new FileStream(
+                Path.Combine(folder, "lock"),
+                FileMode.OpenOrCreate,
+                FileAccess.Write,
+                FileShare.None
+            );
         }
         catch (IOException problem)
         {
@@ -42,7 +47,9 @@ public sealed class Workspace : IDisposable
     /// <summary>See <see cref="BuildGraph.Read"/>.</summary>
     public IEnumerable<string> Glob(IEnumerable<string> patterns)
     {
-        var matcher = new Matcher(StringComparison.Ordinal).AddExclude($"**/{FileNames.CacheFolder}").AddExclude("**/.git");
+        var matcher = new Matcher(StringComparison.Ordinal)
+            .AddExclude($"**/{FileNames.CacheFolder}")
+            .AddExclude("**/.git");
         foreach (var pattern in patterns)
             _ = pattern.StartsWith('!') ? matcher.AddExclude(pattern[1..]) : matcher.AddInclude(pattern);
         var matches = matcher.Execute(new GlobFolder(Root)).Files.Select(file => GlobFolder.DemandText(file.Path));
@@ -50,7 +57,8 @@ public sealed class Workspace : IDisposable
     }
 
     /// <summary>Whether a name leads to a regular file.</summary>
-    public bool Exists(string name) => (_digests.IsCompletedSuccessfully && _digests.Result.HasSeen(name)) || FileStamp.Of(Root, name) is not null;
+    public bool Exists(string name) =>
+        (_digests.IsCompletedSuccessfully && _digests.Result.HasSeen(name)) || FileStamp.Of(Root, name) is not null;
 
     /// <summary>The full path of a name.</summary>
     public string PathOf(string name) => Path.Combine(Root, name);
@@ -81,7 +89,10 @@ public sealed class Workspace : IDisposable
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             // .NET can't name such a file. Left there, it would fail every later build.
-            using var shell = Process.Start("/bin/sh", ["-c", "exec 2>/dev/null; chmod -R u+rwX -- \"$0\"; rm -rf -- \"$0\"", folder]);
+            using var shell = Process.Start(
+                "/bin/sh",
+                ["-c", "exec 2>/dev/null; chmod -R u+rwX -- \"$0\"; rm -rf -- \"$0\"", folder]
+            );
             shell.WaitForExit();
             if (Directory.Exists(folder))
                 throw;
@@ -114,7 +125,10 @@ public sealed class Workspace : IDisposable
     {
         try
         {
-            return !name.EndsWith('/') ? DigestOfFile(name) : Directory.Exists(PathOf(name)) ? await Digests.OfFolderAsync(PathOf(name), Stream.Null, cancellationToken) : null;
+            return !name.EndsWith('/') ? DigestOfFile(name)
+                : Directory.Exists(PathOf(name))
+                    ? await Digests.OfFolderAsync(PathOf(name), Stream.Null, cancellationToken)
+                : null;
         }
         catch (InvalidDataException)
         {

@@ -33,7 +33,10 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     }
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
-        TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation
+    )
     {
         var call = continuation(request, Sign(request, context));
         _lastStatus = call.GetStatus;
@@ -41,7 +44,10 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     }
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
-        TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation
+    )
     {
         var call = continuation(request, Sign(request, context));
         _lastStatus = call.GetStatus;
@@ -49,7 +55,9 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     }
 
     public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
-        ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation
+    )
     {
         var call = continuation(Sign(request: null, context));
         _lastStatus = call.GetStatus;
@@ -57,7 +65,9 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     }
 
     public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
-        ClientInterceptorContext<TRequest, TResponse> context, AsyncClientStreamingCallContinuation<TRequest, TResponse> continuation)
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncClientStreamingCallContinuation<TRequest, TResponse> continuation
+    )
     {
         var call = continuation(Sign(request: null, context));
         _lastStatus = call.GetStatus;
@@ -65,7 +75,10 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     }
 
     // The request is null for a stream of requests.
-    private ClientInterceptorContext<TRequest, TResponse> Sign<TRequest, TResponse>(TRequest? request, ClientInterceptorContext<TRequest, TResponse> context)
+    private ClientInterceptorContext<TRequest, TResponse> Sign<TRequest, TResponse>(
+        TRequest? request,
+        ClientInterceptorContext<TRequest, TResponse> context
+    )
         where TRequest : class
         where TResponse : class
     {
@@ -74,7 +87,11 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
             return needsSignature ? throw new Failure(ExitCode.Usage, ApiTarget.NoKey) : context;
 
         using var key = OperatorOrders.Read(target.KeyPath);
-        Metadata headers = [.. context.Options.Headers ?? [], new(CallerRole.KeyHeader, OperatorRoster.KeyOf(key.PublicKey).ToString())];
+        Metadata headers =
+        [
+            .. context.Options.Headers ?? [],
+            new(CallerRole.KeyHeader, OperatorRoster.KeyOf(key.PublicKey).ToString()),
+        ];
         if (needsSignature)
         {
             var action = new SignedAction
@@ -84,7 +101,10 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
                 Horde = headers.GetValue(HordeNames.Header) ?? "",
                 What = what + StepOf(typeof(TRequest)),
             };
-            headers.Add(ActionFormat.Header, SignedDocument.Sign(key.Signer, ActionFormat.Kind, target.FlockId, action.ToByteArray()));
+            headers.Add(
+                ActionFormat.Header,
+                SignedDocument.Sign(key.Signer, ActionFormat.Kind, target.FlockId, action.ToByteArray())
+            );
         }
 
         return new(context.Method, context.Host, context.Options.WithHeaders(headers));

@@ -4,7 +4,13 @@ namespace Crux.Cli.Api;
 /// <param name="Path">Below <see cref="ApiRoutes.Prefix"/>, with at most one variable such as <c>{service}</c>.</param>
 /// <param name="Verb">The command's words, or the view's name.</param>
 /// <param name="Answer">The type of the answer or of each of its lines; null if only the command's help describes it.</param>
-internal sealed record ApiRoute(string Method, string Path, string Verb, Type? Answer, RouteKind Kind = RouteKind.Command)
+internal sealed record ApiRoute(
+    string Method,
+    string Path,
+    string Verb,
+    Type? Answer,
+    RouteKind Kind = RouteKind.Command
+)
 {
     public string Summary { get; init; } = "";
 
@@ -25,7 +31,10 @@ internal sealed record ApiRoute(string Method, string Path, string Verb, Type? A
     public string? Match(string path)
     {
         var (own, asked) = (Path.Split('/'), path.Split('/'));
-        if (own.Length != asked.Length || own.Zip(asked).Any(it => it.First.StartsWith('{') ? it.Second.Length == 0 : it.First != it.Second))
+        if (
+            own.Length != asked.Length
+            || own.Zip(asked).Any(it => it.First.StartsWith('{') ? it.Second.Length == 0 : it.First != it.Second)
+        )
             return null;
         return own.Zip(asked).FirstOrDefault(it => it.First.StartsWith('{')).Second ?? "";
     }

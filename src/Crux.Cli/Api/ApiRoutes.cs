@@ -16,8 +16,24 @@ internal static class ApiRoutes
     /// <summary>These commands and their subcommands act on this machine, make keys, or reveal what only the key may see.</summary>
     private static readonly string[] Local =
     [
-        "api", "dashboard", "connect", "completion", "context", "help", "sim", "begat", "bundle", "khan fmt", "secret new", "secret replace",
-        "operator key", "node new-identity", "info backup", "backup password", "files get", "horde peer invite",
+        "api",
+        "dashboard",
+        "connect",
+        "completion",
+        "context",
+        "help",
+        "sim",
+        "begat",
+        "bundle",
+        "khan fmt",
+        "secret new",
+        "secret replace",
+        "operator key",
+        "node new-identity",
+        "info backup",
+        "backup password",
+        "files get",
+        "horde peer invite",
     ];
 
     private static readonly ApiRoute[] Resources =
@@ -29,7 +45,10 @@ internal static class ApiRoutes
         new("GET", "/instances", "ps", typeof(PsJson)),
         new("GET", "/services", "services", typeof(ServicesJson)),
         new("GET", "/services/{service}", "why", typeof(ExplanationJson)),
-        new("GET", "/services/{service}/logs", "logs", typeof(LogLineJson)) { OtherAnswer = typeof(Ingress.AccessJson) },
+        new("GET", "/services/{service}/logs", "logs", typeof(LogLineJson))
+        {
+            OtherAnswer = typeof(Ingress.AccessJson),
+        },
         new("POST", "/services/{service}/restart", "restart", typeof(ChangeJson)),
         new("POST", "/services/{service}/scale", "scale", typeof(ChangeJson)) { OtherAnswer = typeof(PlanJson) },
         new("POST", "/services/{service}/exec", "exec", typeof(ExecJson)),
@@ -66,24 +85,42 @@ internal static class ApiRoutes
 
     private static List<ApiRoute> Build()
     {
-        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, Variable = _ => null };
+        var terminal = new Terminal
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            Variable = _ => null,
+        };
         var commands = CommandsOf(CruxCommand.Build(terminal, new GlobalOptions(terminal)), "").ToList();
         var byVerb = commands.ToDictionary(it => it.Verb, it => it.Command);
-        var others = commands.Where(it => IsServed(it.Verb, it.Command)).Select(it => new ApiRoute("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb, null));
-        return [.. Resources.Concat(others).Select(route => Describe(route, byVerb[route.Verb])), .. DashboardViews.Routes];
+        var others = commands
+            .Where(it => IsServed(it.Verb, it.Command))
+            .Select(it => new ApiRoute("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb, null));
+        return
+        [
+            .. Resources.Concat(others).Select(route => Describe(route, byVerb[route.Verb])),
+            .. DashboardViews.Routes,
+        ];
     }
 
     private static IEnumerable<(string Verb, Command Command)> CommandsOf(Command parent, string verb) =>
-        parent.Subcommands.Where(it => !it.Hidden).Select(it => (Verb: $"{verb} {it.Name}".Trim(), Command: it))
+        parent
+            .Subcommands.Where(it => !it.Hidden)
+            .Select(it => (Verb: $"{verb} {it.Name}".Trim(), Command: it))
             .SelectMany(it => CommandsOf(it.Command, it.Verb).Prepend(it));
 
     private static bool IsServed(string verb, Command command) =>
-        command.Action is not null && !Local.Any(local => $"{verb} ".StartsWith($"{local} ", StringComparison.Ordinal))
+        command.Action is not null
+        && !Local.Any(local => $"{verb} ".StartsWith($"{local} ", StringComparison.Ordinal))
         && !ParametersOf(command).Any(it => it is { IsRequired: true, IsLocal: true });
 
     // Of two with one name, the argument counts.
-    private static IEnumerable<ApiParameter> ParametersOf(Command command) => command.Arguments.Where(it => !it.Hidden).Select(ApiParameter.Of)
-        .Concat(command.Options.Where(it => !it.Hidden).Select(ApiParameter.Of)).DistinctBy(it => it.Name);
+    private static IEnumerable<ApiParameter> ParametersOf(Command command) =>
+        command
+            .Arguments.Where(it => !it.Hidden)
+            .Select(ApiParameter.Of)
+            .Concat(command.Options.Where(it => !it.Hidden).Select(ApiParameter.Of))
+            .DistinctBy(it => it.Name);
 
     private static ApiRoute Describe(ApiRoute route, Command command)
     {
@@ -99,7 +136,11 @@ internal static class ApiRoutes
                 ApiParameter.Files,
                 .. plain.Where(it => it.Name != "projectName"),
             ],
-            RouteKind.Upload => [.. plain, new("filename", ParameterKind.Text, "The name that a single script or executable gets")],
+            RouteKind.Upload =>
+            [
+                .. plain,
+                new("filename", ParameterKind.Text, "The name that a single script or executable gets"),
+            ],
             RouteKind.Terminal =>
             [
                 .. own.Where(it => it.Name != "stdin"),
@@ -111,7 +152,10 @@ internal static class ApiRoutes
             _ when route.Verb is "exec" or "secret set" => [.. own, ApiParameter.Input],
             _ => own,
         };
-        var summary = route.Kind == RouteKind.Terminal ? "Runs a command on a terminal inside an instance, over a WebSocket." : command.Description;
+        var summary =
+            route.Kind == RouteKind.Terminal
+                ? "Runs a command on a terminal inside an instance, over a WebSocket."
+                : command.Description;
         return route with { Summary = summary ?? "", Parameters = [.. parameters] };
     }
 }

@@ -11,9 +11,11 @@ namespace Crux.Cli.Api;
 /// <summary>Answers the requests below <c>/api/v1</c>, each by running its command in this process.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="door">"api" or "dashboard", for the audit trail.</param>
-internal sealed class ApiServer(ApiTarget target, DashboardApi views, string door, CancellationToken stopping) : IDisposable
+internal sealed class ApiServer(ApiTarget target, DashboardApi views, string door, CancellationToken stopping)
+    : IDisposable
 {
-    public const long MaxJsonBytes = 4 << 20, MaxUploadBytes = 4L << 30;
+    public const long MaxJsonBytes = 4 << 20,
+        MaxUploadBytes = 4L << 30;
 
     /// <summary>Each command has its own connection, and a node accepts 16 from one key. A further request waits.</summary>
     public const int MaxCommands = 12;
@@ -23,7 +25,8 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
 
     private static readonly TimeSpan QueueLimit = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim _commands = new(MaxCommands), _streams = new(MaxStreams);
+    private readonly SemaphoreSlim _commands = new(MaxCommands),
+        _streams = new(MaxStreams);
 
     public static Task FailAsync(HttpContext context, int status, string message, int? exitCode = null)
     {
@@ -64,12 +67,20 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
         }
         catch (BadHttpRequestException large) when (large.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
-            var limits = $"JSON may have {MaxJsonBytes >> 20} MiB, and the body of PUT /programs/NAME or POST /files {MaxUploadBytes >> 30} GiB";
+            var limits =
+                $"JSON may have {MaxJsonBytes >> 20} MiB, and the body of PUT /programs/NAME or POST /files {MaxUploadBytes >> 30} GiB";
             await FailAsync(context, large.StatusCode, $"The body is too large. {limits}.");
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException && !context.RequestAborted.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is IOException or UnauthorizedAccessException
+                && !context.RequestAborted.IsCancellationRequested
+            )
         {
-            await FailAsync(context, StatusCodes.Status500InternalServerError, $"The request can't be read or stored: {problem.Message} Check TMPDIR.");
+            await FailAsync(
+                context,
+                StatusCodes.Status500InternalServerError,
+                $"The request can't be read or stored: {problem.Message} Check TMPDIR."
+            );
         }
     }
 
@@ -83,17 +94,25 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
     {
         var routes = ApiRoutes.All.Where(route => route.Match(path) is not null).ToList();
         if (routes.Count == 0)
-            throw new ApiFault(StatusCodes.Status404NotFound, $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them.");
+            throw new ApiFault(
+                StatusCodes.Status404NotFound,
+                $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them."
+            );
         if (routes.Find(route => route.Method == context.Request.Method) is { } found)
             return found;
         context.Response.Headers.Allow = string.Join(", ", routes.Select(route => route.Method));
-        throw new ApiFault(StatusCodes.Status405MethodNotAllowed, $"This route takes {context.Response.Headers.Allow}.");
+        throw new ApiFault(
+            StatusCodes.Status405MethodNotAllowed,
+            $"This route takes {context.Response.Headers.Allow}."
+        );
     }
 
     private static async Task<RequestValues> ReadAsync(HttpContext context, ApiRoute route, string path)
     {
         var isUpload = route.Kind == RouteKind.Upload;
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = isUpload ? MaxUploadBytes : MaxJsonBytes;
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = isUpload
+            ? MaxUploadBytes
+            : MaxJsonBytes;
         using var body = new MemoryStream();
         if (!isUpload)
             await context.Request.Body.CopyToAsync(body, context.RequestAborted);
@@ -101,13 +120,25 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
     }
 
     // Not CruxCommand.RunAsync: that reads a word with @ as the name of a file, and handles the signals of the process.
-    private static async Task<int> InvokeAsync(ApiRoute route, List<string> words, Terminal terminal, CancellationToken cancellationToken)
+    private static async Task<int> InvokeAsync(
+        ApiRoute route,
+        List<string> words,
+        Terminal terminal,
+        CancellationToken cancellationToken
+    )
     {
-        var parsed = CruxCommand.Build(terminal, new GlobalOptions(terminal), words[0])
+        var parsed = CruxCommand
+            .Build(terminal, new GlobalOptions(terminal), words[0])
             .Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed.Action is ParseErrorAction || parsed.Action != parsed.CommandResult.Command.Action || CruxCommand.PathOf(parsed) != route.Verb)
+        if (
+            parsed.Action is ParseErrorAction
+            || parsed.Action != parsed.CommandResult.Command.Action
+            || CruxCommand.PathOf(parsed) != route.Verb
+        )
         {
-            var problem = parsed.Errors is [var first, ..] ? first.Message.Split(" as expected type ")[0].ReplaceLineEndings(" ") : "A value can't be used";
+            var problem = parsed.Errors is [var first, ..]
+                ? first.Message.Split(" as expected type ")[0].ReplaceLineEndings(" ")
+                : "A value can't be used";
             throw ApiFault.BadRequest($"{problem.TrimEnd('.')}. See 'crux {route.Verb} --help'.");
         }
         var configuration = new InvocationConfiguration
@@ -126,7 +157,10 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
         if (named.Length > 0 && !HordeNames.Holds(named))
             throw ApiFault.BadRequest($"The name of a horde needs {HordeNames.InWords}.");
         if (named.Length > 0 && target.Horde.Length > 0 && named != target.Horde)
-            throw new ApiFault(StatusCodes.Status403Forbidden, $"This crux was started in the horde '{target.Horde}', and stays there. Start another.");
+            throw new ApiFault(
+                StatusCodes.Status403Forbidden,
+                $"This crux was started in the horde '{target.Horde}', and stays there. Start another."
+            );
         return named.Length > 0 ? named : target.Horde;
     }
 
@@ -134,11 +168,22 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
     {
         var isStream = route.IsAlwaysStream || values.IsSet("follow") || values.IsSet("watch");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var stream = isStream ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token) : null;
-        using var command = await Slot.TakeAsync(_commands, QueueLimit, $"{MaxCommands} commands are running. Try again when one has ended.", end.Token);
+        using var stream = isStream
+            ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token)
+            : null;
+        using var command = await Slot.TakeAsync(
+            _commands,
+            QueueLimit,
+            $"{MaxCommands} commands are running. Try again when one has ended.",
+            end.Token
+        );
         using var folder = new RequestFolder(isSmall: route.Kind != RouteKind.Upload);
         var line = new CommandLineOfRequest(route, values, folder);
-        var words = await line.BuildAsync(SharedOptions(context, route, values, horde), context.Request.Body, end.Token);
+        var words = await line.BuildAsync(
+            SharedOptions(context, route, values, horde),
+            context.Request.Body,
+            end.Token
+        );
         var terminal = new Terminal
         {
             Out = TextWriter.Null,
@@ -149,9 +194,11 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
             Variable = name => name == HordeNames.Variable && horde.Length > 0 ? horde : null,
         };
         Task<int> RunOn(Terminal own, CancellationToken token) => InvokeAsync(route, words, own, token);
-        await (route.Kind == RouteKind.Terminal ? TerminalSocket.ServeAsync(context, values, terminal, RunOn, end.Token)
+        await (
+            route.Kind == RouteKind.Terminal ? TerminalSocket.ServeAsync(context, values, terminal, RunOn, end.Token)
             : isStream ? new CommandAnswer(context, terminal).StreamAsync(RunOn, end.Token)
-            : new CommandAnswer(context, terminal).SendAsync(RunOn, end.Token));
+            : new CommandAnswer(context, terminal).SendAsync(RunOn, end.Token)
+        );
     }
 
     private IEnumerable<string> SharedOptions(HttpContext context, ApiRoute route, RequestValues values, string horde)
@@ -170,8 +217,15 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
 
     private sealed class Slot(SemaphoreSlim slots) : IDisposable
     {
-        public static async Task<Slot> TakeAsync(SemaphoreSlim slots, TimeSpan limit, string refusal, CancellationToken cancellationToken) =>
-            await slots.WaitAsync(limit, cancellationToken) ? new(slots) : throw new ApiFault(StatusCodes.Status429TooManyRequests, refusal);
+        public static async Task<Slot> TakeAsync(
+            SemaphoreSlim slots,
+            TimeSpan limit,
+            string refusal,
+            CancellationToken cancellationToken
+        ) =>
+            await slots.WaitAsync(limit, cancellationToken)
+                ? new(slots)
+                : throw new ApiFault(StatusCodes.Status429TooManyRequests, refusal);
 
         public void Dispose() => slots.Release();
     }

@@ -10,7 +10,8 @@ namespace Crux.Cli.Api;
 /// <summary>Sends what a command writes with <c>--json</c> as the response.</summary>
 internal sealed class CommandAnswer(HttpContext context, Terminal terminal)
 {
-    public const string ExitCodeHeader = "Crux-Exit-Code", LinesType = "application/x-ndjson";
+    public const string ExitCodeHeader = "Crux-Exit-Code",
+        LinesType = "application/x-ndjson";
 
     private const string ErrorStart = """{"error":""";
 
@@ -29,20 +30,29 @@ internal sealed class CommandAnswer(HttpContext context, Terminal terminal)
         context.Response.Headers[ExitCodeHeader] = code.ToString(CultureInfo.InvariantCulture);
         if (last is null)
         {
-            var message = "The command ended without an answer, because crux is stopping. A change may stand: see GET /api/v1/events.";
+            var message =
+                "The command ended without an answer, because crux is stopping. A change may stand: see GET /api/v1/events.";
             await ApiServer.FailAsync(context, StatusCodes.Status503ServiceUnavailable, message, code);
             return;
         }
-        await ApiServer.SendAsync(context, code == ExitCode.Ok ? StatusCodes.Status200OK : StatusOf(last), terminal.Caller!.Folder.Shorten(last));
+        await ApiServer.SendAsync(
+            context,
+            code == ExitCode.Ok ? StatusCodes.Status200OK : StatusOf(last),
+            terminal.Caller!.Folder.Shorten(last)
+        );
     }
 
     /// <summary>Sends each line as it comes. What the command writes to standard error becomes a line with the key <c>warning</c>.</summary>
     public async Task StreamAsync(Func<Terminal, CancellationToken, Task<int>> run, CancellationToken cancellationToken)
     {
         await using var output = new LineSink(Write);
-        await using var warnings = new LineSink(line => Write(CruxJson.Text(new JsonObject { ["warning"] = line.TrimStart('!', ' ') })));
+        await using var warnings = new LineSink(line =>
+            Write(CruxJson.Text(new JsonObject { ["warning"] = line.TrimStart('!', ' ') }))
+        );
         var running = run(terminal with { Out = output, Error = warnings }, cancellationToken);
-        await ((Task)running.WaitAsync(FirstLineLimit, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)running.WaitAsync(FirstLineLimit, CancellationToken.None)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
         if (!running.IsFaulted)
             Write(null);
         await running;
@@ -56,11 +66,18 @@ internal sealed class CommandAnswer(HttpContext context, Terminal terminal)
             var response = context.Response;
             if (!response.HasStarted)
             {
-                response.StatusCode = line?.StartsWith(ErrorStart, StringComparison.Ordinal) == true ? StatusOf(line) : StatusCodes.Status200OK;
+                response.StatusCode =
+                    line?.StartsWith(ErrorStart, StringComparison.Ordinal) == true
+                        ? StatusOf(line)
+                        : StatusCodes.Status200OK;
                 response.ContentType = response.StatusCode == StatusCodes.Status200OK ? LinesType : "application/json";
                 response.StartAsync().GetAwaiter().GetResult();
             }
-            response.BodyWriter.WriteAsync(line is null ? default : Encoding.UTF8.GetBytes(line + "\n")).AsTask().GetAwaiter().GetResult();
+            response
+                .BodyWriter.WriteAsync(line is null ? default : Encoding.UTF8.GetBytes(line + "\n"))
+                .AsTask()
+                .GetAwaiter()
+                .GetResult();
         }
     }
 
@@ -69,7 +86,11 @@ internal sealed class CommandAnswer(HttpContext context, Terminal terminal)
     {
         using var document = JsonDocument.Parse(answer);
         return document.RootElement.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.Object
-            ? ApiFault.StatusOf(error.GetProperty("exitCode").GetInt32(), HttpMethods.IsGet(context.Request.Method), terminal.Caller!.Signer.WasDenied)
+            ? ApiFault.StatusOf(
+                error.GetProperty("exitCode").GetInt32(),
+                HttpMethods.IsGet(context.Request.Method),
+                terminal.Caller!.Signer.WasDenied
+            )
             : StatusCodes.Status200OK;
     }
 

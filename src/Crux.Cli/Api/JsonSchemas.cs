@@ -20,7 +20,12 @@ internal sealed class JsonSchemas
     public JsonObject Of(JsonTypeInfo info)
     {
         var type = Nullable.GetUnderlyingType(info.Type) ?? info.Type;
-        if (type == typeof(string) || type == typeof(Google.Protobuf.ByteString) || type == typeof(byte[]) || type.IsEnum)
+        if (
+            type == typeof(string)
+            || type == typeof(Google.Protobuf.ByteString)
+            || type == typeof(byte[])
+            || type.IsEnum
+        )
             return Typed("string");
         return Type.GetTypeCode(type) switch
         {
@@ -30,7 +35,11 @@ internal sealed class JsonSchemas
             _ => info.Kind switch
             {
                 JsonTypeInfoKind.Enumerable => ArrayOf(Of(info.Options.GetTypeInfo(info.ElementType!))),
-                JsonTypeInfoKind.Dictionary => new() { ["type"] = "object", ["additionalProperties"] = Of(info.Options.GetTypeInfo(info.ElementType!)) },
+                JsonTypeInfoKind.Dictionary => new()
+                {
+                    ["type"] = "object",
+                    ["additionalProperties"] = Of(info.Options.GetTypeInfo(info.ElementType!)),
+                },
                 JsonTypeInfoKind.Object => Reference(Define(info.Options.GetTypeInfo(type))),
                 _ => [],
             },
@@ -42,8 +51,14 @@ internal sealed class JsonSchemas
         if (_names.TryGetValue(info.Type, out var known))
             return known;
         var isMessage = typeof(Google.Protobuf.IMessage).IsAssignableFrom(info.Type);
-        var plain = $"{(isMessage ? "View" : "")}{info.Type.DeclaringType?.Name}{info.Type.Name}".Replace("Json", "", StringComparison.Ordinal);
-        var name = _names[info.Type] = _names.ContainsValue(plain) ? $"{info.Type.Namespace!.Split('.')[^1]}{plain}" : plain;
+        var plain = $"{(isMessage ? "View" : "")}{info.Type.DeclaringType?.Name}{info.Type.Name}".Replace(
+            "Json",
+            "",
+            StringComparison.Ordinal
+        );
+        var name = _names[info.Type] = _names.ContainsValue(plain)
+            ? $"{info.Type.Namespace!.Split('.')[^1]}{plain}"
+            : plain;
         var properties = new JsonObject();
         foreach (var property in info.Properties.Where(it => it.Get is not null))
         {

@@ -20,7 +20,8 @@ internal sealed class OpenApiDocument
 
     public static string Write() => CruxJson.Text(new OpenApiDocument().Build());
 
-    private static JsonObject Content(string type, JsonObject schema) => new() { [type] = new JsonObject { ["schema"] = schema } };
+    private static JsonObject Content(string type, JsonObject schema) =>
+        new() { [type] = new JsonObject { ["schema"] = schema } };
 
     private static JsonObject SchemaOf(ApiParameter parameter)
     {
@@ -35,14 +36,15 @@ internal sealed class OpenApiDocument
         return parameter.IsMany ? ArrayOf(one) : one;
     }
 
-    private static JsonObject ParameterOf(ApiParameter parameter, bool isInPath) => new()
-    {
-        ["name"] = parameter.Name,
-        ["in"] = isInPath ? "path" : "query",
-        ["required"] = isInPath || parameter.IsRequired,
-        ["description"] = parameter.Description,
-        ["schema"] = SchemaOf(parameter),
-    };
+    private static JsonObject ParameterOf(ApiParameter parameter, bool isInPath) =>
+        new()
+        {
+            ["name"] = parameter.Name,
+            ["in"] = isInPath ? "path" : "query",
+            ["required"] = isInPath || parameter.IsRequired,
+            ["description"] = parameter.Description,
+            ["schema"] = SchemaOf(parameter),
+        };
 
     private static JsonObject BodyOf(List<ApiParameter> parameters)
     {
@@ -54,16 +56,26 @@ internal sealed class OpenApiDocument
                 schema["description"] = parameter.Description;
             properties[parameter.Name] = schema;
         }
-        var body = new JsonObject { ["type"] = "object", ["properties"] = properties, ["additionalProperties"] = false };
+        var body = new JsonObject
+        {
+            ["type"] = "object",
+            ["properties"] = properties,
+            ["additionalProperties"] = false,
+        };
         var required = parameters.Where(it => it.IsRequired).Select(it => (JsonNode)it.Name).ToArray();
         if (required.Length > 0)
             body["required"] = new JsonArray(required);
         return new() { ["required"] = required.Length > 0, ["content"] = Content(JsonType, body) };
     }
 
-    private static string IdOf(ApiRoute route) => route.Method.ToLowerInvariant() + string.Concat(
-        route.Path.Replace("{", "by-", StringComparison.Ordinal).Split(['/', '-', '}'], StringSplitOptions.RemoveEmptyEntries)
-            .Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
+    private static string IdOf(ApiRoute route) =>
+        route.Method.ToLowerInvariant()
+        + string.Concat(
+            route
+                .Path.Replace("{", "by-", StringComparison.Ordinal)
+                .Split(['/', '-', '}'], StringSplitOptions.RemoveEmptyEntries)
+                .Select(word => char.ToUpperInvariant(word[0]) + word[1..])
+        );
 
     private JsonObject Build()
     {
@@ -71,10 +83,17 @@ internal sealed class OpenApiDocument
         foreach (var route in ApiRoutes.All)
         {
             // OpenAPI takes paths that differ only in the name of a variable for the same.
-            var path = route.Variable is null ? route.Path : route.Path.Replace($"{{{route.Variable}}}", "{name}", StringComparison.Ordinal);
+            var path = route.Variable is null
+                ? route.Path
+                : route.Path.Replace($"{{{route.Variable}}}", "{name}", StringComparison.Ordinal);
             (paths[path] ??= new JsonObject())[route.Method.ToLowerInvariant()] = OperationOf(route);
         }
-        var named = new JsonObject { ["name"] = Typed("string"), ["text"] = Typed("string"), ["base64"] = Typed("string") };
+        var named = new JsonObject
+        {
+            ["name"] = Typed("string"),
+            ["text"] = Typed("string"),
+            ["base64"] = Typed("string"),
+        };
         _schemas.Components["SentFile"] = new JsonObject
         {
             ["description"] = "The content of a file: its text, or an object with 'text' or 'base64'.",
@@ -83,13 +102,21 @@ internal sealed class OpenApiDocument
         return new()
         {
             ["openapi"] = "3.0.3",
-            ["info"] = new JsonObject { ["title"] = "Crux", ["version"] = "1", ["description"] = "What the crux command can do, served by 'crux api'." },
+            ["info"] = new JsonObject
+            {
+                ["title"] = "Crux",
+                ["version"] = "1",
+                ["description"] = "What the crux command can do, served by 'crux api'.",
+            },
             ["servers"] = new JsonArray(new JsonObject { ["url"] = ApiRoutes.Prefix }),
             ["security"] = new JsonArray(new JsonObject { ["token"] = new JsonArray() }),
             ["paths"] = paths,
             ["components"] = new JsonObject
             {
-                ["securitySchemes"] = new JsonObject { ["token"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" } },
+                ["securitySchemes"] = new JsonObject
+                {
+                    ["token"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
+                },
                 ["schemas"] = _schemas.Components,
             },
         };
@@ -97,7 +124,9 @@ internal sealed class OpenApiDocument
 
     private JsonObject OperationOf(ApiRoute route)
     {
-        var inPath = route.Parameters.Where(it => it.Name == route.Variable).Select(it => ParameterOf(it with { Name = "name" }, isInPath: true));
+        var inPath = route
+            .Parameters.Where(it => it.Name == route.Variable)
+            .Select(it => ParameterOf(it with { Name = "name" }, isInPath: true));
         var others = route.Parameters.Where(it => it.Name != route.Variable).ToList();
         var inQuery = (route.HasJsonBody ? [] : others).Concat(route.Kind == RouteKind.View ? Shared[..1] : Shared);
         var failure = Content(JsonType, _schemas.Of(CruxJson.InfoOf(typeof(ErrorAnswerJson))));
@@ -110,7 +139,11 @@ internal sealed class OpenApiDocument
             ["responses"] = new JsonObject
             {
                 [route.Kind == RouteKind.Terminal ? "101" : "200"] = SuccessOf(route),
-                ["default"] = new JsonObject { ["description"] = "What is wrong, and what to do.", ["content"] = failure },
+                ["default"] = new JsonObject
+                {
+                    ["description"] = "What is wrong, and what to do.",
+                    ["content"] = failure,
+                },
             },
         };
         if (route.HasJsonBody)
@@ -118,7 +151,11 @@ internal sealed class OpenApiDocument
         if (route.Kind == RouteKind.Upload)
         {
             var bytes = new JsonObject { ["type"] = "string", ["format"] = "binary" };
-            operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content("application/octet-stream", bytes) };
+            operation["requestBody"] = new JsonObject
+            {
+                ["required"] = true,
+                ["content"] = Content("application/octet-stream", bytes),
+            };
         }
         return operation;
     }
@@ -126,9 +163,17 @@ internal sealed class OpenApiDocument
     private JsonObject SuccessOf(ApiRoute route)
     {
         if (route.Kind == RouteKind.Terminal)
-            return new() { ["description"] = "Binary messages are keys and output. Send {\"rows\", \"columns\"} as text; the last message is {\"exitCode\", \"error\"}." };
+            return new()
+            {
+                ["description"] =
+                    "Binary messages are keys and output. Send {\"rows\", \"columns\"} as text; the last message is {\"exitCode\", \"error\"}.",
+            };
         if (route.Kind == RouteKind.View)
-            return new() { ["description"] = "The view.", ["content"] = Content(JsonType, _schemas.Of(DashboardJson.InfoOf(route.Answer!))) };
+            return new()
+            {
+                ["description"] = "The view.",
+                ["content"] = Content(JsonType, _schemas.Of(DashboardJson.InfoOf(route.Answer!))),
+            };
         var content = Content(route.IsAlwaysStream ? CommandAnswer.LinesType : JsonType, AnswerOf(route));
         if (!route.IsAlwaysStream && route.Parameters.Any(it => it.Name is "follow" or "watch"))
             content[CommandAnswer.LinesType] = new JsonObject { ["schema"] = AnswerOf(route) };
@@ -137,9 +182,21 @@ internal sealed class OpenApiDocument
 
     private JsonObject AnswerOf(ApiRoute route)
     {
-        var answers = new[] { route.Answer, route.OtherAnswer }.OfType<Type>().Select(type => _schemas.Of(CruxJson.InfoOf(type))).ToList();
-        var schema = answers switch { [] => Typed("object"), [var one] => one, _ => new() { ["anyOf"] = new JsonArray([.. answers]) } };
-        var warnings = new JsonObject { ["type"] = "object", ["properties"] = new JsonObject { ["warnings"] = ArrayOf(Typed("string")) } };
+        var answers = new[] { route.Answer, route.OtherAnswer }
+            .OfType<Type>()
+            .Select(type => _schemas.Of(CruxJson.InfoOf(type)))
+            .ToList();
+        var schema = answers switch
+        {
+            [] => Typed("object"),
+            [var one] => one,
+            _ => new() { ["anyOf"] = new JsonArray([.. answers]) },
+        };
+        var warnings = new JsonObject
+        {
+            ["type"] = "object",
+            ["properties"] = new JsonObject { ["warnings"] = ArrayOf(Typed("string")) },
+        };
         return route.IsAlwaysStream ? schema : new() { ["allOf"] = new JsonArray(schema, warnings) };
     }
 }

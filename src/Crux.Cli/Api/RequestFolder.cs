@@ -10,22 +10,34 @@ internal sealed class RequestFolder(bool isSmall) : IDisposable
     private const string Memory = "/dev/shm";
     private const int MaxNameLength = 255;
 
-    private readonly string _root = Path.GetFullPath(Path.Join(
-        isSmall && Directory.Exists(Memory) ? Memory : Path.GetTempPath(), $"crux-request-{RandomNumberGenerator.GetHexString(32, lowercase: true)}"));
+    private readonly string _root = Path.GetFullPath(
+        Path.Join(
+            isSmall && Directory.Exists(Memory) ? Memory : Path.GetTempPath(),
+            $"crux-request-{RandomNumberGenerator.GetHexString(32, lowercase: true)}"
+        )
+    );
 
     // Compose names a project after its folder, so that name must not be random.
     private string Files => Path.Join(_root, "project");
 
     public bool Has(string path) =>
-        !path.Contains('\0', StringComparison.Ordinal) && path.Length > 0
-        && $"{Path.GetFullPath(path)}/".StartsWith($"{Files}/", StringComparison.Ordinal) && Path.Exists(path);
+        !path.Contains('\0', StringComparison.Ordinal)
+        && path.Length > 0
+        && $"{Path.GetFullPath(path)}/".StartsWith($"{Files}/", StringComparison.Ordinal)
+        && Path.Exists(path);
 
     /// <summary>Returns the path.</summary>
     /// <exception cref="ApiFault">The name is not a plain relative path, or is taken.</exception>
     public async Task<string> AddAsync(string name, Stream content, bool isProgram, CancellationToken cancellationToken)
     {
-        if (name.Length > MaxNameLength || name.Any(char.IsControl) || name.Split('/').Any(part => part is "" or "." or ".."))
-            throw ApiFault.BadRequest($"'{name}' can't name a file. Write a relative path of at most {MaxNameLength} characters, without '.' or '..'.");
+        if (
+            name.Length > MaxNameLength
+            || name.Any(char.IsControl)
+            || name.Split('/').Any(part => part is "" or "." or "..")
+        )
+            throw ApiFault.BadRequest(
+                $"'{name}' can't name a file. Write a relative path of at most {MaxNameLength} characters, without '.' or '..'."
+            );
         // 'crux publish' would build it, which runs whatever it says on this machine.
         if (name.EndsWith(".csproj", StringComparison.OrdinalIgnoreCase))
             throw ApiFault.BadRequest("The API builds nothing. Send the output of 'dotnet publish' as a tar archive.");
@@ -50,5 +62,6 @@ internal sealed class RequestFolder(bool isSmall) : IDisposable
             Directory.Delete(_root, recursive: true);
     }
 
-    private bool HasFileAbove(string path) => Path.GetDirectoryName(path) is { } parent && parent != Files && (File.Exists(parent) || HasFileAbove(parent));
+    private bool HasFileAbove(string path) =>
+        Path.GetDirectoryName(path) is { } parent && parent != Files && (File.Exists(parent) || HasFileAbove(parent));
 }

@@ -8,9 +8,11 @@ namespace Crux.Cli.Api;
 internal sealed class RequestValues
 {
     /// <summary>The keys that every route takes in its query.</summary>
-    public const string Horde = "horde", Timeout = "timeout";
+    public const string Horde = "horde",
+        Timeout = "timeout";
 
-    private const int MaxDepth = 8, MaxFiles = 1_000;
+    private const int MaxDepth = 8,
+        MaxFiles = 1_000;
 
     private readonly Dictionary<string, List<string>> _texts = [];
     private readonly Dictionary<string, List<(string Name, byte[] Content)>> _files = [];
@@ -45,8 +47,10 @@ internal sealed class RequestValues
         var names = route.Parameters.Select(it => it.Name).Where(name => name != route.Variable).ToList();
         if (route.Parameters.FirstOrDefault(it => it.Name == key) is not { } parameter)
         {
-            throw ApiFault.BadRequest($"{route.Method} {route.Path} has no parameter '{key}'. "
-                + $"It takes {(names.Count > 0 ? $"{string.Join(", ", names)}; and " : "")}{Horde} and {Timeout} in the query.");
+            throw ApiFault.BadRequest(
+                $"{route.Method} {route.Path} has no parameter '{key}'. "
+                    + $"It takes {(names.Count > 0 ? $"{string.Join(", ", names)}; and " : "")}{Horde} and {Timeout} in the query."
+            );
         }
         return Has(key) ? throw ApiFault.BadRequest($"The request gives '{key}' twice. Leave one out.") : parameter;
     }
@@ -54,7 +58,13 @@ internal sealed class RequestValues
     private void AddTexts(ApiParameter parameter, IEnumerable<string> values)
     {
         // In a query, a flag may stand alone.
-        var texts = values.Select(text => parameter.Kind != ParameterKind.Flag ? text : text.Length == 0 ? "true" : text.ToLowerInvariant()).ToList();
+        var texts = values
+            .Select(text =>
+                parameter.Kind != ParameterKind.Flag ? text
+                : text.Length == 0 ? "true"
+                : text.ToLowerInvariant()
+            )
+            .ToList();
         var isValid = parameter.Kind switch
         {
             ParameterKind.Flag => texts is ["true" or "false"],
@@ -68,40 +78,62 @@ internal sealed class RequestValues
     {
         try
         {
-            using var document = JsonDocument.Parse(body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[3..] : body, new() { MaxDepth = MaxDepth });
+            using var document = JsonDocument.Parse(
+                body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[3..] : body,
+                new() { MaxDepth = MaxDepth }
+            );
             if (document.RootElement.ValueKind != JsonValueKind.Object)
                 throw ApiFault.BadRequest("The body must be one JSON object, such as {\"wait\": true}.");
-            foreach (var property in document.RootElement.EnumerateObject().Where(it => it.Value.ValueKind != JsonValueKind.Null))
+            foreach (
+                var property in document
+                    .RootElement.EnumerateObject()
+                    .Where(it => it.Value.ValueKind != JsonValueKind.Null)
+            )
                 Add(Find(route, property.Name), property.Value);
         }
         // The second comes from a string that is not valid Unicode.
         catch (Exception problem) when (problem is JsonException or InvalidOperationException)
         {
-            var place = problem is JsonException { LineNumber: { } line, BytePositionInLine: { } at } ? $" at line {line + 1}, byte {at + 1}" : "";
-            throw ApiFault.BadRequest($"The body is not valid JSON{place}. Send one object in UTF-8, at most {MaxDepth} levels deep.");
+            var place = problem is JsonException { LineNumber: { } line, BytePositionInLine: { } at }
+                ? $" at line {line + 1}, byte {at + 1}"
+                : "";
+            throw ApiFault.BadRequest(
+                $"The body is not valid JSON{place}. Send one object in UTF-8, at most {MaxDepth} levels deep."
+            );
         }
     }
 
     private void Add(ApiParameter parameter, JsonElement value)
     {
-        List<JsonElement> items = parameter.IsMany && value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
+        List<JsonElement> items =
+            parameter.IsMany && value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
         if (parameter.Kind is not (ParameterKind.File or ParameterKind.Folder))
         {
-            AddTexts(parameter, items.Select(item => item.ValueKind switch
-            {
-                JsonValueKind.String when parameter.Kind != ParameterKind.Flag => item.GetString()!,
-                JsonValueKind.Number => item.GetRawText(),
-                JsonValueKind.True or JsonValueKind.False when parameter.Kind == ParameterKind.Flag => item.GetRawText(),
-                _ => throw WrongType(parameter),
-            }));
+            AddTexts(
+                parameter,
+                items.Select(item =>
+                    item.ValueKind switch
+                    {
+                        JsonValueKind.String when parameter.Kind != ParameterKind.Flag => item.GetString()!,
+                        JsonValueKind.Number => item.GetRawText(),
+                        JsonValueKind.True or JsonValueKind.False when parameter.Kind == ParameterKind.Flag =>
+                            item.GetRawText(),
+                        _ => throw WrongType(parameter),
+                    }
+                )
+            );
             return;
         }
-        var named = parameter.Kind == ParameterKind.File ? items.Select((item, index) => (Name: $"{parameter.Name}{(index > 0 ? index : "")}", Value: item))
+        var named =
+            parameter.Kind == ParameterKind.File
+                ? items.Select((item, index) => (Name: $"{parameter.Name}{(index > 0 ? index : "")}", Value: item))
             : value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().Select(it => (it.Name, it.Value))
             : throw WrongType(parameter);
         _files[parameter.Name] = [.. named.Take(MaxFiles + 1).Select(it => ReadFile(parameter, it.Name, it.Value))];
         if (_files[parameter.Name].Count > MaxFiles)
-            throw ApiFault.BadRequest($"'{parameter.Name}' has more than {MaxFiles} files. Publish them as an archive.");
+            throw ApiFault.BadRequest(
+                $"'{parameter.Name}' has more than {MaxFiles} files. Publish them as an archive."
+            );
     }
 
     private static (string Name, byte[] Content) ReadFile(ApiParameter parameter, string name, JsonElement file)
@@ -116,15 +148,22 @@ internal sealed class RequestValues
             : Find("base64") is { } encoded && encoded.TryGetBytesFromBase64(out var bytes) ? (name, bytes)
             : throw WrongType(parameter);
 
-        JsonElement? Find(string key) => file.TryGetProperty(key, out var found) && found.ValueKind == JsonValueKind.String ? found : null;
+        JsonElement? Find(string key) =>
+            file.TryGetProperty(key, out var found) && found.ValueKind == JsonValueKind.String ? found : null;
     }
 
-    private static ApiFault WrongType(ApiParameter parameter) => ApiFault.BadRequest($"'{parameter.Name}' takes " + parameter.Kind switch
-    {
-        ParameterKind.Flag => "true or false.",
-        ParameterKind.Whole => "a whole number.",
-        ParameterKind.File => "a file's content in the JSON body: its text, or an object with 'name' and either 'text' or 'base64'.",
-        ParameterKind.Folder => "an object in the JSON body, which maps each path to its text, or to an object with 'base64'.",
-        _ => parameter.IsMany ? "a string, or an array of strings." : "one string.",
-    });
+    private static ApiFault WrongType(ApiParameter parameter) =>
+        ApiFault.BadRequest(
+            $"'{parameter.Name}' takes "
+                + parameter.Kind switch
+                {
+                    ParameterKind.Flag => "true or false.",
+                    ParameterKind.Whole => "a whole number.",
+                    ParameterKind.File =>
+                        "a file's content in the JSON body: its text, or an object with 'name' and either 'text' or 'base64'.",
+                    ParameterKind.Folder =>
+                        "an object in the JSON body, which maps each path to its text, or to an object with 'base64'.",
+                    _ => parameter.IsMany ? "a string, or an array of strings." : "one string.",
+                }
+        );
 }

@@ -13,5 +13,6 @@ internal sealed class SentFiles(ApiCaller caller) : IProjectFiles
 
     public byte[] Read(string path, int atMost) => _disk.Read(Demand(path), atMost);
 
-    private string Demand(string path) => caller.HasSent(path) ? path : throw new IOException("It is not among the request's files.");
+    private string Demand(string path) =>
+        caller.HasSent(path) ? path : throw new IOException("It is not among the request's files.");
 }

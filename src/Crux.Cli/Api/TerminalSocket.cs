@@ -14,9 +14,12 @@ namespace Crux.Cli.Api;
 internal sealed class TerminalSocket : IExecTerminal
 {
     /// <summary>A browser can't set a header, so it offers this subprotocol and a second one with its token.</summary>
-    public const string Protocol = "crux.v1", TokenProtocol = "bearer.";
+    public const string Protocol = "crux.v1",
+        TokenProtocol = "bearer.";
 
-    private const int ReadBytes = 4096, DefaultRows = 24, MaxSide = 1_000;
+    private const int ReadBytes = 4096,
+        DefaultRows = 24,
+        MaxSide = 1_000;
 
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(2);
 
@@ -33,13 +36,24 @@ internal sealed class TerminalSocket : IExecTerminal
     }
 
     public static async Task ServeAsync(
-        HttpContext context, RequestValues values, Terminal terminal, Func<Terminal, CancellationToken, Task<int>> run, CancellationToken cancellationToken)
+        HttpContext context,
+        RequestValues values,
+        Terminal terminal,
+        Func<Terminal, CancellationToken, Task<int>> run,
+        CancellationToken cancellationToken
+    )
     {
         if (!context.WebSockets.IsWebSocketRequest)
-            throw ApiFault.BadRequest("This route takes a WebSocket. For a command without a terminal, use POST /services/NAME/exec.");
-        var start = SizeOf(long.TryParse(values.TextOf("rows"), out var rows) ? rows : DefaultRows,
-            long.TryParse(values.TextOf("columns"), out var columns) ? columns : Terminal.DefaultWidth);
-        using var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.Contains(Protocol) ? Protocol : null);
+            throw ApiFault.BadRequest(
+                "This route takes a WebSocket. For a command without a terminal, use POST /services/NAME/exec."
+            );
+        var start = SizeOf(
+            long.TryParse(values.TextOf("rows"), out var rows) ? rows : DefaultRows,
+            long.TryParse(values.TextOf("columns"), out var columns) ? columns : Terminal.DefaultWidth
+        );
+        using var socket = await context.WebSockets.AcceptWebSocketAsync(
+            context.WebSockets.WebSocketRequestedProtocols.Contains(Protocol) ? Protocol : null
+        );
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var own = new TerminalSocket(socket, start, end);
         await using var errors = new StringWriter();
@@ -76,11 +90,15 @@ internal sealed class TerminalSocket : IExecTerminal
                     return new();
                 if (read is { MessageType: WebSocketMessageType.Binary, Count: > 0 })
                     return new() { Keys = ByteString.CopyFrom(_buffer, 0, read.Count) };
-                if (read.MessageType == WebSocketMessageType.Text && ReadSize(_buffer.AsMemory(0, read.Count)) is { } size)
+                if (
+                    read.MessageType == WebSocketMessageType.Text
+                    && ReadSize(_buffer.AsMemory(0, read.Count)) is { } size
+                )
                     return new() { Resize = size };
             }
         }
-        catch (Exception gone) when (gone is WebSocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception gone)
+            when (gone is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {
             return new();
         }
@@ -95,9 +113,13 @@ internal sealed class TerminalSocket : IExecTerminal
         try
         {
             using var size = JsonDocument.Parse(text);
-            return SizeOf(size.RootElement.GetProperty("rows").GetInt64(), size.RootElement.GetProperty("columns").GetInt64());
+            return SizeOf(
+                size.RootElement.GetProperty("rows").GetInt64(),
+                size.RootElement.GetProperty("columns").GetInt64()
+            );
         }
-        catch (Exception problem) when (problem is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        catch (Exception problem)
+            when (problem is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
             return null;
         }
@@ -107,7 +129,11 @@ internal sealed class TerminalSocket : IExecTerminal
     {
         try
         {
-            _socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, _end.Token).AsTask().GetAwaiter().GetResult();
+            _socket
+                .SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, _end.Token)
+                .AsTask()
+                .GetAwaiter()
+                .GetResult();
         }
         catch (WebSocketException)
         {
@@ -121,7 +147,12 @@ internal sealed class TerminalSocket : IExecTerminal
         using var limit = new CancellationTokenSource(CloseLimit);
         try
         {
-            await _socket.SendAsync(Encoding.UTF8.GetBytes(last), WebSocketMessageType.Text, endOfMessage: true, limit.Token);
+            await _socket.SendAsync(
+                Encoding.UTF8.GetBytes(last),
+                WebSocketMessageType.Text,
+                endOfMessage: true,
+                limit.Token
+            );
             await _socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, limit.Token);
         }
         catch (Exception gone) when (gone is WebSocketException or OperationCanceledException)
@@ -140,13 +171,16 @@ internal sealed class TerminalSocket : IExecTerminal
 
         public override long Length => throw new NotSupportedException();
 
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-        public override void Write(byte[] buffer, int offset, int count) => terminal.Send(buffer.AsMemory(offset, count));
-
-        public override void Flush()
+        public override long Position
         {
+            get => throw new NotSupportedException();
+            set => throw new NotSupportedException();
         }
+
+        public override void Write(byte[] buffer, int offset, int count) =>
+            terminal.Send(buffer.AsMemory(offset, count));
+
+        public override void Flush() { }
 
         public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 

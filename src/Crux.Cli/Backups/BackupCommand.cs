@@ -12,18 +12,25 @@ internal static class BackupCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var now = new TaughtCommand("now", "Takes a snapshot of all data, and then of the site. They stay until 'crux backup rm'.")
+        var now = new TaughtCommand(
+            "now",
+            "Takes a snapshot of all data, and then of the site. They stay until 'crux backup rm'."
+        )
         {
             Examples = [("crux backup now", "exits with 1 if any of them fails")],
         };
-        var status = new TaughtCommand("status", "Shows the age of each part's newest snapshot, and what is late or has failed.",
-            Traits.InHorde | Traits.OnlyReads)
+        var status = new TaughtCommand(
+            "status",
+            "Shows the age of each part's newest snapshot, and what is late or has failed.",
+            Traits.InHorde | Traits.OnlyReads
+        )
         {
             Examples = [("crux backup status", "exits with 1 if it warns, or if no target is set")],
         };
-        var list = new TaughtCommand("ls", "Lists the snapshots in the repository.",
-            Traits.OnlyReads)
-        { Examples = [("crux backup ls", "the oldest first")] };
+        var list = new TaughtCommand("ls", "Lists the snapshots in the repository.", Traits.OnlyReads)
+        {
+            Examples = [("crux backup ls", "the oldest first")],
+        };
         var verify = new TaughtCommand("verify", "Reads the whole repository back, and checks it.")
         {
             Examples = [("crux backup verify", "downloads all data")],
@@ -47,8 +54,12 @@ internal static class BackupCommand
         };
     }
 
-    public static Command ForBackups(this Command command, Terminal terminal, GlobalOptions options, Func<BackupClient, Task<int>> action) =>
-        command.Connecting(terminal, options, (run, node, stop) => action(new(run, node, stop)));
+    public static Command ForBackups(
+        this Command command,
+        Terminal terminal,
+        GlobalOptions options,
+        Func<BackupClient, Task<int>> action
+    ) => command.Connecting(terminal, options, (run, node, stop) => action(new(run, node, stop)));
 
     public static int Answer(BackupClient client, List<Snapshot> snapshots)
     {
@@ -77,10 +88,20 @@ internal static class BackupCommand
         }
         BackupText.AnswerWith(client.Run, taken);
         failures.ForEach(client.Run.Warn);
-        if (state.Parts.Where(part => part.State != PartStates.Unwanted && part.Schedule.Length == 0).Select(it => it.Subject).ToList() is [_, ..] left)
-            client.Run.Warn($"Left out, because no list has their services: {Files.FilesCommand.Brief(left)}. 'crux volume snapshot' takes one.");
+        if (
+            state
+                .Parts.Where(part => part.State != PartStates.Unwanted && part.Schedule.Length == 0)
+                .Select(it => it.Subject)
+                .ToList()
+            is [_, ..] left
+        )
+            client.Run.Warn(
+                $"Left out, because no list has their services: {Files.FilesCommand.Brief(left)}. 'crux volume snapshot' takes one."
+            );
         if (state.Unprotected.Count > 0)
-            client.Run.Warn($"Unprotected: {Files.FilesCommand.Brief([.. state.Unprotected.Select(it => it.Path)])}. See 'crux backup status'.");
+            client.Run.Warn(
+                $"Unprotected: {Files.FilesCommand.Brief([.. state.Unprotected.Select(it => it.Path)])}. See 'crux backup status'."
+            );
         return failures.Count == 0 && taken.TrueForAll(it => it.MissingFiles == 0) ? ExitCode.Ok : ExitCode.No;
     }
 
@@ -98,7 +119,10 @@ internal static class BackupCommand
     private static async Task<int> VerifyAsync(BackupClient client)
     {
         var count = (await client.RunAsync(new() { Verify = true })).Verified;
-        client.Run.Answer(() => new VerifiedJson(count), screen => screen.Out.WriteLine($"All data was read back, and is intact. Snapshots: {count}."));
+        client.Run.Answer(
+            () => new VerifiedJson(count),
+            screen => screen.Out.WriteLine($"All data was read back, and is intact. Snapshots: {count}.")
+        );
         return ExitCode.Ok;
     }
 
@@ -107,7 +131,11 @@ internal static class BackupCommand
         var removed = (await client.RunAsync(new() { Forget = id })).Snapshot;
         client.Run.Answer(
             () => new SnapshotsJson([SnapshotJson.Of(removed)]),
-            screen => screen.Out.WriteLine(new Text.Cell($"Deleted the snapshot {SnapshotList.ShortId(removed)} of {removed.Subject}.").Text));
+            screen =>
+                screen.Out.WriteLine(
+                    new Text.Cell($"Deleted the snapshot {SnapshotList.ShortId(removed)} of {removed.Subject}.").Text
+                )
+        );
         return ExitCode.Ok;
     }
 }

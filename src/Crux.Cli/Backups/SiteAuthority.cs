@@ -20,14 +20,26 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
     {
         var reply = Messages.TryParse(GetAuthorityReply.Parser, contents.Authority.Memory);
         SignedRules? rules = null;
-        if (reply is null || !reply.OperatorKey.Span.SequenceEqual(rootKey) || !(contents.Rules.IsEmpty || SignedRules.TryRead(contents.Rules.Span, out rules)))
-            throw new Failure(ExitCode.Refused, "The backup's operators or rules can't be read. Choose another snapshot with --snapshot.");
+        if (
+            reply is null
+            || !reply.OperatorKey.Span.SequenceEqual(rootKey)
+            || !(contents.Rules.IsEmpty || SignedRules.TryRead(contents.Rules.Span, out rules))
+        )
+            throw new Failure(
+                ExitCode.Refused,
+                "The backup's operators or rules can't be read. Choose another snapshot with --snapshot."
+            );
         using var claimed = new ClaimedAuthority(reply);
         var operators = OperatorOrders.RosterOf(reply);
-        var areOperatorsProven = claimed.RosterOrder?.Payload.Span.SequenceEqual(operators.ToPayload()) ?? operators.Operators.IsEmpty;
-        var needsApproval = claimed.Standing.FirstOrDefault(order => order.Kind == OrderKind.Admission) is { Payload.Span: [1] };
+        var areOperatorsProven = claimed.RosterOrder?.Payload.Span.SequenceEqual(operators.ToPayload())
+            ?? operators.Operators.IsEmpty;
+        var needsApproval =
+            claimed.Standing.FirstOrDefault(order => order.Kind == OrderKind.Admission) is { Payload.Span: [1] };
         var isProven = areOperatorsProven && (rules is null || claimed.Stands(rules.Order));
-        return new(operators, rules?.Rules ?? RuleSet.Empty, needsApproval, isProven) { ShutOut = FindShutOut(claimed.Standing) };
+        return new(operators, rules?.Rules ?? RuleSet.Empty, needsApproval, isProven)
+        {
+            ShutOut = FindShutOut(claimed.Standing),
+        };
     }
 
     /// <summary>For an older snapshot: no key or node gets more than it has in the newest.</summary>
@@ -37,7 +49,8 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
         foreach (var entry in Operators.Operators)
         {
             if (newest.Operators.Find(entry.Key) is { } later)
-                operators = operators.With(later.Role < entry.Role ? entry with { Role = later.Role } : entry, out _) ?? operators;
+                operators = operators.With(later.Role < entry.Role ? entry with { Role = later.Role } : entry, out _)
+                    ?? operators;
         }
         return this with
         {
@@ -50,11 +63,24 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
 
     public async Task RestoreShutOutAsync(BackupClient client, string keyPath)
     {
-        var present = await client.Node.Operator.GetKeysAsync(new GetKeysRequest(), client.Node.Within(client.Cancellation));
-        foreach (var kind in ShutOut.ExceptBy(present.ShutOut.Select(it => NodeId.Read(it.NodeId.Span)), it => it.Key).GroupBy(it => it.Value))
+        var present = await client.Node.Operator.GetKeysAsync(
+            new GetKeysRequest(),
+            client.Node.Within(client.Cancellation)
+        );
+        foreach (
+            var kind in ShutOut
+                .ExceptBy(present.ShutOut.Select(it => NodeId.Read(it.NodeId.Span)), it => it.Key)
+                .GroupBy(it => it.Value)
+        )
         {
             foreach (var ids in kind.Select(it => it.Key).Chunk(OrderNodes.MaxNodes))
-                await OperatorOrders.GiveAsync(client.Node, keyPath, kind.Key, OrderNodes.Write(ids), client.Cancellation);
+                await OperatorOrders.GiveAsync(
+                    client.Node,
+                    keyPath,
+                    kind.Key,
+                    OrderNodes.Write(ids),
+                    client.Cancellation
+                );
         }
     }
 
@@ -62,7 +88,15 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
     {
         var present = (await client.Node.GetAuthorityAsync(client.Cancellation)).Reply;
         if (!OperatorOrders.RosterOf(present).ToPayload().SequenceEqual(Operators.ToPayload()))
-            await OperatorOrders.GiveAsync(client.Node, keyPath, OrderKind.Operators, Operators.ToPayload(), client.Cancellation, null, present.Roster);
+            await OperatorOrders.GiveAsync(
+                client.Node,
+                keyPath,
+                OrderKind.Operators,
+                Operators.ToPayload(),
+                client.Cancellation,
+                null,
+                present.Roster
+            );
     }
 
     public async Task RestoreRulesAsync(BackupClient client, string keyPath, IReadOnlyCollection<NodeId> members)
@@ -70,11 +104,15 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
         var sheet = await RuleSheet.ReadAsync(client.Node, client.Cancellation);
         List<RuleChange> changes =
         [
-            .. Rules.Rules.ExceptBy(sheet.Set.Rules.Select(rule => $"{rule}"), rule => $"{rule}").Select(RuleChange.Add),
+            .. Rules
+                .Rules.ExceptBy(sheet.Set.Rules.Select(rule => $"{rule}"), rule => $"{rule}")
+                .Select(RuleChange.Add),
             .. Rules.Modes.Except(sheet.Set.Modes).Select(mode => RuleChange.SetMode(mode.Key, mode.Value)),
             // The revisions of the rules start again, so they no longer tell the old keys of a node that is gone from newer ones.
             .. Bans.Where(ban => !sheet.Set.Bans.Any(ban.IsSamePlace))
-                .Select(ban => RuleChange.BanKeys(ban with { IsForGood = ban.IsForGood || !members.Contains(ban.Node) })),
+                .Select(ban =>
+                    RuleChange.BanKeys(ban with { IsForGood = ban.IsForGood || !members.Contains(ban.Node) })
+                ),
         ];
         if (changes.Count > 0)
             await sheet.ChangeAsync(client.Node, keyPath, changes, client.Cancellation);
@@ -82,17 +120,30 @@ internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bo
 
     public async Task RestoreAdmissionAsync(BackupClient client, string keyPath)
     {
-        var present = await client.Node.Operator.GetKeysAsync(new GetKeysRequest(), client.Node.Within(client.Cancellation));
+        var present = await client.Node.Operator.GetKeysAsync(
+            new GetKeysRequest(),
+            client.Node.Within(client.Cancellation)
+        );
         if (NeedsApproval && !present.NeedsApproval)
-            await OperatorOrders.GiveAsync(client.Node, keyPath, OrderKind.Admission, new byte[] { 1 }, client.Cancellation);
+            await OperatorOrders.GiveAsync(
+                client.Node,
+                keyPath,
+                OrderKind.Admission,
+                new byte[] { 1 },
+                client.Cancellation
+            );
     }
 
     // The newest order about a node counts, unless an older one was given with the role trust and it was not.
-    private static Dictionary<NodeId, OrderKind> FindShutOut(IEnumerable<OperatorOrder> orders) => orders
-        .Where(order => order.Kind is OrderKind.Approve or OrderKind.Deny or OrderKind.Revoke)
-        .OrderByDescending(order => (order.IsFirm, order.Sequence))
-        .SelectMany(order => OrderNodes.Read(order.Payload.Span), (order, id) => KeyValuePair.Create(id, order.Kind))
-        .DistinctBy(it => it.Key)
-        .Where(it => it.Value != OrderKind.Approve)
-        .ToDictionary();
+    private static Dictionary<NodeId, OrderKind> FindShutOut(IEnumerable<OperatorOrder> orders) =>
+        orders
+            .Where(order => order.Kind is OrderKind.Approve or OrderKind.Deny or OrderKind.Revoke)
+            .OrderByDescending(order => (order.IsFirm, order.Sequence))
+            .SelectMany(
+                order => OrderNodes.Read(order.Payload.Span),
+                (order, id) => KeyValuePair.Create(id, order.Kind)
+            )
+            .DistinctBy(it => it.Key)
+            .Where(it => it.Value != OrderKind.Approve)
+            .ToDictionary();
 }

@@ -25,11 +25,15 @@ internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyLi
             };
             try
             {
-                await client.RunAsync(new() { SetAttributes = await client.SignAsync(root, BackupKeys.AttributesKind, order) });
+                await client.RunAsync(
+                    new() { SetAttributes = await client.SignAsync(root, BackupKeys.AttributesKind, order) }
+                );
             }
             catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
             {
-                client.Run.Warn($"{it.Node.Name} lacks the attributes of {it.OldName}. {problem.Status.Detail} Run 'crux node set' there.");
+                client.Run.Warn(
+                    $"{it.Node.Name} lacks the attributes of {it.OldName}. {problem.Status.Detail} Run 'crux node set' there."
+                );
                 hasFailed = true;
             }
         }
@@ -40,7 +44,10 @@ internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyLi
     public async Task<bool> TryAssignAsync()
     {
         var (node, token) = (client.Node, client.Cancellation);
-        var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(new() { Full = true }, MusterLookup.Within(node, token));
+        var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(
+            new() { Full = true },
+            MusterLookup.Within(node, token)
+        );
         var hordes = new HordeClient(client.Run, node, keyPath, listing, token);
         var hasFailed = false;
         foreach (var it in successors.Where(it => it is { Node: not null, AssignedId: not null }))
@@ -56,11 +63,19 @@ internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyLi
                 if (it.Node.Rack.Length > 0)
                     record.Node.Values["rack"] = it.Node.Rack;
                 await hordes.ChangeAsync(record);
-                await hordes.ChangeAsync(new() { Node = new() { NodeId = it.AssignedId }, Delete = true });
+                await hordes.ChangeAsync(
+                    new()
+                    {
+                        Node = new() { NodeId = it.AssignedId },
+                        Delete = true,
+                    }
+                );
             }
             catch (Failure)
             {
-                client.Run.Warn($"No present operator has signed the attributes of {it.OldName}. Run 'crux node assign {it.Node.Name}'.");
+                client.Run.Warn(
+                    $"No present operator has signed the attributes of {it.OldName}. Run 'crux node assign {it.Node.Name}'."
+                );
                 hasFailed = true;
             }
         }

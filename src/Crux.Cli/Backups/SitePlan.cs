@@ -10,7 +10,12 @@ internal sealed class SitePlan
 {
     /// <param name="snapshots">Those that may be used, the oldest first.</param>
     /// <param name="members">The reachable nodes of the new flock.</param>
-    public SitePlan(SiteBackup site, SiteAuthority authority, IReadOnlyList<Snapshot> snapshots, IReadOnlyList<MemberInfo> members)
+    public SitePlan(
+        SiteBackup site,
+        SiteAuthority authority,
+        IReadOnlyList<Snapshot> snapshots,
+        IReadOnlyList<MemberInfo> members
+    )
     {
         Site = site;
         Authority = authority;
@@ -20,15 +25,22 @@ internal sealed class SitePlan
         var homes = MatchNodes(site.Owners.Select(it => it.Node), others, members);
         Successors =
         [
-            .. homes.Keys.Select(name => new Successor(
-                name,
-                homes.First(it => it.Value.Equals(homes[name])).Key == name ? homes[name] : null,
-                described.Find(node => node.Name == name)?.Attributes ?? [],
-                site.Assigned.FirstOrDefault(it => it.Name == name).Id))
+            .. homes
+                .Keys.Select(name => new Successor(
+                    name,
+                    homes.First(it => it.Value.Equals(homes[name])).Key == name ? homes[name] : null,
+                    described.Find(node => node.Name == name)?.Attributes ?? [],
+                    site.Assigned.FirstOrDefault(it => it.Name == name).Id
+                ))
                 .Where(it => it.Attributes.Count > 0 || it.AssignedId is not null),
         ];
         var bySubject = snapshots.ToLookup(snapshot => snapshot.Subject);
-        Volumes = [.. site.Owners.Select(it => (it.Owner, SnapshotList.NewestOf(bySubject[it.Owner], site.Snapshot.Flock), homes[it.Node]))];
+        Volumes =
+        [
+            .. site.Owners.Select(it =>
+                (it.Owner, SnapshotList.NewestOf(bySubject[it.Owner], site.Snapshot.Flock), homes[it.Node])
+            ),
+        ];
     }
 
     public SiteBackup Site { get; }
@@ -47,14 +59,20 @@ internal sealed class SitePlan
 
     /// <summary>An old node's place goes to the node of its name, or else to a free one while there is one. Those with data come first.</summary>
     public static OrderedDictionary<string, MemberInfo> MatchNodes(
-        IEnumerable<string> withData, IEnumerable<string> others, IReadOnlyList<MemberInfo> members)
+        IEnumerable<string> withData,
+        IEnumerable<string> others,
+        IReadOnlyList<MemberInfo> members
+    )
     {
         var names = withData.Order(StringComparer.Ordinal).Union(others.Order(StringComparer.Ordinal)).ToList();
         var homes = new OrderedDictionary<string, MemberInfo>();
         foreach (var member in members.Where(member => names.Contains(member.Name)))
             homes.TryAdd(member.Name, member);
         foreach (var name in names.Where(name => !homes.ContainsKey(name)))
-            homes[name] = members.OrderBy(member => homes.Values.Count(member.Equals)).ThenBy(member => member.Name, StringComparer.Ordinal).First();
+            homes[name] = members
+                .OrderBy(member => homes.Values.Count(member.Equals))
+                .ThenBy(member => member.Name, StringComparer.Ordinal)
+                .First();
         return homes;
     }
 
@@ -80,7 +98,10 @@ internal sealed class SitePlan
         foreach (var it in Successors)
         {
             var attributes = it.Attributes.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal);
-            var text = string.Join(", ", it.AssignedId is null ? attributes : attributes.Append("those of 'crux node assign'"));
+            var text = string.Join(
+                ", ",
+                it.AssignedId is null ? attributes : attributes.Append("those of 'crux node assign'")
+            );
             yield return it.Node is null
                 ? $"No node is left to get the attributes of {it.OldName}: {text}."
                 : $"{it.Node.Name} gets the attributes of {it.OldName}: {text}.";

@@ -22,12 +22,14 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
 {
     private const string HoldKey = "crux/placement/holds/store";
 
-    private static readonly TimeSpan StoreLimit = TimeSpan.FromMinutes(1), Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan StoreLimit = TimeSpan.FromMinutes(1),
+        Pause = TimeSpan.FromMilliseconds(250);
 
     private Restic _restic = null!;
     private TargetSecrets _secrets = null!;
     private SitePlan _plan = null!;
-    private bool _resumes, _hasFailed;
+    private bool _resumes,
+        _hasFailed;
 
     public string? SnapshotId { get; init; }
 
@@ -68,18 +70,24 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
                     hasEnded = true;
                     return ExitCode.Ok;
                 },
-                cancellationToken);
+                cancellationToken
+            );
             if (hasEnded)
                 continue;
             if (step != steps[0])
-                await run.Terminal.Error.WriteLineAsync("The restore is not finished. Repeat the command to resume it.");
+                await run.Terminal.Error.WriteLineAsync(
+                    "The restore is not finished. Repeat the command to resume it."
+                );
             return code;
         }
         return _hasFailed ? ExitCode.No : ExitCode.Ok;
     }
 
     private async Task<(IReadOnlyList<Snapshot> All, SiteBackup Site)> OpenAsync(
-        OperatorKey root, Func<Snapshot, bool> isDefault, CancellationToken cancellationToken)
+        OperatorKey root,
+        Func<Snapshot, bool> isDefault,
+        CancellationToken cancellationToken
+    )
     {
         (var target, _secrets) = place.Read(run, root);
         _restic = new Restic(target, _secrets, "this machine");
@@ -89,17 +97,29 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         }
         catch (BackupException problem) when (problem.Message.Contains("wrong password", StringComparison.Ordinal))
         {
-            throw new Failure(ExitCode.Refused, $"This key does not open {target.Repository}. Use the root key of the site that wrote it.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"This key does not open {target.Repository}. Use the root key of the site that wrote it."
+            );
         }
-        catch (BackupException problem) when (problem.Message.Contains("not exist", StringComparison.Ordinal)
-            || problem.Message.Contains("no such file", StringComparison.Ordinal))
+        catch (BackupException problem)
+            when (problem.Message.Contains("not exist", StringComparison.Ordinal)
+                || problem.Message.Contains("no such file", StringComparison.Ordinal)
+            )
         {
-            throw new Failure(ExitCode.Refused, $"There is no repository at {target.Repository}. Check the bucket and the prefix.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"There is no repository at {target.Repository}. Check the bucket and the prefix."
+            );
         }
         var all = (await _restic.ListAsync(cancellationToken)).Complete;
-        var chosen = all.LastOrDefault(it => it.Subject == BackupKeys.Site && (SnapshotId is null ? isDefault(it) : SnapshotList.HasId(it, SnapshotId)))
-            ?? throw new Failure(ExitCode.No,
-                $"{target.Repository} has no {(SnapshotId is null ? "snapshot of an earlier" : "such snapshot of a")} site. Check the URL, and the id of --snapshot.");
+        var chosen = all.LastOrDefault(it =>
+            it.Subject == BackupKeys.Site && (SnapshotId is null ? isDefault(it) : SnapshotList.HasId(it, SnapshotId))
+        )
+            ?? throw new Failure(
+                ExitCode.No,
+                $"{target.Repository} has no {(SnapshotId is null ? "snapshot of an earlier" : "such snapshot of a")} site. Check the URL, and the id of --snapshot."
+            );
         return (all, await SiteBackup.ReadAsync(_restic, chosen, cancellationToken));
     }
 
@@ -116,7 +136,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
             run.Warn(LimitAccess(site, await TryReadProvenAsync(newest, root, cancellationToken), root));
         DurableFile.Create(ExportPath!, BackupCodec.Write(site.Info));
         var text = $"Wrote the group info of {BackupText.Describe(site.Snapshot)} to {ExportPath}.";
-        run.Answer(() => new SiteRestoreJson(SnapshotJson.Of(site.Snapshot), [text], false), screen => screen.Out.WriteLine(text));
+        run.Answer(
+            () => new SiteRestoreJson(SnapshotJson.Of(site.Snapshot), [text], false),
+            screen => screen.Out.WriteLine(text)
+        );
         return ExitCode.Ok;
     }
 
@@ -126,18 +149,34 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         using var root = await InfoCommand.ReadRootKeyAsync(node, keyPath, token);
         var lineage = (await node.GetAuthorityAsync(token)).Reply.Lineage;
         if (lineage.IsEmpty)
-            throw new Failure(ExitCode.Refused, "The flock is not sealed. Run 'crux flock seal --expect N' when all new nodes have joined.");
+            throw new Failure(
+                ExitCode.Refused,
+                "The flock is not sealed. Run 'crux flock seal --expect N' when all new nodes have joined."
+            );
         var flockId = await client.GetFlockIdAsync();
-        var members = (await node.Operator.ListMembersAsync(new(), node.Within(token))).Members.Where(it => !it.Unreachable);
+        var members = (await node.Operator.ListMembersAsync(new(), node.Within(token))).Members.Where(it =>
+            !it.Unreachable
+        );
         var resumed = await FindUnfinishedAsync(client);
         _resumes = resumed is not null;
         // Not a backup of this flock itself, which is empty.
-        var (all, site) = await OpenAsync(root, it => _resumes ? it.Id == resumed : it.Flock != Words.Hex(lineage), token);
+        var (all, site) = await OpenAsync(
+            root,
+            it => _resumes ? it.Id == resumed : it.Flock != Words.Hex(lineage),
+            token
+        );
         if (_resumes && site.Snapshot.Id != resumed)
-            throw new Failure(ExitCode.Refused, "This flock is being restored from another snapshot. Leave out --snapshot to resume that.");
+            throw new Failure(
+                ExitCode.Refused,
+                "This flock is being restored from another snapshot. Leave out --snapshot to resume that."
+            );
         if (site.Info.FlockId != flockId)
-            throw new Failure(ExitCode.Refused, $"The backup is of {site.Info.FlockId}, and this is {flockId}. Start the nodes with its flock file.");
-        var newest = all.LastOrDefault(it => it.Subject == BackupKeys.Site && it.Flock != Words.Hex(lineage)) ?? site.Snapshot;
+            throw new Failure(
+                ExitCode.Refused,
+                $"The backup is of {site.Info.FlockId}, and this is {flockId}. Start the nodes with its flock file."
+            );
+        var newest = all.LastOrDefault(it => it.Subject == BackupKeys.Site && it.Flock != Words.Hex(lineage))
+            ?? site.Snapshot;
         // By what was chosen, and not by --snapshot, which a command that resumes may lack.
         var isOlder = newest.UnixMs > site.Snapshot.UnixMs;
         var usable = all.Where(it => (SnapshotId is null && !isOlder) || it.UnixMs <= site.Snapshot.UnixMs).ToList();
@@ -146,12 +185,20 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         if (later is not null)
             authority = authority.LimitedBy(SiteAuthority.Of(later.Contents, root.PublicKey));
         _plan = new(site, authority, usable, [.. members]) { Caveat = isOlder ? LimitAccess(site, later, root) : null };
-        if (members.FirstOrDefault(member => _plan.Authority.ShutOut.ContainsKey(NodeId.Read(member.NodeId.Span))) is { } barred)
-            throw new Failure(ExitCode.Refused, $"The site had shut {barred.Name} out. Revoke it here too, or give it a new identity.");
+        if (
+            members.FirstOrDefault(member => _plan.Authority.ShutOut.ContainsKey(NodeId.Read(member.NodeId.Span))) is
+            { } barred
+        )
+            throw new Failure(
+                ExitCode.Refused,
+                $"The site had shut {barred.Name} out. Revoke it here too, or give it a new identity."
+            );
         foreach (var line in run.IsJson ? [] : _plan.Describe())
             await run.Terminal.Out.WriteLineAsync(new Cell(line).Text);
         if (!_plan.Authority.IsProven && !AcceptsUnsigned)
-            Decline("No signature of the root key covers the backup's operators or rules. If they are right, add --accept-unsigned.");
+            Decline(
+                "No signature of the root key covers the backup's operators or rules. If they are right, add --accept-unsigned."
+            );
         if (!IsConfirmed && !await AskAsync(token))
             Decline("Nothing was restored. Add --yes to follow this plan.");
         await FindUnfinishedAsync(client);
@@ -168,7 +215,11 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         return $"Operators, nodes and keys that were revoked later stay revoked. {limited}".TrimEnd();
     }
 
-    private async Task<SiteBackup?> TryReadProvenAsync(Snapshot snapshot, OperatorKey root, CancellationToken cancellationToken)
+    private async Task<SiteBackup?> TryReadProvenAsync(
+        Snapshot snapshot,
+        OperatorKey root,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -191,14 +242,22 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
     private static async Task<string?> FindUnfinishedAsync(BackupClient client)
     {
         var info = new Store.Wire.Info.InfoClient(client.Node.Invoker);
-        var items = (await RetryAsync(client, () => info.ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation)))).Items;
-        if (items.Any(item => item.Key == HoldKey) && items.FirstOrDefault(item => item.Key == BackupKeys.Restored) is { } marker)
+        var items = (
+            await RetryAsync(client, () => info.ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation)))
+        ).Items;
+        if (
+            items.Any(item => item.Key == HoldKey)
+            && items.FirstOrDefault(item => item.Key == BackupKeys.Restored) is { } marker
+        )
             return marker.Value.ToStringUtf8();
         var used = items.FirstOrDefault(SiteBackup.IsUse)?.Key;
-        return used is null ? null : throw new Failure(
-            ExitCode.Refused,
-            $"This flock is in use: it has {used}. A site is restored to new nodes only. "
-            + "Here, use 'crux volume restore', or --export and 'crux info restore'.");
+        return used is null
+            ? null
+            : throw new Failure(
+                ExitCode.Refused,
+                $"This flock is in use: it has {used}. A site is restored to new nodes only. "
+                    + "Here, use 'crux volume restore', or --export and 'crux info restore'."
+            );
     }
 
     // Group info and proctor need a few seconds after a seal and after a restore.
@@ -210,7 +269,8 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
             {
                 return await ask();
             }
-            catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition && DateTime.UtcNow < end)
+            catch (RpcException problem)
+                when (problem.StatusCode == StatusCode.FailedPrecondition && DateTime.UtcNow < end)
             {
                 // The last one is shown.
             }
@@ -232,9 +292,17 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         if (_plan.Site.Contents.Files == 0)
             return;
         var (count, standalone) = (0, _plan.Site.Contents.Standalone.ToHashSet());
-        await _restic.DumpAsync(_plan.Site.Snapshot.Id, $"/{SiteBackup.FilesFolder}", UploadAllAsync, client.Cancellation);
+        await _restic.DumpAsync(
+            _plan.Site.Snapshot.Id,
+            $"/{SiteBackup.FilesFolder}",
+            UploadAllAsync,
+            client.Cancellation
+        );
         if (count != _plan.Site.Contents.Files)
-            throw new Failure(ExitCode.Refused, $"The snapshot has {count} of its {_plan.Site.Contents.Files} files. Choose another with --snapshot.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"The snapshot has {count} of its {_plan.Site.Contents.Files} files. Choose another with --snapshot."
+            );
 
         async Task UploadAllAsync(Stream archive, CancellationToken token)
         {
@@ -246,9 +314,16 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
                     continue;
                 progress.Show($"Restoring file {++count} of {_plan.Site.Contents.Files}");
                 using var shown = new ProgressLine(run.Terminal);
-                using var upload = await Upload.OfOutputAsync(spool => (entry.DataStream ?? Stream.Null).CopyToAsync(spool, token), shown, token);
+                using var upload = await Upload.OfOutputAsync(
+                    spool => (entry.DataStream ?? Stream.Null).CopyToAsync(spool, token),
+                    shown,
+                    token
+                );
                 if (upload.Checksum.Hex != Path.GetFileName(entry.Name))
-                    throw new Failure(ExitCode.Refused, $"The snapshot's file {entry.Name} is damaged. Choose another snapshot with --snapshot.");
+                    throw new Failure(
+                        ExitCode.Refused,
+                        $"The snapshot's file {entry.Name} is damaged. Choose another snapshot with --snapshot."
+                    );
                 var marks = standalone.Contains(upload.Checksum.Hex) ? FileMarks.Standalone : FileMarks.None;
                 await upload.SendAsync(run, client.Node, marks, shown, token);
             }
@@ -263,7 +338,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         await client.GetFlockIdAsync();
         // Once more, because the files may have taken hours.
         await FindUnfinishedAsync(client);
-        var present = await new Store.Wire.Info.InfoClient(client.Node.Invoker).ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation));
+        var present = await new Store.Wire.Info.InfoClient(client.Node.Invoker).ListAllAsync(
+            "",
+            MusterLookup.Within(client.Node, client.Cancellation)
+        );
         var info = _plan.Site.ForNewNodes(present.Items);
         // This may be a trial, while the site itself goes on writing to the target.
         ClaimRules.Withdraw(info, present.Items, flock: "");
@@ -277,7 +355,13 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
     {
         using var root = OperatorOrders.Read(keyPath);
         await client.GetFlockIdAsync();
-        var target = _plan.Site.Target ?? new() { Schedule = TargetCommand.DefaultSchedule, Zone = "UTC", Keep = TargetCommand.DefaultKeep };
+        var target = _plan.Site.Target
+            ?? new()
+            {
+                Schedule = TargetCommand.DefaultSchedule,
+                Zone = "UTC",
+                Keep = TargetCommand.DefaultKeep,
+            };
         target.Repository = _restic.Target.Repository;
         target.Region = _restic.Target.Region;
         await RetryAsync(client, () => client.GetStateAsync());
@@ -289,7 +373,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
     {
         using var root = OperatorOrders.Read(keyPath);
         await client.GetFlockIdAsync();
-        var keys = await new S3Desk.S3DeskClient(client.Node.Invoker).ListKeysAsync(new(), MusterLookup.Within(client.Node, client.Cancellation));
+        var keys = await new S3Desk.S3DeskClient(client.Node.Invoker).ListKeysAsync(
+            new(),
+            MusterLookup.Within(client.Node, client.Cancellation)
+        );
         foreach (var signed in keys.Keys)
         {
             if (!KeyFormat.TryRead(signed.Document.Memory, out _, out var key))
@@ -301,7 +388,9 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
             }
             catch (Failure problem)
             {
-                run.Warn($"No endpoint accepts the S3 key {key.Name} until 'crux s3 key share {key.Name}'. {problem.Message}");
+                run.Warn(
+                    $"No endpoint accepts the S3 key {key.Name} until 'crux s3 key share {key.Name}'. {problem.Message}"
+                );
             }
         }
     }
@@ -310,24 +399,46 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
     {
         using var root = OperatorOrders.Read(keyPath);
         await client.GetFlockIdAsync();
-        var lost = (await client.GetStateAsync()).Parts.Where(part => part.NodeIsAway).Select(part => part.Subject).ToHashSet();
-        foreach (var (owner, snapshot, node) in _plan.Volumes.Where(it => it.Snapshot is not null && (!_resumes || lost.Contains(it.Owner))))
+        var lost = (await client.GetStateAsync())
+            .Parts.Where(part => part.NodeIsAway)
+            .Select(part => part.Subject)
+            .ToHashSet();
+        foreach (
+            var (owner, snapshot, node) in _plan.Volumes.Where(it =>
+                it.Snapshot is not null && (!_resumes || lost.Contains(it.Owner))
+            )
+        )
         {
             try
             {
-                var order = new RestoreOrder { Snapshot = snapshot!.Id, Subject = owner, Owner = owner, NodeId = node.NodeId, IsLost = true };
+                var order = new RestoreOrder
+                {
+                    Snapshot = snapshot!.Id,
+                    Subject = owner,
+                    Owner = owner,
+                    NodeId = node.NodeId,
+                    IsLost = true,
+                };
                 _hasFailed |= (await client.RestoreAsync(root, order, owner)).IsPartial;
             }
             catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
             {
-                run.Warn($"{owner} is not restored, and waits. {problem.Status.Detail} Repeat this command before 'crux hold release', or use 'crux volume restore'.");
+                run.Warn(
+                    $"{owner} is not restored, and waits. {problem.Status.Detail} Repeat this command before 'crux hold release', or use 'crux volume restore'."
+                );
                 _hasFailed = true;
             }
         }
-        run.Answer(() => JsonOf(!_hasFailed), screen => screen.Out.WriteLine(_hasFailed ? "The site is restored in part." : "The site is restored."));
-        run.Warn("Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'.");
+        run.Answer(
+            () => JsonOf(!_hasFailed),
+            screen => screen.Out.WriteLine(_hasFailed ? "The site is restored in part." : "The site is restored.")
+        );
+        run.Warn(
+            "Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'."
+        );
         run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
     }
 
-    private SiteRestoreJson JsonOf(bool isRestored) => new(SnapshotJson.Of(_plan.Site.Snapshot), [.. _plan.Describe()], isRestored);
+    private SiteRestoreJson JsonOf(bool isRestored) =>
+        new(SnapshotJson.Of(_plan.Site.Snapshot), [.. _plan.Describe()], isRestored);
 }

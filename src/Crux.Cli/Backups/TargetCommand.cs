@@ -17,7 +17,10 @@ internal static class TargetCommand
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var remove = new TaughtCommand("rm", "Stops all backups, and deletes the bucket's keys from the flock. The bucket stays as it is.")
+        var remove = new TaughtCommand(
+            "rm",
+            "Stops all backups, and deletes the bucket's keys from the flock. The bucket stays as it is."
+        )
         {
             Examples = [("crux backup target rm", "until a target is set again")],
         }.ForBackups(terminal, options, async client =>
@@ -35,15 +38,20 @@ internal static class TargetCommand
 
     public static Command CreatePassword(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("password", "Prints the repository's password, for plain restic. Needs the root key, and no node.")
+        var command = new TaughtCommand(
+            "password",
+            "Prints the repository's password, for plain restic. Needs the root key, and no node."
+        )
         {
             Examples = [("crux backup password --operator-key prod.operator", "as restic's --password-command")],
         }.Signing(options);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.GuardAsync(_ => Task.FromResult(Print(run, parsed.GetValue(options.OperatorKey)!)), token);
-        });
+        command.SetAction(
+            (parsed, token) =>
+            {
+                var run = new CommandRun(terminal, options, parsed);
+                return run.GuardAsync(_ => Task.FromResult(Print(run, parsed.GetValue(options.OperatorKey)!)), token);
+            }
+        );
         return command;
     }
 
@@ -77,37 +85,70 @@ internal static class TargetCommand
     private static Command CreateSet(Terminal terminal, GlobalOptions options)
     {
         var place = new TargetOptions();
-        var every = new Option<string>("--every") { Description = "When the site and its data are backed up", HelpName = "CRON", DefaultValueFactory = _ => DefaultSchedule };
-        var zone = new Option<string>("--zone") { Description = "The time zone of --every", HelpName = "NAME", DefaultValueFactory = _ => "UTC" };
-        var keep = new Option<int>("--keep") { Description = "How many scheduled snapshots of each stay", HelpName = "N", DefaultValueFactory = _ => DefaultKeep };
-        return new TaughtCommand("set", "Sets the bucket or directory of all backups, and their schedule. Needs the root key.")
+        var every = new Option<string>("--every")
+        {
+            Description = "When the site and its data are backed up",
+            HelpName = "CRON",
+            DefaultValueFactory = _ => DefaultSchedule,
+        };
+        var zone = new Option<string>("--zone")
+        {
+            Description = "The time zone of --every",
+            HelpName = "NAME",
+            DefaultValueFactory = _ => "UTC",
+        };
+        var keep = new Option<int>("--keep")
+        {
+            Description = "How many scheduled snapshots of each stay",
+            HelpName = "N",
+            DefaultValueFactory = _ => DefaultKeep,
+        };
+        return new TaughtCommand(
+            "set",
+            "Sets the bucket or directory of all backups, and their schedule. Needs the root key."
+        )
         {
             Arguments = { place.Url },
             Options = { place.Region, every, zone, keep },
             Examples =
             [
-                ("crux backup target set https://s3.example/backups/prod", "with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY set"),
+                (
+                    "crux backup target set https://s3.example/backups/prod",
+                    "with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY set"
+                ),
                 ("crux backup target set /srv/backups --every '0 * * * *' --keep 48", "a network file system"),
             ],
-        }.Signing(options).ForBackups(terminal, options, async client =>
-        {
-            var parsed = client.Run.Parsed;
-            var schedule = new Schedule(parsed.GetValue(every)!, parsed.GetValue(zone)!);
-            if (schedule.FindProblem() is { } problem)
-                throw new Failure(ExitCode.Usage, $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\".");
-            if (schedule.FindDifferenceFromCron() is { } difference)
-                throw new Failure(ExitCode.Usage, difference);
-            if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
-                throw new Failure(ExitCode.Usage, "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata.");
-            if (parsed.GetValue(keep) is < 1 or > MaxKeep)
-                throw new Failure(ExitCode.Usage, $"--keep is from 1 to {MaxKeep}.");
-            using var root = await InfoCommand.ReadRootKeyAsync(client.Node, parsed.GetValue(options.OperatorKey)!, client.Cancellation);
-            var (target, secrets) = place.Read(client.Run, root);
-            target.Schedule = schedule.Cron;
-            target.Zone = schedule.Zone;
-            target.Keep = parsed.GetValue(keep);
-            await TargetOptions.SetAsync(client, root, target, secrets);
-            return await AnswerAsync(client);
-        });
+        }
+            .Signing(options)
+            .ForBackups(terminal, options, async client =>
+            {
+                var parsed = client.Run.Parsed;
+                var schedule = new Schedule(parsed.GetValue(every)!, parsed.GetValue(zone)!);
+                if (schedule.FindProblem() is { } problem)
+                    throw new Failure(
+                        ExitCode.Usage,
+                        $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\"."
+                    );
+                if (schedule.FindDifferenceFromCron() is { } difference)
+                    throw new Failure(ExitCode.Usage, difference);
+                if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
+                    throw new Failure(
+                        ExitCode.Usage,
+                        "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata."
+                    );
+                if (parsed.GetValue(keep) is < 1 or > MaxKeep)
+                    throw new Failure(ExitCode.Usage, $"--keep is from 1 to {MaxKeep}.");
+                using var root = await InfoCommand.ReadRootKeyAsync(
+                    client.Node,
+                    parsed.GetValue(options.OperatorKey)!,
+                    client.Cancellation
+                );
+                var (target, secrets) = place.Read(client.Run, root);
+                target.Schedule = schedule.Cron;
+                target.Zone = schedule.Zone;
+                target.Keep = parsed.GetValue(keep);
+                await TargetOptions.SetAsync(client, root, target, secrets);
+                return await AnswerAsync(client);
+            });
     }
 }

@@ -14,21 +14,39 @@ internal sealed class TargetOptions
     private const int MaxKeyLength = 1_024;
 
     public Argument<string> Url { get; } =
-        UnsetVariable.Refuse(new Argument<string>("URL") { Description = "https://HOST/BUCKET[/PREFIX], or a directory that the voters share" });
+        UnsetVariable.Refuse(
+            new Argument<string>("URL")
+            {
+                Description = "https://HOST/BUCKET[/PREFIX], or a directory that the voters share",
+            }
+        );
 
-    public Option<string?> Region { get; } = new("--region") { Description = "The bucket's region, if it needs one", HelpName = "NAME" };
+    public Option<string?> Region { get; } =
+        new("--region") { Description = "The bucket's region, if it needs one", HelpName = "NAME" };
 
     /// <summary>Signs a target, and has the flock use it.</summary>
     public static async Task SetAsync(BackupClient client, OperatorKey root, Target target, TargetSecrets secrets)
     {
         var text = JsonFormatter.Default.Format(secrets);
         target.SecretsHash = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-        await client.RunAsync(new() { SetTarget = new() { Document = await client.SignAsync(root, BackupKeys.TargetKind, target), Secrets = text } });
+        await client.RunAsync(
+            new()
+            {
+                SetTarget = new()
+                {
+                    Document = await client.SignAsync(root, BackupKeys.TargetKind, target),
+                    Secrets = text,
+                },
+            }
+        );
     }
 
     public (Target Target, TargetSecrets Secrets) Read(CommandRun run, OperatorKey root)
     {
-        var target = new Target { Region = run.Parsed.GetValue(Region) ?? run.Terminal.Variable("AWS_DEFAULT_REGION")?.Trim() ?? "" };
+        var target = new Target
+        {
+            Region = run.Parsed.GetValue(Region) ?? run.Terminal.Variable("AWS_DEFAULT_REGION")?.Trim() ?? "",
+        };
         try
         {
             target.Repository = TargetRules.Normalize(run.Parsed.GetValue(Url)!);
@@ -44,8 +62,12 @@ internal sealed class TargetOptions
         secrets.SecretKey = KeyIn("AWS_SECRET_ACCESS_KEY");
         return (target, secrets);
 
-        string KeyIn(string variable) => run.Terminal.Variable(variable)?.TrimStart('\uFEFF').Trim() is { Length: > 0 and <= MaxKeyLength } key
-            ? key
-            : throw new Failure(ExitCode.Usage, $"{variable} holds no key. A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+        string KeyIn(string variable) =>
+            run.Terminal.Variable(variable)?.TrimStart('\uFEFF').Trim() is { Length: > 0 and <= MaxKeyLength } key
+                ? key
+                : throw new Failure(
+                    ExitCode.Usage,
+                    $"{variable} holds no key. A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                );
     }
 }

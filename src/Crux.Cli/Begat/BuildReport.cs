@@ -16,18 +16,43 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
 
     public static int AnswerGraph(CommandRun run, BuildGraph graph)
     {
-        var lines = graph.Steps.SelectMany(step => step.Outputs.SelectMany(output => step.Inputs.Select(input => $"  {Quote(input)} -> {Quote(output)}\n").Prepend($"  {Quote(output)} [shape=box]\n")));
-        run.Answer(() => new BuildJson(0, 0, 0, 0, [], [.. graph.Steps.Select(step => new StepJson(step.Outputs, step.Inputs, "", "", ""))]), screen => screen.Out.WriteLine($"digraph begat {{\n  rankdir=LR\n{string.Concat(lines)}}}"));
+        var lines = graph.Steps.SelectMany(step =>
+            step.Outputs.SelectMany(output =>
+                step.Inputs.Select(input => $"  {Quote(input)} -> {Quote(output)}\n")
+                    .Prepend($"  {Quote(output)} [shape=box]\n")
+            )
+        );
+        run.Answer(
+            () =>
+                new BuildJson(
+                    0,
+                    0,
+                    0,
+                    0,
+                    [],
+                    [.. graph.Steps.Select(step => new StepJson(step.Outputs, step.Inputs, "", "", ""))]
+                ),
+            screen => screen.Out.WriteLine($"digraph begat {{\n  rankdir=LR\n{string.Concat(lines)}}}")
+        );
         return ExitCode.Ok;
 
-        static string Quote(string name) => $"\"{PlacementText.Printable(name).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+        static string Quote(string name) =>
+            $"\"{PlacementText.Printable(name).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
     }
 
-    public Func<BuildStep, string, CancellationToken, Task<T>> Announcing<T>(Func<BuildStep, string, CancellationToken, Task<T>> runRecipe) => async (step, folder, cancellationToken) =>
-    {
-        await using var timer = new Timer(_ => Write(run.Terminal.Error, $"building {step.Name}"), null, Slow, Timeout.InfiniteTimeSpan);
-        return await runRecipe(step, folder, cancellationToken);
-    };
+    public Func<BuildStep, string, CancellationToken, Task<T>> Announcing<T>(
+        Func<BuildStep, string, CancellationToken, Task<T>> runRecipe
+    ) =>
+        async (step, folder, cancellationToken) =>
+        {
+            await using var timer = new Timer(
+                _ => Write(run.Terminal.Error, $"building {step.Name}"),
+                null,
+                Slow,
+                Timeout.InfiniteTimeSpan
+            );
+            return await runRecipe(step, folder, cancellationToken);
+        };
 
     public void Show(StepResult result)
     {
@@ -54,10 +79,28 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
     {
         var (built, fetched, current) = (Count(StepState.Built), Count(StepState.Fetched), Count(StepState.Current));
         run.Answer(
-            () => new BuildJson(built, fetched, current, Count(StepState.Failed), published, results.ConvertAll(it => new StepJson(it.Step.Outputs, it.Step.Inputs, NameOf(it.State), it.Reason, it.Output))),
-            screen => screen.Out.WriteLine(isDryRun
-                ? $"{built} to build, {fetched} to fetch, {current} current."
-                : $"{built} built, {fetched} fetched, {current} current.{string.Concat(published.Select(instance => $" Published {instance}."))}"));
+            () =>
+                new BuildJson(
+                    built,
+                    fetched,
+                    current,
+                    Count(StepState.Failed),
+                    published,
+                    results.ConvertAll(it => new StepJson(
+                        it.Step.Outputs,
+                        it.Step.Inputs,
+                        NameOf(it.State),
+                        it.Reason,
+                        it.Output
+                    ))
+                ),
+            screen =>
+                screen.Out.WriteLine(
+                    isDryRun
+                        ? $"{built} to build, {fetched} to fetch, {current} current."
+                        : $"{built} built, {fetched} fetched, {current} current.{string.Concat(published.Select(instance => $" Published {instance}."))}"
+                )
+        );
 
         int Count(StepState state) => results.Count(result => result.State == state);
     }

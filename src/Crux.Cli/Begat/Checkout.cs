@@ -10,8 +10,14 @@ internal sealed record Checkout(string Folder, string Commit, long UnixSeconds)
     /// <summary>Null if the folder is in no repository, or git is missing.</summary>
     public static async Task<Checkout?> FindAsync(string folder, CancellationToken cancellationToken)
     {
-        var output = await RunGitAsync(folder, ["log", "-1", "--no-show-signature", "--format=%H %ct"], cancellationToken);
-        return output?.Trim().Split(' ') is [var commit, var time] && long.TryParse(time, CultureInfo.InvariantCulture, out var seconds)
+        var output = await RunGitAsync(
+            folder,
+            ["log", "-1", "--no-show-signature", "--format=%H %ct"],
+            cancellationToken
+        );
+        return
+            output?.Trim().Split(' ') is [var commit, var time]
+            && long.TryParse(time, CultureInfo.InvariantCulture, out var seconds)
             ? new(folder, commit, seconds)
             : null;
     }
@@ -29,7 +35,11 @@ internal sealed record Checkout(string Folder, string Commit, long UnixSeconds)
     }
 
     /// <summary>What git printed; null if it failed.</summary>
-    private static async Task<string?> RunGitAsync(string folder, string[] arguments, CancellationToken cancellationToken)
+    private static async Task<string?> RunGitAsync(
+        string folder,
+        string[] arguments,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

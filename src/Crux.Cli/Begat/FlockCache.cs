@@ -17,13 +17,22 @@ namespace Crux.Cli.Begat;
 /// The history in group info and the outputs in pastiche. A record is the step's key and its outputs' digests, signed by the operator who built it:
 /// what comes from here may be published, so a node must not be able to forge it.
 /// </summary>
-internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConnection node, string keyPath, OrderScrutiny scrutiny, Dictionary<string, ByteString> records) : ISharedCache, IDisposable
+internal sealed class FlockCache(
+    CommandRun run,
+    GlobalOptions options,
+    NodeConnection node,
+    string keyPath,
+    OrderScrutiny scrutiny,
+    Dictionary<string, ByteString> records
+) : ISharedCache, IDisposable
 {
-    private const string Prefix = "begat/", Kind = "begat v1";
+    private const string Prefix = "begat/",
+        Kind = "begat v1";
 
     /// <summary>Beyond this the oldest records go. A node holds at most 10,000 files.</summary>
     private const int MaxOutputs = 4_000;
-    private const int MaxTransfers = 4, MaxWrites = 100;
+    private const int MaxTransfers = 4,
+        MaxWrites = 100;
 
     private readonly Store.Wire.Info.InfoClient _info = new(node.Invoker);
     private readonly OperatorKey _key = OperatorOrders.Read(keyPath);
@@ -32,7 +41,15 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
     private readonly Dictionary<string, string[]?> _checked = [];
 
     // Transfers run side by side, and would mix their progress lines and warnings.
-    private readonly CommandRun _quiet = new(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, run.Parsed);
+    private readonly CommandRun _quiet = new(
+        run.Terminal with
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+        },
+        options,
+        run.Parsed
+    );
     private int _stored;
     private volatile bool _isStoreFailing;
 
@@ -41,14 +58,32 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
 
     private string FlockId => $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
 
-    public static async Task<FlockCache> OpenAsync(CommandRun run, GlobalOptions options, NodeConnection node, CancellationToken cancellationToken)
+    public static async Task<FlockCache> OpenAsync(
+        CommandRun run,
+        GlobalOptions options,
+        NodeConnection node,
+        CancellationToken cancellationToken
+    )
     {
         var keyPath = run.Parsed.GetValue(options.OperatorKey)!;
         var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
         if (node.Horde.Length > 0)
-            return new FlockCache(run, options, node, keyPath, scrutiny, []) { Warning = "A horde has no shared cache, so only this machine's was used." };
-        var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken));
-        return new FlockCache(run, options, node, keyPath, scrutiny, listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value));
+            return new FlockCache(run, options, node, keyPath, scrutiny, [])
+            {
+                Warning = "A horde has no shared cache, so only this machine's was used.",
+            };
+        var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
+            Prefix,
+            MusterLookup.Within(node, cancellationToken)
+        );
+        return new FlockCache(
+            run,
+            options,
+            node,
+            keyPath,
+            scrutiny,
+            listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value)
+        );
     }
 
     public string[]? Find(string key)
@@ -58,11 +93,23 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
     }
 
     public Task FetchAsync(string digest, string path, CancellationToken cancellationToken) =>
-        TryAsync(() => Download.SaveAsync(_quiet, node, ChecksumOf(digest), path, cancellationToken), cancellationToken);
+        TryAsync(
+            () => Download.SaveAsync(_quiet, node, ChecksumOf(digest), path, cancellationToken),
+            cancellationToken
+        );
 
-    public async Task StoreAsync(string key, string[] digests, Func<string, string> pathOf, CancellationToken cancellationToken)
+    public async Task StoreAsync(
+        string key,
+        string[] digests,
+        Func<string, string> pathOf,
+        CancellationToken cancellationToken
+    )
     {
-        if (node.Horde.Length > 0 || Interlocked.Add(ref _stored, digests.Length) > MaxOutputs || await TryAsync(UploadAsync, cancellationToken))
+        if (
+            node.Horde.Length > 0
+            || Interlocked.Add(ref _stored, digests.Length) > MaxOutputs
+            || await TryAsync(UploadAsync, cancellationToken)
+        )
             return;
         _isStoreFailing = true;
 
@@ -78,23 +125,53 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
             }
             var write = new Write { Key = Prefix + key };
             lock (_gate)
-                write.Value = ByteString.CopyFrom(SignedDocument.Sign(_key.Signer, Kind, FlockId, Encoding.ASCII.GetBytes(string.Join(' ', [key, .. digests]))));
-            await _info.CommitAsync(new CommitRequest { Writes = { write } }, MusterLookup.Within(node, cancellationToken));
+                write.Value = ByteString.CopyFrom(
+                    SignedDocument.Sign(
+                        _key.Signer,
+                        Kind,
+                        FlockId,
+                        Encoding.ASCII.GetBytes(string.Join(' ', [key, .. digests]))
+                    )
+                );
+            await _info.CommitAsync(
+                new CommitRequest { Writes = { write } },
+                MusterLookup.Within(node, cancellationToken)
+            );
         }
     }
 
-    public OutputPublisher CreatePublisher(string folder, bool allowsOlder) => new(run, node, keyPath, folder, allowsOlder);
+    public OutputPublisher CreatePublisher(string folder, bool allowsOlder) =>
+        new(run, node, keyPath, folder, allowsOlder);
 
     /// <summary>Removes the oldest records beyond the limit, and the files that only they name.</summary>
-    public Task TrimAsync(CancellationToken cancellationToken) => _stored == 0 ? Task.CompletedTask : TryAsync(async () =>
-    {
-        var outputs = 0;
-        var isOld = (await _info.ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken))).Items.OrderByDescending(item => item.Revision)
-            .Select(item => (item.Key, Files: WordsOf(item.Value).Skip(1).Select(ChecksumOf).ToList())).ToLookup(it => (outputs += it.Files.Count) > MaxOutputs);
-        var releases = isOld[true].SelectMany(it => it.Files).Except(isOld[false].SelectMany(it => it.Files)).Select(sum => ReleasedFiles.Release(sum, DateTimeOffset.UtcNow));
-        foreach (var writes in releases.Select(it => new Write { Key = it.Key, Value = ByteString.CopyFrom(it.Value) }).Concat(isOld[true].Select(it => new Write { Key = it.Key })).Chunk(MaxWrites))
-            await _info.CommitAsync(new CommitRequest { Writes = { writes }, Force = true }, MusterLookup.Within(node, cancellationToken));
-    }, cancellationToken);
+    public Task TrimAsync(CancellationToken cancellationToken) =>
+        _stored == 0
+            ? Task.CompletedTask
+            : TryAsync(
+                async () =>
+                {
+                    var outputs = 0;
+                    var isOld = (await _info.ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken)))
+                        .Items.OrderByDescending(item => item.Revision)
+                        .Select(item => (item.Key, Files: WordsOf(item.Value).Skip(1).Select(ChecksumOf).ToList()))
+                        .ToLookup(it => (outputs += it.Files.Count) > MaxOutputs);
+                    var releases = isOld[true]
+                        .SelectMany(it => it.Files)
+                        .Except(isOld[false].SelectMany(it => it.Files))
+                        .Select(sum => ReleasedFiles.Release(sum, DateTimeOffset.UtcNow));
+                    foreach (
+                        var writes in releases
+                            .Select(it => new Write { Key = it.Key, Value = ByteString.CopyFrom(it.Value) })
+                            .Concat(isOld[true].Select(it => new Write { Key = it.Key }))
+                            .Chunk(MaxWrites)
+                    )
+                        await _info.CommitAsync(
+                            new CommitRequest { Writes = { writes }, Force = true },
+                            MusterLookup.Within(node, cancellationToken)
+                        );
+                },
+                cancellationToken
+            );
 
     public void Dispose()
     {
@@ -105,13 +182,28 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
     private static Checksum ChecksumOf(string digest) => Checksum.Parse(Digests.HexOf(digest));
 
     private static string[] WordsOf(ByteString record) =>
-        SignedDocument.TryRead(record.Memory, out var document) && Encoding.ASCII.GetString(document.Body.Span).Split(' ') is var words && Array.TrueForAll(words, Digests.IsValid) ? words : [];
+        SignedDocument.TryRead(record.Memory, out var document)
+        && Encoding.ASCII.GetString(document.Body.Span).Split(' ') is var words
+        && Array.TrueForAll(words, Digests.IsValid)
+            ? words
+            : [];
 
     private string[]? Verify(string key)
     {
-        if (!records.TryGetValue(key, out var record) || WordsOf(record) is not [var signedKey, .. var digests] || signedKey != key || !SignedDocument.TryRead(record.Memory, out var document))
+        if (
+            !records.TryGetValue(key, out var record)
+            || WordsOf(record) is not [var signedKey, .. var digests]
+            || signedKey != key
+            || !SignedDocument.TryRead(record.Memory, out var document)
+        )
             return null;
-        return document.FindProblem(Kind, FlockId, signer => SignerRoles.Prove(scrutiny, keyPath, node.Believed, signer, "built this output")) is null ? digests : null;
+        return
+            document.FindProblem(Kind, FlockId, signer =>
+                SignerRoles.Prove(scrutiny, keyPath, node.Believed, signer, "built this output")
+            )
+                is null
+            ? digests
+            : null;
     }
 
     private async Task<bool> TryAsync(Func<Task> call, CancellationToken cancellationToken)
@@ -122,9 +214,11 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
             await call();
             return true;
         }
-        catch (Exception problem) when (problem is RpcException or Failure or IOException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or Failure or IOException && !cancellationToken.IsCancellationRequested)
         {
-            Warning ??= $"The flock's cache was not fully used: {(problem as RpcException)?.Status.Detail ?? problem.Message}";
+            Warning ??=
+                $"The flock's cache was not fully used: {(problem as RpcException)?.Status.Detail ?? problem.Message}";
             return false;
         }
         finally

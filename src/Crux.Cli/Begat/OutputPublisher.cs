@@ -7,7 +7,13 @@ namespace Crux.Cli.Begat;
 /// <summary>Carries out a rule's <c>publish</c>.</summary>
 /// <param name="folder">The project's.</param>
 /// <param name="allowsOlder">Whether a build from older sources may become an api's next version.</param>
-internal sealed class OutputPublisher(CommandRun run, NodeConnection node, string keyPath, string folder, bool allowsOlder)
+internal sealed class OutputPublisher(
+    CommandRun run,
+    NodeConnection node,
+    string keyPath,
+    string folder,
+    bool allowsOlder
+)
 {
     /// <summary>Returns the new instance; null if these bytes are published already.</summary>
     /// <param name="name">An instance, or an api whose next version is taken.</param>
@@ -17,27 +23,61 @@ internal sealed class OutputPublisher(CommandRun run, NodeConnection node, strin
         if (!InstanceName.TryParse(name, out var instance, out _))
         {
             var listed = await MusterLookup.ListAsync(node, new ListMusterRequest { Api = name }, cancellationToken);
-            var records = listed.Select(it => it.Record).OrderByDescending(record => InstanceName.Parse(record.Instance)).ToList();
-            instance = InstanceName.Parse(records is [var newest, ..] ? MusterRules.NextAfter(newest.Instance) : $"{name}_1");
+            var records = listed
+                .Select(it => it.Record)
+                .OrderByDescending(record => InstanceName.Parse(record.Instance))
+                .ToList();
+            instance = InstanceName.Parse(
+                records is [var newest, ..] ? MusterRules.NextAfter(newest.Instance) : $"{name}_1"
+            );
             using var progress = new ProgressLine(run.Terminal);
-            using var packed = (await Publisher.PackAsync(path, keyPath, instance, exec: null, function: null, progress, cancellationToken)).Item2;
+            using var packed = (
+                await Publisher.PackAsync(
+                    path,
+                    keyPath,
+                    instance,
+                    exec: null,
+                    function: null,
+                    progress,
+                    cancellationToken
+                )
+            ).Item2;
             var checksum = packed.Checksum.ToString();
             if (checksum == records.FirstOrDefault()?.Checksum)
                 return null;
             if (!allowsOlder && await FindWhyOlderAsync(records, checksum, checkout, cancellationToken) is { } reason)
             {
                 throw new Failure(
-                    ExitCode.No, $"It was built, but not published as {instance}: {reason}. Update the sources, or add --publish-older.");
+                    ExitCode.No,
+                    $"It was built, but not published as {instance}: {reason}. Update the sources, or add --publish-older."
+                );
             }
         }
-        var source = checkout is null ? null : new MusterRecord { SourceCommit = checkout.Commit, SourceUnixSeconds = checkout.UnixSeconds };
-        var publication = await Publisher.RunAsync(run, node, keyPath, path, instance, exec: null, function: null, arch: null, source, cancellationToken);
+        var source = checkout is null
+            ? null
+            : new MusterRecord { SourceCommit = checkout.Commit, SourceUnixSeconds = checkout.UnixSeconds };
+        var publication = await Publisher.RunAsync(
+            run,
+            node,
+            keyPath,
+            path,
+            instance,
+            exec: null,
+            function: null,
+            arch: null,
+            source,
+            cancellationToken
+        );
         return publication.Created ? instance.ToString() : null;
     }
 
     /// <param name="records">The newest first.</param>
     private static async Task<string?> FindWhyOlderAsync(
-        List<MusterRecord> records, string checksum, Checkout? checkout, CancellationToken cancellationToken)
+        List<MusterRecord> records,
+        string checksum,
+        Checkout? checkout,
+        CancellationToken cancellationToken
+    )
     {
         // With commits on both sides, equal bytes prove nothing: a later commit may have undone a change.
         if (checkout is not null && records is [{ SourceCommit.Length: > 0 } newest, ..])

@@ -12,7 +12,14 @@ namespace Crux.Cli.Begat;
 
 /// <summary>Runs recipes on the flock's nodes. A worker is one signed command inside a job. It starts when a recipe finds none idle, and lasts for the build.</summary>
 /// <param name="client">One that prints nothing.</param>
-internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, string keyPath, string[] settings, Workspace files, bool mayUseBubblewrap) : IAsyncDisposable
+internal sealed class RemoteWorkers(
+    CommandRun run,
+    PlacementClient client,
+    string keyPath,
+    string[] settings,
+    Workspace files,
+    bool mayUseBubblewrap
+) : IAsyncDisposable
 {
     /// <summary>The command refuses more jobs than this.</summary>
     public const int MaxWorkers = 32;
@@ -25,7 +32,11 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
     private string? _refusal;
 
     /// <summary>See <see cref="BuildOptions.RunAsync"/>.</summary>
-    public async Task<(int ExitCode, string Output)> RunAsync(BuildStep step, string folder, CancellationToken cancellationToken)
+    public async Task<(int ExitCode, string Output)> RunAsync(
+        BuildStep step,
+        string folder,
+        CancellationToken cancellationToken
+    )
     {
         var worker = await TakeAsync(cancellationToken);
         try
@@ -44,7 +55,9 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
         await _ending.CancelAsync();
         await Task.WhenAll(_calls);
         if (!await _jobs.DeleteAsync())
-            run.Warn("The workers' lists could not be deleted. Their jobs end by themselves, and the next remote build deletes them.");
+            run.Warn(
+                "The workers' lists could not be deleted. Their jobs end by themselves, and the next remote build deletes them."
+            );
         _ending.Dispose();
         _starting.Dispose();
     }
@@ -62,10 +75,14 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
             {
                 var (instance, requests, replies) = (await _jobs.StartAsync(cancellationToken), new Pipe(), new Pipe());
                 _calls.Add(CallAsync(instance, requests.Reader, replies.Writer));
-                return new Worker(instance.Node, new RemoteShell(requests.Writer.AsStream(), replies.Reader.AsStream(), files, mayUseBubblewrap));
+                return new Worker(
+                    instance.Node,
+                    new RemoteShell(requests.Writer.AsStream(), replies.Reader.AsStream(), files, mayUseBubblewrap)
+                );
             }
         }
-        catch (Exception problem) when (problem is Failure or RpcException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is Failure or RpcException && !cancellationToken.IsCancellationRequested)
         {
             _refusal = ReasonOf(problem);
             run.Warn(_calls.Count > 0 ? $"Only {PlacementText.Count(_calls.Count, "worker")} started. {_refusal}" : "");
@@ -74,16 +91,31 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
         {
             _starting.Release();
         }
-        return _calls.Count > 0 ? await _idle.Reader.ReadAsync(cancellationToken) : throw new BuildException($"no worker started. {_refusal}");
+        return _calls.Count > 0
+            ? await _idle.Reader.ReadAsync(cancellationToken)
+            : throw new BuildException($"no worker started. {_refusal}");
     }
 
     private async Task CallAsync(InstanceState instance, PipeReader requests, PipeWriter replies)
     {
-        var command = new NodeCommand { NodeId = instance.NodeId, Exec = instance.Status.Id, Arguments = { "flock", "--close", WorkerJobs.LockFile, "sh", "-c", RemoteShell.Script } };
+        var command = new NodeCommand
+        {
+            NodeId = instance.NodeId,
+            Exec = instance.Status.Id,
+            Arguments = { "flock", "--close", WorkerJobs.LockFile, "sh", "-c", RemoteShell.Script },
+        };
         var reason = "";
         try
         {
-            var code = await SignedCall.RunAsync(client, keyPath, command, requests.AsStream(), Receive, _ending.Token, isInputAlwaysRead: true);
+            var code = await SignedCall.RunAsync(
+                client,
+                keyPath,
+                command,
+                requests.AsStream(),
+                Receive,
+                _ending.Token,
+                isInputAlwaysRead: true
+            );
             reason = $"It exited with {code}. {reason}";
         }
         catch (Exception problem) when (problem is Failure or RpcException or OperationCanceledException or IOException)
@@ -92,7 +124,9 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
         }
         finally
         {
-            var ended = new BuildException($"the worker on {instance.Node} ended; run the build again. {reason}".Trim());
+            var ended = new BuildException(
+                $"the worker on {instance.Node} ended; run the build again. {reason}".Trim()
+            );
             await replies.CompleteAsync(ended);
             await requests.CompleteAsync(ended);
         }

@@ -15,10 +15,13 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
     /// <summary>A worker locks this file. Its job ends when the lock is free, so a killed build leaves nothing running.</summary>
     public const string LockFile = "busy";
 
-    private const string Prefix = "begat", Heading = "# Written by 'crux begat --remote'.\n";
-    private const int StartSeconds = 60, NameLetters = 8;
+    private const string Prefix = "begat",
+        Heading = "# Written by 'crux begat --remote'.\n";
+    private const int StartSeconds = 60,
+        NameLetters = 8;
 
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100), CleanUpLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100),
+        CleanUpLimit = TimeSpan.FromSeconds(5);
 
     private readonly List<string> _lists = [];
 
@@ -27,17 +30,25 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
     {
         var name = Prefix + RandomNumberGenerator.GetString("abcdefghijklmnopqrstuvwxyz", NameLetters);
         // It exits with 1 because the record of a job that succeeded is kept for ever.
-        var file = new ListFile("--remote-setting", name, $$"""
+        var file = new ListFile(
+            "--remote-setting",
+            name,
+            $$"""
             {{Heading}}once {{name}} where arch == "{{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}}" {
               exec "/bin/sh" "-c" "sleep {{StartSeconds}}; flock {{LockFile}} false"
               {{string.Join("\n  ", settings)}}
             }
-            """);
+            """
+        );
         if (file.Errors is [var error, ..])
             throw new Failure(ExitCode.Usage, $"--remote-setting: {error.Message} {error.Suggestion}");
         _lists.Add(name);
         await ApplyCommand.ApplyAsync(client, file, keyPath, new Waiting(""), waits: false, cancellationToken);
-        for (var until = DateTime.UtcNow.AddSeconds(StartSeconds); DateTime.UtcNow < until; await Task.Delay(Poll, cancellationToken))
+        for (
+            var until = DateTime.UtcNow.AddSeconds(StartSeconds);
+            DateTime.UtcNow < until;
+            await Task.Delay(Poll, cancellationToken)
+        )
         {
             var state = await client.GetStateAsync(new StateRequest { List = name }, cancellationToken);
             if (state.Instances is [{ Status.Pid: > 0 } instance, ..])
@@ -58,11 +69,18 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
         using var limit = new CancellationTokenSource(CleanUpLimit);
         try
         {
-            await Task.WhenAll((await client.GetListsAsync("", limit.Token)).Where(list => list.Name.StartsWith(Prefix, StringComparison.Ordinal)).Select(async list =>
-            {
-                if (_lists.Contains(list.Name) || await IsLeftOverAsync(list.Name, limit.Token))
-                    await client.Calls.DeleteAsync(new NameRequest { Name = list.Name }, client.Options(limit.Token));
-            }));
+            await Task.WhenAll(
+                (await client.GetListsAsync("", limit.Token))
+                    .Where(list => list.Name.StartsWith(Prefix, StringComparison.Ordinal))
+                    .Select(async list =>
+                    {
+                        if (_lists.Contains(list.Name) || await IsLeftOverAsync(list.Name, limit.Token))
+                            await client.Calls.DeleteAsync(
+                                new NameRequest { Name = list.Name },
+                                client.Options(limit.Token)
+                            );
+                    })
+            );
             return true;
         }
         catch (Exception problem) when (problem is RpcException or OperationCanceledException)
@@ -73,7 +91,9 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
 
     private async Task<bool> IsLeftOverAsync(string name, CancellationToken cancellationToken) =>
         EndOf(await client.GetStateAsync(new StateRequest { List = name }, cancellationToken)) is not null
-        && await client.GetListsAsync(name, cancellationToken) is [var list] && list.Source.StartsWith(Heading, StringComparison.Ordinal);
+        && await client.GetListsAsync(name, cancellationToken) is [var list]
+        && list.Source.StartsWith(Heading, StringComparison.Ordinal);
 
-    private static JobRun? EndOf(PlacementState state) => state.Services is [{ Job.Record.Runs: [{ EndedUnixMs: > 0 } run, ..] }] ? run : null;
+    private static JobRun? EndOf(PlacementState state) =>
+        state.Services is [{ Job.Record.Runs: [{ EndedUnixMs: > 0 } run, ..] }] ? run : null;
 }

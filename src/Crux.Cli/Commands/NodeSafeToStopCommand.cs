@@ -14,21 +14,35 @@ internal static class NodeSafeToStopCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var target = new System.CommandLine.Argument<string>("NODE") { Description = NodeNames.InWords };
-        var command = new TaughtCommand("safe-to-stop", "Says whether a node can be powered off without the loss of a quorum. Exit code 1 if not.",
-            Traits.OnlyReads)
+        var command = new TaughtCommand(
+            "safe-to-stop",
+            "Says whether a node can be powered off without the loss of a quorum. Exit code 1 if not.",
+            Traits.OnlyReads
+        )
         {
-            Examples = [("crux node safe-to-stop node7", "ask once"), ("until crux node safe-to-stop node7; do sleep 1; done", "wait, in a rolling restart")],
+            Examples =
+            [
+                ("crux node safe-to-stop node7", "ask once"),
+                ("until crux node safe-to-stop node7; do sleep 1; done", "wait, in a rolling restart"),
+            ],
         };
         command.Add(UnsetVariable.Refuse(target));
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => AnswerAsync(run, node, parsed.GetValue(target)!, stop), token);
-        });
+        command.SetAction(
+            (parsed, token) =>
+            {
+                var run = new CommandRun(terminal, options, parsed);
+                return run.AskAsync((node, stop) => AnswerAsync(run, node, parsed.GetValue(target)!, stop), token);
+            }
+        );
         return command;
     }
 
-    private static async Task<int> AnswerAsync(CommandRun run, NodeConnection node, string word, CancellationToken cancellationToken)
+    private static async Task<int> AnswerAsync(
+        CommandRun run,
+        NodeConnection node,
+        string word,
+        CancellationToken cancellationToken
+    )
     {
         var id = (await NodeNames.FindLiveAsync(node, [word], cancellationToken))[0];
         var call = node.Within(cancellationToken);
@@ -36,28 +50,48 @@ internal static class NodeSafeToStopCommand
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
         var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
         var voters = status.VoterDetails.Select(voter => SeatOf(voter, members));
-        string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
-            ? await Task.WhenAll(
-                status.Voters.Count < status.VotersWanted
-                    ? Task.FromResult<string?>($"The flock has only {status.Voters.Count} of its {status.VotersWanted} voters: wait until it has all.")
-                    : JudgeAsync(node, "voters", [.. voters], target, call),
-                // A flock that is not sealed has no store.
-                status.SealedAs.IsEmpty ? Task.FromResult<string?>(null) : JudgeKeepersAsync(node, members, target, call))
-            : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
-        var answer = new SafeToStopJson(target?.Name ?? word, Array.TrueForAll(verdicts, verdict => verdict is null), [.. verdicts.OfType<string>()]);
-        run.Answer(() => answer, terminal =>
-        {
-            terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
-            foreach (var reason in answer.Reasons)
-                Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Bad), reason);
-        });
+        string?[] verdicts =
+            status.LeaderFenced && status.Voters.Count > 0
+                ? await Task.WhenAll(
+                    status.Voters.Count < status.VotersWanted
+                        ? Task.FromResult<string?>(
+                            $"The flock has only {status.Voters.Count} of its {status.VotersWanted} voters: wait until it has all."
+                        )
+                        : JudgeAsync(node, "voters", [.. voters], target, call),
+                    // A flock that is not sealed has no store.
+                    status.SealedAs.IsEmpty
+                        ? Task.FromResult<string?>(null)
+                        : JudgeKeepersAsync(node, members, target, call)
+                )
+                : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
+        var answer = new SafeToStopJson(
+            target?.Name ?? word,
+            Array.TrueForAll(verdicts, verdict => verdict is null),
+            [.. verdicts.OfType<string>()]
+        );
+        run.Answer(
+            () => answer,
+            terminal =>
+            {
+                terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
+                foreach (var reason in answer.Reasons)
+                    Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Bad), reason);
+            }
+        );
         return answer.Safe ? ExitCode.Ok : ExitCode.No;
     }
 
     private static Seat SeatOf(VoterInfo voter, IReadOnlyList<MemberInfo> members) =>
-        members.FirstOrDefault(it => it.NodeId == voter.NodeId) is { } member ? new(member.Name, member) : new(voter.Name, null);
+        members.FirstOrDefault(it => it.NodeId == voter.NodeId) is { } member
+            ? new(member.Name, member)
+            : new(voter.Name, null);
 
-    private static async Task<string?> JudgeKeepersAsync(NodeConnection node, IReadOnlyList<MemberInfo> members, MemberInfo? target, CallOptions call)
+    private static async Task<string?> JudgeKeepersAsync(
+        NodeConnection node,
+        IReadOnlyList<MemberInfo> members,
+        MemberInfo? target,
+        CallOptions call
+    )
     {
         StoreStatus store;
         try
@@ -72,19 +106,35 @@ internal static class NodeSafeToStopCommand
             return null;
         if (store.Problem.Length > 0)
             return $"Group info is unavailable, so its keepers are not known: {store.Problem}";
-        var keepers = store.Keepers.Where(it => !it.Keeper.Learner).Select(it => new Seat(
-            it.Keeper.Name, it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node), KeeperHealth.Describe(it)));
+        var keepers = store
+            .Keepers.Where(it => !it.Keeper.Learner)
+            .Select(it => new Seat(
+                it.Keeper.Name,
+                it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node),
+                KeeperHealth.Describe(it)
+            ));
         return await JudgeAsync(node, "keepers of group info", [.. keepers], target, call);
     }
 
     // The view lists a machine for some seconds after it lost power, so each of the others is probed now.
-    private static async Task<string?> JudgeAsync(NodeConnection node, string what, List<Seat> quorum, MemberInfo? target, CallOptions call)
+    private static async Task<string?> JudgeAsync(
+        NodeConnection node,
+        string what,
+        List<Seat> quorum,
+        MemberInfo? target,
+        CallOptions call
+    )
     {
         if (target is null)
             return null;
         var others = quorum.FindAll(it => it.Member != target);
-        var answers = await Task.WhenAll(others.Select(async it =>
-            it.Member is { Unreachable: false } member && (await node.Operator.ExamineAsync(new ExamineRequest { Address = member.Address }, call)).Udp == "answer"));
+        var answers = await Task.WhenAll(
+            others.Select(async it =>
+                it.Member is { Unreachable: false } member
+                && (await node.Operator.ExamineAsync(new ExamineRequest { Address = member.Address }, call)).Udp
+                    == "answer"
+            )
+        );
         // A node answers probes even while its keeper can't append, and the majority needs the appends.
         var unhealthy = others.Where((it, index) => answers[index] && it.Problem is not null).ToList();
         var left = answers.Count(answered => answered) - unhealthy.Count;
@@ -104,7 +154,9 @@ internal static class NodeSafeToStopCommand
         sentences.AddRange(unhealthy.Select(it => $"{it.Name} {it.Problem}."));
         if (unhealthy.Count > 0)
             sentences.Add("See 'crux info status'.");
-        return sentences.Count > 0 ? string.Join(' ', sentences) : "A flock needs three nodes to survive the loss of one.";
+        return sentences.Count > 0
+            ? string.Join(' ', sentences)
+            : "A flock needs three nodes to survive the loss of one.";
     }
 
     /// <summary>One voter or keeper.</summary>

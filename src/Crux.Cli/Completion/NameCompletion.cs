@@ -14,17 +14,19 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
     private delegate Task<IEnumerable<string>> Source(PlacementClient client, CancellationToken cancellationToken);
 
     /// <summary>Called only when a shell asks, so that other starts don't pay for it.</summary>
-    public static void AddTo(RootCommand root, Terminal terminal, GlobalOptions options) => new NameCompletion(root, terminal, options).Visit(root);
+    public static void AddTo(RootCommand root, Terminal terminal, GlobalOptions options) =>
+        new NameCompletion(root, terminal, options).Visit(root);
 
-    private static Source? SourceOf(string? placeholder) => placeholder switch
-    {
-        "SERVICE" or "JOB" or "API" or "APP" => ServicesAsync,
-        "SELECTOR" => SelectorsAsync,
-        "NODE" or "NODE... KEY=VALUE..." => NodesAsync,
-        "LIST" => ListsAsync,
-        "VOLUME" => VolumesAsync,
-        _ => null,
-    };
+    private static Source? SourceOf(string? placeholder) =>
+        placeholder switch
+        {
+            "SERVICE" or "JOB" or "API" or "APP" => ServicesAsync,
+            "SELECTOR" => SelectorsAsync,
+            "NODE" or "NODE... KEY=VALUE..." => NodesAsync,
+            "LIST" => ListsAsync,
+            "VOLUME" => VolumesAsync,
+            _ => null,
+        };
 
     private void Visit(Command command)
     {
@@ -49,7 +51,13 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
     {
         try
         {
-            return [.. names().Distinct().Where(name => name.Length > 0 && name.All(IsPlain)).Select(name => new CompletionItem(name))];
+            return
+            [
+                .. names()
+                    .Distinct()
+                    .Where(name => name.Length > 0 && name.All(IsPlain))
+                    .Select(name => new CompletionItem(name)),
+            ];
         }
         catch (Exception problem) when (problem is Failure or InvalidOperationException or AggregateException)
         {
@@ -63,49 +71,81 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
     {
         options.ChooseContext(typed);
         // An option whose value is still missing would fail the parse, and none of a command's own is needed here.
-        var words = CruxCommand.PathOf(typed).Split(' ').Concat(root.Options
-            .Where(option => typed.GetResult(option) is { Implicit: false, Tokens.Count: 1 })
-            .Select(option => $"{option.Name}={typed.GetResult(option)!.Tokens[0].Value}"));
+        var words = CruxCommand
+            .PathOf(typed)
+            .Split(' ')
+            .Concat(
+                root.Options.Where(option => typed.GetResult(option) is { Implicit: false, Tokens.Count: 1 })
+                    .Select(option => $"{option.Name}={typed.GetResult(option)!.Tokens[0].Value}")
+            );
         var parsed = root.Parse([.. words]);
         var run = new CommandRun(terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed);
-        var patience = parsed.GetResult(options.Timeout) is { Implicit: false } ? run.Timeout : CompletionCommand.Patience;
+        var patience = parsed.GetResult(options.Timeout) is { Implicit: false }
+            ? run.Timeout
+            : CompletionCommand.Patience;
 
         IEnumerable<string> names = [];
-        var asking = Task.Run(() => run.AskAsync(
-            async (node, stop) =>
-            {
-                names = await source(new PlacementClient(run, node), stop);
-                return ExitCode.Ok;
-            },
-            CancellationToken.None));
+        var asking = Task.Run(() =>
+            run.AskAsync(
+                async (node, stop) =>
+                {
+                    names = await source(new PlacementClient(run, node), stop);
+                    return ExitCode.Ok;
+                },
+                CancellationToken.None
+            )
+        );
         // The process ends next, and a call that is still open ends with it.
         return asking.Wait(patience) ? names : [];
     }
 
-    private static async Task<IEnumerable<string>> ServicesAsync(PlacementClient client, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<string>> ServicesAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    )
     {
         var state = await client.GetStateAsync(new StateRequest { OmitInstances = true }, cancellationToken);
         return state.Services.Select(service => service.Name);
     }
 
-    private static async Task<IEnumerable<string>> SelectorsAsync(PlacementClient client, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<string>> SelectorsAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    )
     {
-        var reply = await client.Node.Operator.ListServicesAsync(new ListServicesRequest(), client.Node.Within(cancellationToken));
+        var reply = await client.Node.Operator.ListServicesAsync(
+            new ListServicesRequest(),
+            client.Node.Within(cancellationToken)
+        );
         return reply.Entries.SelectMany(entry => new[] { entry.Api, entry.Instance });
     }
 
-    private static async Task<IEnumerable<string>> NodesAsync(PlacementClient client, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<string>> NodesAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    )
     {
-        var reply = await client.Node.Operator.ListMembersAsync(new ListMembersRequest(), client.Node.Within(cancellationToken));
+        var reply = await client.Node.Operator.ListMembersAsync(
+            new ListMembersRequest(),
+            client.Node.Within(cancellationToken)
+        );
         return reply.Members.Select(member => member.Name);
     }
 
-    private static async Task<IEnumerable<string>> ListsAsync(PlacementClient client, CancellationToken cancellationToken) =>
-        (await client.GetListsAsync("", cancellationToken)).Select(list => list.Name);
+    private static async Task<IEnumerable<string>> ListsAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    ) => (await client.GetListsAsync("", cancellationToken)).Select(list => list.Name);
 
-    private static async Task<IEnumerable<string>> VolumesAsync(PlacementClient client, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<string>> VolumesAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    )
     {
-        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true }, cancellationToken);
+        var state = await client.GetStateAsync(
+            new StateRequest { IncludeVolumes = true, OnlySummary = true },
+            cancellationToken
+        );
         return state.Volumes.Select(volume => volume.Id);
     }
 }

@@ -15,51 +15,106 @@ internal sealed class ImageBuilder(CommandRun run, Translation translation, stri
     {
         var archives = new Dictionary<string, string>();
         var folders = (run.Terminal.Variable("PATH") ?? "").Split(':').Where(Path.IsPathRooted).ToList();
-        if (Builders.SelectMany(name => folders.Select(folder => Path.Join(folder, name))).FirstOrDefault(File.Exists) is not { } builder)
+        if (
+            Builders.SelectMany(name => folders.Select(folder => Path.Join(folder, name))).FirstOrDefault(File.Exists)
+            is not { } builder
+        )
         {
             var unbuilt = translation.Builds.Where(build => !File.Exists(Path.Join(projectFolder, build.Archive)));
-            Refuse(unbuilt, build => "'build' needs podman, buildah or docker on this machine. Run 'apt-get install buildah'; "
-                + $"or build the image elsewhere, and save it beside the Compose file as {build.Archive}.");
-            ProjectReport.Tell(run, translation.Builds.Select(build =>
-                new Message(MessageKind.Note, build.Place, build.Service, "build", $"This machine has no builder, so {build.Archive} is used as it is.")));
+            Refuse(unbuilt, build =>
+                "'build' needs podman, buildah or docker on this machine. Run 'apt-get install buildah'; "
+                + $"or build the image elsewhere, and save it beside the Compose file as {build.Archive}."
+            );
+            ProjectReport.Tell(
+                run,
+                translation.Builds.Select(build => new Message(
+                    MessageKind.Note,
+                    build.Place,
+                    build.Service,
+                    "build",
+                    $"This machine has no builder, so {build.Archive} is used as it is."
+                ))
+            );
             return archives;
         }
         foreach (var build in translation.Builds.OrderBy(build => build.Depth))
         {
-            var archive = archives[build.Archive] = Path.Join((_folder ??= Directory.CreateTempSubdirectory("crux-build-")).FullName, build.Archive);
+            var archive = archives[build.Archive] = Path.Join(
+                (_folder ??= Directory.CreateTempSubdirectory("crux-build-")).FullName,
+                build.Archive
+            );
             var isBuildah = Path.GetFileName(builder) == "buildah";
             run.Terminal.Error.WriteLine($"Building '{build.Service}' with {builder}.");
             // Without its cache, buildah would make a new image each time. The OCI format has no HEALTHCHECK.
-            string[] own = isBuildah ? ["--layers", "--format=docker"] : Path.GetFileName(builder) == "podman" ? ["--format=docker"] : [];
+            string[] own =
+                isBuildah ? ["--layers", "--format=docker"]
+                : Path.GetFileName(builder) == "podman" ? ["--format=docker"]
+                : [];
             await RunAsync(build, builder, ["build", .. own, .. build.Arguments], cancellationToken);
-            await RunAsync(build, builder, isBuildah ? ["push", "--quiet", build.Tag, $"docker-archive:{archive}"] : ["save", "-o", archive, build.Tag], cancellationToken);
+            await RunAsync(
+                build,
+                builder,
+                isBuildah
+                    ? ["push", "--quiet", build.Tag, $"docker-archive:{archive}"]
+                    : ["save", "-o", archive, build.Tag],
+                cancellationToken
+            );
         }
         return archives;
     }
 
     public void Dispose() => _folder?.Delete(recursive: true);
 
-    private void Refuse(IEnumerable<ImageBuild> builds, Func<ImageBuild, string> text) => ProjectReport.Demand(
-        run, translation with { Messages = [.. builds.Select(build => new Message(MessageKind.Error, build.Place, build.Service, "build", text(build)))] });
+    private void Refuse(IEnumerable<ImageBuild> builds, Func<ImageBuild, string> text) =>
+        ProjectReport.Demand(
+            run,
+            translation with
+            {
+                Messages =
+                [
+                    .. builds.Select(build => new Message(
+                        MessageKind.Error,
+                        build.Place,
+                        build.Service,
+                        "build",
+                        text(build)
+                    )),
+                ],
+            }
+        );
 
-    private async Task RunAsync(ImageBuild build, string builder, string[] arguments, CancellationToken cancellationToken)
+    private async Task RunAsync(
+        ImageBuild build,
+        string builder,
+        string[] arguments,
+        CancellationToken cancellationToken
+    )
     {
-        var start = new ProcessStartInfo(builder, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(builder, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         foreach (var (name, value) in build.Variables)
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
         try
         {
             var output = TextWriter.Synchronized(run.Terminal.Error);
-            var copied = Task.WhenAll(new[] { process.StandardOutput, process.StandardError }.Select(async reader =>
-            {
-                while (await reader.ReadLineAsync(cancellationToken) is { } line)
-                    await output.WriteLineAsync(line);
-            }));
+            var copied = Task.WhenAll(
+                new[] { process.StandardOutput, process.StandardError }.Select(async reader =>
+                {
+                    while (await reader.ReadLineAsync(cancellationToken) is { } line)
+                        await output.WriteLineAsync(line);
+                })
+            );
             await process.StandardInput.WriteAsync(arguments[0] == "build" ? build.Dockerfile : null);
             process.StandardInput.Close();
             await Task.WhenAll(copied, process.WaitForExitAsync(cancellationToken));
-            Refuse(process.ExitCode == 0 ? [] : [build], _ => $"'{Path.GetFileName(builder)} {arguments[0]}' failed with exit code {process.ExitCode}. Its output is above.");
+            Refuse(process.ExitCode == 0 ? [] : [build], _ =>
+                $"'{Path.GetFileName(builder)} {arguments[0]}' failed with exit code {process.ExitCode}. Its output is above."
+            );
         }
         finally
         {

@@ -55,8 +55,10 @@ internal sealed class ProjectList
         {
             var paths = declared[service.Name].ToList();
             // What a service has, it keeps, even if its new image declares less.
-            if (applied?.Services.FirstOrDefault(it => it.Name == service.Name) is { } earlier
-                && !(maySwitch && earlier.Program.Image != service.Program.Image))
+            if (
+                applied?.Services.FirstOrDefault(it => it.Name == service.Name) is { } earlier
+                && !(maySwitch && earlier.Program.Image != service.Program.Image)
+            )
             {
                 paths.AddRange(VolumeChanges.AnonymousPathsOf(earlier, Translation.Origins[service.Line - 1].Service));
             }
@@ -76,15 +78,28 @@ internal sealed class ProjectList
         if (secrets.Count == 0)
             return Translation.Text;
         var project = ComposeProject.Load(_options, _files);
-        var translation = Translation.Of(project, _files, (api, key) => secrets.Any(it => (it.Api, it.Key) == (api, key)), _imageVolumes);
+        var translation = Translation.Of(
+            project,
+            _files,
+            (api, key) => secrets.Any(it => (it.Api, it.Key) == (api, key)),
+            _imageVolumes
+        );
         ProjectReport.Demand(_run, translation);
         return translation.Text;
     }
 
-    private static IProjectFiles FilesOf(CommandRun run) => run.Terminal.Caller is { } caller ? new Api.SentFiles(caller) : new DiskFiles();
+    private static IProjectFiles FilesOf(CommandRun run) =>
+        run.Terminal.Caller is { } caller ? new Api.SentFiles(caller) : new DiskFiles();
 
-    private ListFile FileOf(Translation translation) => new(_options.Files[0], translation.Name, translation.Text)
-    {
-        Refuse = errors => ProjectReport.Demand(_run, translation, "list", errors.Select(error => (error.Line, $"{error.Message} {error.Suggestion}"))),
-    };
+    private ListFile FileOf(Translation translation) =>
+        new(_options.Files[0], translation.Name, translation.Text)
+        {
+            Refuse = errors =>
+                ProjectReport.Demand(
+                    _run,
+                    translation,
+                    "list",
+                    errors.Select(error => (error.Line, $"{error.Message} {error.Suggestion}"))
+                ),
+        };
 }

@@ -6,10 +6,21 @@ namespace Crux.Cli.Compose;
 /// <summary>Shows the messages about a Compose project, each with its file, its line and its service.</summary>
 internal static class ProjectReport
 {
-    public static ImportJson JsonOf(Translation translation) => new(
-        translation.Name,
-        translation.HasErrors ? null : translation.Text,
-        [.. translation.Messages.Select(it => new ComposeMessageJson(KindOf(it), Shown(it.Place.File), it.Place.Line, it.Service, it.Topic, it.Text))]);
+    public static ImportJson JsonOf(Translation translation) =>
+        new(
+            translation.Name,
+            translation.HasErrors ? null : translation.Text,
+            [
+                .. translation.Messages.Select(it => new ComposeMessageJson(
+                    KindOf(it),
+                    Shown(it.Place.File),
+                    it.Place.Line,
+                    it.Service,
+                    it.Topic,
+                    it.Text
+                )),
+            ]
+        );
 
     /// <summary>Errors come last, where they are seen.</summary>
     public static void Write(Terminal terminal, IEnumerable<Message> messages)
@@ -34,16 +45,30 @@ internal static class ProjectReport
             return;
         run.Answer(() => JsonOf(translation), terminal => Write(terminal, translation.Messages));
         var errors = translation.Messages.Count(message => message.Kind == MessageKind.Error);
-        throw new Failure(ExitCode.No,
-            $"The project has {PlacementText.Count(errors, "error")}; nothing was changed. Correct what the messages name, and run the command again.");
+        throw new Failure(
+            ExitCode.No,
+            $"The project has {PlacementText.Count(errors, "error")}; nothing was changed. Correct what the messages name, and run the command again."
+        );
     }
 
     /// <summary>The same for errors that are found in its list.</summary>
     /// <param name="errors">Each with its line of the list.</param>
-    public static void Demand(CommandRun run, Translation translation, string topic, IEnumerable<(int Line, string Text)> errors)
+    public static void Demand(
+        CommandRun run,
+        Translation translation,
+        string topic,
+        IEnumerable<(int Line, string Text)> errors
+    )
     {
-        var messages = errors.Select(error => (Origin: translation.Origins[error.Line - 1], error.Text))
-            .Select(error => new Message(MessageKind.Error, error.Origin.Place, error.Origin.Service, topic, error.Text));
+        var messages = errors
+            .Select(error => (Origin: translation.Origins[error.Line - 1], error.Text))
+            .Select(error => new Message(
+                MessageKind.Error,
+                error.Origin.Place,
+                error.Origin.Service,
+                topic,
+                error.Text
+            ));
         Demand(run, translation with { Messages = [.. messages] });
     }
 
@@ -53,5 +78,8 @@ internal static class ProjectReport
     private static string KindOf(Message message) => message.Kind.ToString().ToLowerInvariant();
 
     private static string Shown(string path) =>
-        Path.GetRelativePath(Environment.CurrentDirectory, path) is var relative && relative.StartsWith("../", StringComparison.Ordinal) ? path : relative;
+        Path.GetRelativePath(Environment.CurrentDirectory, path) is var relative
+        && relative.StartsWith("../", StringComparison.Ordinal)
+            ? path
+            : relative;
 }

@@ -12,13 +12,25 @@ internal sealed record ContextList(int Version, string? Current, List<NamedConte
     {
         if (Find(name) is { } found)
             return found;
-        var guess = Typos.Closest(name, Contexts.Select(context => context.Name)) is { } close ? $" Did you mean '{close}'?" : "";
+        var guess = Typos.Closest(name, Contexts.Select(context => context.Name)) is { } close
+            ? $" Did you mean '{close}'?"
+            : "";
         throw new Failure(ExitCode.Usage, $"There is no context '{name}'.{guess} See 'crux context list'.");
     }
 
     public ContextList With(NamedContext added) =>
-        this with { Contexts = [.. Contexts.Where(it => it.Name != added.Name).Append(added).OrderBy(it => it.Name, StringComparer.Ordinal)] };
+        this with
+        {
+            Contexts =
+            [
+                .. Contexts
+                    .Where(it => it.Name != added.Name)
+                    .Append(added)
+                    .OrderBy(it => it.Name, StringComparer.Ordinal),
+            ],
+        };
 
     /// <summary>No other context becomes current in its place: a command must not go to a flock that nobody chose.</summary>
-    public ContextList Without(string name) => new(Version, Current == name ? null : Current, Contexts.FindAll(it => it.Name != name));
+    public ContextList Without(string name) =>
+        new(Version, Current == name ? null : Current, Contexts.FindAll(it => it.Name != name));
 }

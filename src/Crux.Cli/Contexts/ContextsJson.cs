@@ -10,7 +10,8 @@ namespace Crux.Cli.Contexts;
     WriteIndented = true,
     AllowTrailingCommas = true,
     ReadCommentHandling = JsonCommentHandling.Skip,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
+)]
 [JsonSerializable(typeof(ContextList))]
 [JsonSerializable(typeof(ContextCommand.Listing))]
 [JsonSerializable(typeof(ContextCommand.Shown))]

@@ -16,13 +16,18 @@ internal sealed record AccessView(string Operator, string Role, string Refusal, 
         using var key = target.KeyPath is null ? null : OperatorOrders.Read(target.KeyPath);
         var request = new AccessRequest { Key = ByteString.CopyFrom(key is null ? [] : key.PublicKey) };
         var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(request, within);
-        var (needed, list) = node.Horde.Length > 0 ? ($"deploy in the horde {node.Horde}", "crux horde operator list") : ("operate", "crux operator list");
+        var (needed, list) =
+            node.Horde.Length > 0
+                ? ($"deploy in the horde {node.Horde}", "crux horde operator list")
+                : ("operate", "crux operator list");
         var refusal = reply switch
         {
             _ when key is null => ApiTarget.NoKey,
             { Role: "" } => $"The key has no role here, and changes need the role {needed}. See '{list}'.",
-            { KeyMayChange: false } => $"{reply.Operator} has the role {reply.Role}, and changes need the role {needed}.",
-            { CallerMayChange: false } => "This user of the node's socket may only view. Start crux again as root, or with --host.",
+            { KeyMayChange: false } =>
+                $"{reply.Operator} has the role {reply.Role}, and changes need the role {needed}.",
+            { CallerMayChange: false } =>
+                "This user of the node's socket may only view. Start crux again as root, or with --host.",
             _ => "",
         };
         return new(reply.Operator, reply.Role, refusal, MaySteer: refusal.Length == 0, Audits: true);

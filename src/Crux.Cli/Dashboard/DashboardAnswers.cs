@@ -11,7 +11,14 @@ internal static class DashboardAnswers
 
     internal sealed record MemberRow(string Name, string Rack, string Address, string Version, bool Unreachable);
 
-    internal sealed record ListRow(string Name, long Revision, string Signer, List<string> Instances, string Problem, string Source);
+    internal sealed record ListRow(
+        string Name,
+        long Revision,
+        string Signer,
+        List<string> Instances,
+        string Problem,
+        string Source
+    );
 
     internal sealed record MusterRow(MusterRecord Record, string Publisher, string Problem);
 

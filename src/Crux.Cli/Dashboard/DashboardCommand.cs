@@ -11,41 +11,62 @@ internal static class DashboardCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var listen = ListenOption("a free port on 127.0.0.1");
-        var command = new TaughtCommand("dashboard", "Serves a web page of the flock on this machine, until Ctrl-C.", Traits.InHorde)
+        var command = new TaughtCommand(
+            "dashboard",
+            "Serves a web page of the flock on this machine, until Ctrl-C.",
+            Traits.InHorde
+        )
         {
             Options = { listen },
-            Examples = [("crux dashboard", "then open the link"), ("crux dashboard --host 10.0.0.2 --operator-key alice.operator", "from your own machine")],
+            Examples =
+            [
+                ("crux dashboard", "then open the link"),
+                ("crux dashboard --host 10.0.0.2 --operator-key alice.operator", "from your own machine"),
+            ],
         };
-        command.SetAction(async (parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, 0);
-            return await run.FollowAsync(end => run.AskAsync((node, stop) => ServeAsync(run, options, node, address, stop), end), token);
-        });
+        command.SetAction(
+            async (parsed, token) =>
+            {
+                var run = new CommandRun(terminal, options, parsed);
+                var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, 0);
+                return await run.FollowAsync(
+                    end => run.AskAsync((node, stop) => ServeAsync(run, options, node, address, stop), end),
+                    token
+                );
+            }
+        );
         return command;
     }
 
-    public static Option<IPEndPoint?> ListenOption(string byDefault) => new("--listen")
-    {
-        Description = $"A loopback address and port. Default: {byDefault}",
-        HelpName = "ADDRESS:PORT",
-        CustomParser = result =>
+    public static Option<IPEndPoint?> ListenOption(string byDefault) =>
+        new("--listen")
         {
-            var text = result.Tokens.Single().Value;
-            var numeric = text.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase);
-            if (!text.Contains(':') || !IPEndPoint.TryParse(numeric, out var address))
-                result.AddError($"--listen is '{text}': write an address and a port, such as 127.0.0.1:8300.");
-            else if (!IPAddress.IsLoopback(address.Address))
-                result.AddError("This server acts as you and has no TLS, so it listens only on loopback. "
-                    + "Run it on your own machine with --host, or forward its port with 'ssh -L'.");
-            else
-                return address;
-            return null;
-        },
-    };
+            Description = $"A loopback address and port. Default: {byDefault}",
+            HelpName = "ADDRESS:PORT",
+            CustomParser = result =>
+            {
+                var text = result.Tokens.Single().Value;
+                var numeric = text.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase);
+                if (!text.Contains(':') || !IPEndPoint.TryParse(numeric, out var address))
+                    result.AddError($"--listen is '{text}': write an address and a port, such as 127.0.0.1:8300.");
+                else if (!IPAddress.IsLoopback(address.Address))
+                    result.AddError(
+                        "This server acts as you and has no TLS, so it listens only on loopback. "
+                            + "Run it on your own machine with --host, or forward its port with 'ssh -L'."
+                    );
+                else
+                    return address;
+                return null;
+            },
+        };
 
     private static async Task<int> ServeAsync(
-        CommandRun run, GlobalOptions options, NodeConnection node, IPEndPoint address, CancellationToken cancellationToken)
+        CommandRun run,
+        GlobalOptions options,
+        NodeConnection node,
+        IPEndPoint address,
+        CancellationToken cancellationToken
+    )
     {
         var gate = new DashboardGate();
         await using var server = await DashboardServer.StartAsync(run, options, node, address, gate, cancellationToken);
@@ -53,7 +74,10 @@ internal static class DashboardCommand
         await foreach (var token in gate.WatchTokenAsync(cancellationToken))
         {
             var url = $"{server.Url}/#token={token}";
-            run.Tell(() => new LinkJson(url), screen => screen.Out.WriteLine($"{new Cell(title).Text}\n  {new Cell(url, Tone.Strong).For(screen)}"));
+            run.Tell(
+                () => new LinkJson(url),
+                screen => screen.Out.WriteLine($"{new Cell(title).Text}\n  {new Cell(url, Tone.Strong).For(screen)}")
+            );
             title = "A browser has signed in. For another one:";
         }
         return ExitCode.Ok;

@@ -18,13 +18,20 @@ internal sealed class DashboardGate(string? apiToken = null)
 
     /// <summary>False for a DNS name, which another site could point at this machine, and for a request that another origin made.</summary>
     public static bool IsSameOrigin(HttpRequest request) =>
-        (request.Host.Host == "localhost" || (IPAddress.TryParse(request.Host.Host, out var address) && IPAddress.IsLoopback(address)))
+        (
+            request.Host.Host == "localhost"
+            || (IPAddress.TryParse(request.Host.Host, out var address) && IPAddress.IsLoopback(address))
+        )
         && (request.Headers.Origin.Count == 0 || request.Headers.Origin == $"http://{request.Host}")
         // The link may be clicked in a web terminal. The first page has no data.
-        && ((string?)request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin" || (request.Path == "/" && request.Headers["Sec-Fetch-Dest"] == "document"));
+        && (
+            (string?)request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin"
+            || (request.Path == "/" && request.Headers["Sec-Fetch-Dest"] == "document")
+        );
 
     /// <summary>The one-time token, now and after each use.</summary>
-    public IAsyncEnumerable<string> WatchTokenAsync(CancellationToken cancellationToken) => _token.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<string> WatchTokenAsync(CancellationToken cancellationToken) =>
+        _token.WatchAsync(cancellationToken);
 
     /// <summary>Exchanges the one-time token for the session; null if the request does not have it.</summary>
     public string? SignIn(HttpRequest request)
@@ -43,14 +50,25 @@ internal sealed class DashboardGate(string? apiToken = null)
     private static string NewSecret() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     private static bool Bears(HttpRequest request, string secret) =>
-        CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(SecretOf(request).AsSpan()), MemoryMarshal.AsBytes(secret.AsSpan()));
+        CryptographicOperations.FixedTimeEquals(
+            MemoryMarshal.AsBytes(SecretOf(request).AsSpan()),
+            MemoryMarshal.AsBytes(secret.AsSpan())
+        );
 
     private static string SecretOf(HttpRequest request)
     {
-        if (request.Headers.Authorization.ToString().Split(' ', 2) is [var scheme, var secret] && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        if (
+            request.Headers.Authorization.ToString().Split(' ', 2) is [var scheme, var secret]
+            && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+        )
             return secret.Trim();
         const string Prefix = Api.TerminalSocket.TokenProtocol;
-        var offered = request.HttpContext.WebSockets is { IsWebSocketRequest: true } socket ? socket.WebSocketRequestedProtocols : [];
-        return offered.FirstOrDefault(protocol => protocol.StartsWith(Prefix, StringComparison.Ordinal))?[Prefix.Length..] ?? "";
+        var offered = request.HttpContext.WebSockets is { IsWebSocketRequest: true } socket
+            ? socket.WebSocketRequestedProtocols
+            : [];
+        return offered
+            .FirstOrDefault(protocol => protocol.StartsWith(Prefix, StringComparison.Ordinal))
+            ?[Prefix.Length..]
+            ?? "";
     }
 }

@@ -15,7 +15,8 @@ namespace Crux.Cli.Dashboard;
 internal sealed class DashboardServer : IAsyncDisposable
 {
     /// <summary>The page can load nothing from elsewhere, and can't turn text into HTML.</summary>
-    private const string Policy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+    private const string Policy =
+        "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
     /// <summary>xterm.js writes its colours into style elements, so its page alone allows those.</summary>
     private const string TerminalPolicy = $"{Policy}; style-src 'self' 'unsafe-inline'";
@@ -33,12 +34,16 @@ internal sealed class DashboardServer : IAsyncDisposable
         _gate = gate;
         _api = new(target, views, gate.HasPages ? "dashboard" : "api", _stopping.Token);
         FlockId = target.FlockId;
-        var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "crux", ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            (kestrel.AddServerHeader, kestrel.Limits.MaxRequestBodySize) = (false, 2 * KhanText.MaxBytes);
-            kestrel.Listen(address);
-        });
+        var builder = WebApplication.CreateEmptyBuilder(
+            new() { ApplicationName = "crux", ContentRootPath = AppContext.BaseDirectory }
+        );
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                (kestrel.AddServerHeader, kestrel.Limits.MaxRequestBodySize) = (false, 2 * KhanText.MaxBytes);
+                kestrel.Listen(address);
+            });
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         _app = builder.Build();
         _app.UseWebSockets();
@@ -51,12 +56,19 @@ internal sealed class DashboardServer : IAsyncDisposable
 
     /// <exception cref="Failure">The port is not free.</exception>
     public static async Task<DashboardServer> StartAsync(
-        CommandRun run, GlobalOptions options, NodeConnection node, IPEndPoint address, DashboardGate gate, CancellationToken cancellationToken)
+        CommandRun run,
+        GlobalOptions options,
+        NodeConnection node,
+        IPEndPoint address,
+        DashboardGate gate,
+        CancellationToken cancellationToken
+    )
     {
         // A horde's publisher may not ask for the status, but has asked this on entering the horde.
-        var flockId = node.Horde.Length > 0 && (await node.GetAuthorityAsync(cancellationToken)).Reply is var flock
-            ? $"{flock.Bloc}/{flock.Flock}"
-            : (await node.Operator.GetStatusAsync(new(), node.Within(cancellationToken))).FlockId;
+        var flockId =
+            node.Horde.Length > 0 && (await node.GetAuthorityAsync(cancellationToken)).Reply is var flock
+                ? $"{flock.Bloc}/{flock.Flock}"
+                : (await node.Operator.GetStatusAsync(new(), node.Within(cancellationToken))).FlockId;
         var target = ApiTarget.Of(run, options, node, flockId);
         var server = new DashboardServer(address, gate, new DashboardApi(run, node, target), target);
         try
@@ -67,7 +79,10 @@ internal sealed class DashboardServer : IAsyncDisposable
         catch (Exception problem) when (problem is IOException or SocketException)
         {
             await server.DisposeAsync();
-            throw new Failure(ExitCode.Refused, $"crux can't listen on {address}: {problem.GetBaseException().Message}. Choose another port with --listen.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"crux can't listen on {address}: {problem.GetBaseException().Message}. Choose another port with --listen."
+            );
         }
     }
 
@@ -84,29 +99,43 @@ internal sealed class DashboardServer : IAsyncDisposable
     private static async Task SendFileAsync(HttpContext context, string path)
     {
         await using var file = typeof(DashboardServer).Assembly.GetManifestResourceStream("dashboard" + path);
-        context.Response.ContentType = Path.GetExtension(path) switch
-        {
-            ".js" or ".mjs" => "text/javascript",
-            ".css" => "text/css",
-            ".svg" => "image/svg+xml",
-            ".html" => "text/html",
-            _ => "text/plain",
-        } + "; charset=utf-8";
-        await (file?.CopyToAsync(context.Response.Body) ?? ApiServer.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page."));
+        context.Response.ContentType =
+            Path.GetExtension(path) switch
+            {
+                ".js" or ".mjs" => "text/javascript",
+                ".css" => "text/css",
+                ".svg" => "image/svg+xml",
+                ".html" => "text/html",
+                _ => "text/plain",
+            } + "; charset=utf-8";
+        await (
+            file?.CopyToAsync(context.Response.Body)
+            ?? ApiServer.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page.")
+        );
     }
 
     private Task AnswerAsync(HttpContext context)
     {
         var (request, headers) = (context.Request, context.Response.Headers);
         headers.ContentSecurityPolicy = request.Path == "/terminal.html" ? TerminalPolicy : Policy;
-        (headers.XContentTypeOptions, headers.CacheControl, headers["Cross-Origin-Opener-Policy"]) = ("nosniff", "no-store", "same-origin");
+        (headers.XContentTypeOptions, headers.CacheControl, headers["Cross-Origin-Opener-Policy"]) = (
+            "nosniff",
+            "no-store",
+            "same-origin"
+        );
         var isVersioned = request.Path.StartsWithSegments(ApiRoutes.Prefix, out var route);
         Task FailAsync(int status, string message) => ApiServer.FailAsync(context, status, message);
 
         if (!DashboardGate.IsSameOrigin(request))
-            return FailAsync(StatusCodes.Status403Forbidden, "Requests from other origins are refused. Use the address 127.0.0.1 or localhost.");
+            return FailAsync(
+                StatusCodes.Status403Forbidden,
+                "Requests from other origins are refused. Use the address 127.0.0.1 or localhost."
+            );
         if (!isVersioned && !_gate.HasPages)
-            return FailAsync(StatusCodes.Status404NotFound, $"The routes begin with {ApiRoutes.Prefix}. For the web page, run 'crux dashboard'.");
+            return FailAsync(
+                StatusCodes.Status404NotFound,
+                $"The routes begin with {ApiRoutes.Prefix}. For the web page, run 'crux dashboard'."
+            );
         if (!request.Path.StartsWithSegments("/api", out var rest))
             return SendFileAsync(context, request.Path == "/" ? "/index.html" : request.Path.Value!);
         if (rest == "/session" && HttpMethods.IsPost(request.Method) && _gate.SignIn(request) is { } session)
@@ -118,8 +147,11 @@ internal sealed class DashboardServer : IAsyncDisposable
                 : FailAsync(StatusCodes.Status404NotFound, $"The routes begin with {ApiRoutes.Prefix}.");
         }
         headers.WWWAuthenticate = "Bearer";
-        return FailAsync(StatusCodes.Status401Unauthorized, _gate.HasPages
-            ? "Each link works once. Open the newest one that 'crux dashboard' printed."
-            : "Send the token that 'crux api' was started with, in the header 'Authorization: Bearer TOKEN'.");
+        return FailAsync(
+            StatusCodes.Status401Unauthorized,
+            _gate.HasPages
+                ? "Each link works once. Open the newest one that 'crux dashboard' printed."
+                : "Send the token that 'crux api' was started with, in the header 'Authorization: Bearer TOKEN'."
+        );
     }
 }

@@ -16,7 +16,14 @@ internal static class DashboardViews
     public static IReadOnlyList<ApiRoute> Routes { get; } =
     [
         Of<AccessView>("access", "Who this server acts as, and whether it may change anything."),
-        Of<HistoryView>("history", "CPU, memory, requests, errors, rollouts and crashes of a service's last hour.", Service with { IsRequired = true }),
+        Of<HistoryView>(
+            "history",
+            "CPU, memory, requests, errors, rollouts and crashes of a service's last hour.",
+            Service with
+            {
+                IsRequired = true,
+            }
+        ),
         Of<Overview>("overview", "The services, with counts and the first instances.", Service, Node),
         Of<GetStatusReply>("status", "The state of the node that is asked."),
         Of<HordeChoices>("hordes", "The hordes that a request can name."),
@@ -30,7 +37,11 @@ internal static class DashboardViews
         Of<SurveyReply>("usage", "CPU and memory now.", Service, Node, Limit),
         Of<SurveyReply>("events", "The newest events.", Service, Node, Limit),
         Of<SurveyReply>("calls", "Who calls whom.", Service, Node, Limit),
-        Of<List<ListRow>>("lists", "The applied lists.", new ApiParameter("list", ParameterKind.Text, "Only this list, with its text")),
+        Of<List<ListRow>>(
+            "lists",
+            "The applied lists.",
+            new ApiParameter("list", ParameterKind.Text, "Only this list, with its text")
+        ),
         Of<List<MusterRow>>("muster", "The published programs."),
         Of<Pastiche.FileListing>("files", "The files in the nodes' caches."),
     ];

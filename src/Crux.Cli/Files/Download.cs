@@ -9,45 +9,92 @@ namespace Crux.Cli.Files;
 internal static class Download
 {
     /// <summary>Writes the file to <paramref name="path"/>, and returns its size. The file appears only after this machine has verified it.</summary>
-    public static async Task<long> SaveAsync(CommandRun run, NodeConnection node, Checksum sum, string path, CancellationToken cancellationToken)
+    public static async Task<long> SaveAsync(
+        CommandRun run,
+        NodeConnection node,
+        Checksum sum,
+        string path,
+        CancellationToken cancellationToken
+    )
     {
         if (!VerifiedFile.CanReplace(path))
-            throw new Failure(ExitCode.Refused, $"{path} is a directory, a link or a device. Name a regular file with --out.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} is a directory, a link or a device. Name a regular file with --out."
+            );
         if (Path.GetDirectoryName(Path.GetFullPath(path)) is var directory && !Directory.Exists(directory))
             throw new Failure(ExitCode.Refused, $"There is no directory {directory}. Make it first.");
         using var progress = new ProgressLine(run.Terminal);
         try
         {
-            return await StallGuard.RunAsync(run, (moved, token) => ReceiveAsync(node, sum, path, progress, moved, token), cancellationToken);
+            return await StallGuard.RunAsync(
+                run,
+                (moved, token) => ReceiveAsync(node, sum, path, progress, moved, token),
+                cancellationToken
+            );
         }
-        catch (Exception problem) when (problem is InvalidDataException or RpcException { StatusCode: StatusCode.DataLoss })
+        catch (Exception problem)
+            when (problem is InvalidDataException or RpcException { StatusCode: StatusCode.DataLoss })
         {
-            throw new Failure(ExitCode.Refused, $"The node sent bytes that do not match {sum}, so {path} was not written. Try again, or ask another node.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"The node sent bytes that do not match {sum}, so {path} was not written. Try again, or ask another node."
+            );
         }
         catch (IOException problem)
         {
-            throw new Failure(ExitCode.Refused,
-                $"{path} was not written: {problem.Message.TrimEnd('.')}. Check the folder's permissions and free space.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} was not written: {problem.Message.TrimEnd('.')}. Check the folder's permissions and free space."
+            );
         }
     }
 
-    private static async Task<long> ReceiveAsync(NodeConnection node, Checksum sum, string path, ProgressLine progress, Action moved, CancellationToken cancellationToken)
+    private static async Task<long> ReceiveAsync(
+        NodeConnection node,
+        Checksum sum,
+        string path,
+        ProgressLine progress,
+        Action moved,
+        CancellationToken cancellationToken
+    )
     {
-        using var call = new FileDesk.FileDeskClient(node.Invoker).Get(new FileRequest { Checksum = sum.ToString() }, cancellationToken: cancellationToken);
+        using var call = new FileDesk.FileDeskClient(node.Invoker).Get(
+            new FileRequest { Checksum = sum.ToString() },
+            cancellationToken: cancellationToken
+        );
         while (await call.ResponseStream.MoveNext(cancellationToken))
         {
             moved();
-            if (call.ResponseStream.Current is { HasSizeBytes: true, SizeBytes: >= 0 and <= PasticheLimits.MaxFileBytes and var sizeBytes })
+            if (
+                call.ResponseStream.Current is
+                { HasSizeBytes: true, SizeBytes: >= 0 and <= PasticheLimits.MaxFileBytes and var sizeBytes }
+            )
             {
-                await VerifiedFile.WriteAsync(path, sum, sizeBytes, ContentOf(call.ResponseStream.ReadAllAsync(cancellationToken), sizeBytes, progress, moved), cancellationToken);
+                await VerifiedFile.WriteAsync(
+                    path,
+                    sum,
+                    sizeBytes,
+                    ContentOf(call.ResponseStream.ReadAllAsync(cancellationToken), sizeBytes, progress, moved),
+                    cancellationToken
+                );
                 return sizeBytes;
             }
-            progress.Show("Fetching to the node", call.ResponseStream.Current.FetchedBytes, call.ResponseStream.Current.ExpectedBytes);
+            progress.Show(
+                "Fetching to the node",
+                call.ResponseStream.Current.FetchedBytes,
+                call.ResponseStream.Current.ExpectedBytes
+            );
         }
         throw new InvalidDataException();
     }
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(IAsyncEnumerable<FileChunk> chunks, long sizeBytes, ProgressLine progress, Action moved)
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(
+        IAsyncEnumerable<FileChunk> chunks,
+        long sizeBytes,
+        ProgressLine progress,
+        Action moved
+    )
     {
         var doneBytes = 0L;
         await foreach (var chunk in chunks)

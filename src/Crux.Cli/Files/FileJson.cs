@@ -7,5 +7,11 @@ namespace Crux.Cli.Files;
 internal sealed record FileJson(string Checksum, long SizeBytes, int Copies, IReadOnlyList<string> Holders, bool Pinned)
 {
     public static FileJson Of(FileLocation file) =>
-        new(file.Checksum, file.SizeBytes, file.Holders.Count + file.MoreHolders, [.. FilesCommand.Sorted(file).Select(holder => holder.Name)], ((FileMarks)file.Marks).HasFlag(FileMarks.Pinned));
+        new(
+            file.Checksum,
+            file.SizeBytes,
+            file.Holders.Count + file.MoreHolders,
+            [.. FilesCommand.Sorted(file).Select(holder => holder.Name)],
+            ((FileMarks)file.Marks).HasFlag(FileMarks.Pinned)
+        );
 }

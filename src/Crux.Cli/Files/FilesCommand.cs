@@ -9,28 +9,37 @@ namespace Crux.Cli.Files;
 /// <summary><c>crux files</c>: the flock's files, named by checksum.</summary>
 internal static class FilesCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("files", "Stores and fetches files by checksum.")
-    {
-        CreatePut(terminal, options),
-        CreateGet(terminal, options),
-        CreateList(terminal, options),
-        CreateWhere(terminal, options),
-        FetchCommand.Create(terminal, options),
-        FileTaskCommand.Preload.Create(terminal, options),
-        FileTaskCommand.Pin.Create(terminal, options),
-        FileTaskCommand.Unpin.Create(terminal, options),
-        FileTaskCommand.Verify.Create(terminal, options),
-        FileTaskCommand.Remove.Create(terminal, options),
-    };
+    public static Command Create(Terminal terminal, GlobalOptions options) =>
+        new TaughtCommand("files", "Stores and fetches files by checksum.")
+        {
+            CreatePut(terminal, options),
+            CreateGet(terminal, options),
+            CreateList(terminal, options),
+            CreateWhere(terminal, options),
+            FetchCommand.Create(terminal, options),
+            FileTaskCommand.Preload.Create(terminal, options),
+            FileTaskCommand.Pin.Create(terminal, options),
+            FileTaskCommand.Unpin.Create(terminal, options),
+            FileTaskCommand.Verify.Create(terminal, options),
+            FileTaskCommand.Remove.Create(terminal, options),
+        };
 
-    public static Argument<Checksum?> SumArgument() => new("SUM") { Description = "The file's checksum, sha256:...", CustomParser = ParseSum };
+    public static Argument<Checksum?> SumArgument() =>
+        new("SUM") { Description = "The file's checksum, sha256:...", CustomParser = ParseSum };
 
-    public static Option<Checksum?> SumOption(string description) => new("--sha256") { Description = description, HelpName = "SUM", CustomParser = ParseSum };
+    public static Option<Checksum?> SumOption(string description) =>
+        new("--sha256")
+        {
+            Description = description,
+            HelpName = "SUM",
+            CustomParser = ParseSum,
+        };
 
     /// <summary>The names of a file's holders, for a table.</summary>
-    public static Cell HeldBy(FileLocation? file) => file is null
-        ? new Cell("nobody", Tone.Bad)
-        : Brief([.. Sorted(file).Select(holder => holder.Name)], file.MoreHolders);
+    public static Cell HeldBy(FileLocation? file) =>
+        file is null
+            ? new Cell("nobody", Tone.Bad)
+            : Brief([.. Sorted(file).Select(holder => holder.Name)], file.MoreHolders);
 
     /// <summary>The first few names, and how many more there are.</summary>
     public static string Brief(IReadOnlyList<string> names, int unnamed = 0)
@@ -40,14 +49,17 @@ internal static class FilesCommand
         return string.Join(", ", names.Take(Shown)) + (more > 0 ? $" and {more} more" : "");
     }
 
-    public static IEnumerable<Holder> Sorted(FileLocation file) => file.Holders.OrderBy(holder => holder.Name, NaturalOrder.Instance);
+    public static IEnumerable<Holder> Sorted(FileLocation file) =>
+        file.Holders.OrderBy(holder => holder.Name, NaturalOrder.Instance);
 
     public static void WarnAbout(CommandRun run, FileListing listing)
     {
         if (listing.Partial)
             run.Warn("The leader did not answer, so files and holders may be missing. See 'crux leader'.");
         if (listing.Truncated)
-            run.Warn($"Only the first {PasticheLimits.MaxListedFiles:N0} files are listed. Ask for others with 'crux files where SUM'.");
+            run.Warn(
+                $"Only the first {PasticheLimits.MaxListedFiles:N0} files are listed. Ask for others with 'crux files where SUM'."
+            );
     }
 
     private static TaughtCommand CreatePut(Terminal terminal, GlobalOptions options)
@@ -56,14 +68,21 @@ internal static class FilesCommand
         var command = new TaughtCommand("put", "Stores a file on three nodes, and prints its checksum.")
         {
             Arguments = { path },
-            Examples = [("crux files put model.bin", "prints sha256:..."), ("sum=$(crux files put model.bin)", "in a script")],
+            Examples =
+            [
+                ("crux files put model.bin", "prints sha256:..."),
+                ("sum=$(crux files put model.bin)", "in a script"),
+            ],
         };
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             using var progress = new ProgressLine(terminal);
             using var upload = await Upload.OfFileAsync(run.Parsed.GetValue(path)!, progress, token);
             var holders = await upload.SendAsync(run, node, FileMarks.Standalone, progress, token);
-            run.Answer(() => new PutJson(upload.Checksum.ToString(), upload.SizeBytes, holders), screen => screen.Out.WriteLine(upload.Checksum));
+            run.Answer(
+                () => new PutJson(upload.Checksum.ToString(), upload.SizeBytes, holders),
+                screen => screen.Out.WriteLine(upload.Checksum)
+            );
             return ExitCode.Ok;
         });
     }
@@ -81,21 +100,38 @@ internal static class FilesCommand
         {
             var (wanted, path) = (run.Parsed.GetValue(sum)!, run.Parsed.GetValue(target)!);
             var sizeBytes = await Download.SaveAsync(run, node, wanted, path, token);
-            run.Answer(() => new GetJson(wanted.ToString(), sizeBytes, path), screen => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)sizeBytes)} to {path}."));
+            run.Answer(
+                () => new GetJson(wanted.ToString(), sizeBytes, path),
+                screen => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)sizeBytes)} to {path}.")
+            );
             return ExitCode.Ok;
         });
     }
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("ls", "Lists the flock's files and their holders.", Traits.InHorde | Traits.OnlyReads)
+        var command = new TaughtCommand(
+            "ls",
+            "Lists the flock's files and their holders.",
+            Traits.InHorde | Traits.OnlyReads
+        )
         {
-            Examples = [("crux files ls", "by checksum"), ("crux files ls --json | jq '.files[] | select(.copies < 3)'", "files with few copies")],
+            Examples =
+            [
+                ("crux files ls", "by checksum"),
+                ("crux files ls --json | jq '.files[] | select(.copies < 3)'", "files with few copies"),
+            ],
         };
         return command.Asking(terminal, options, async (run, node, token) =>
         {
-            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new ListFilesRequest(), node.Within(token));
-            run.Answer(() => new FileListJson([.. listing.Files.Select(FileJson.Of)]), screen => WriteFiles(listing, screen));
+            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(
+                new ListFilesRequest(),
+                node.Within(token)
+            );
+            run.Answer(
+                () => new FileListJson([.. listing.Files.Select(FileJson.Of)]),
+                screen => WriteFiles(listing, screen)
+            );
             WarnAbout(run, listing);
             return ExitCode.Ok;
         });
@@ -104,13 +140,18 @@ internal static class FilesCommand
     private static TaughtCommand CreateWhere(Terminal terminal, GlobalOptions options)
     {
         var sum = SumArgument();
-        var command = new TaughtCommand("where", "Lists the nodes that hold a file.",
-            Traits.OnlyReads)
-        { Arguments = { sum }, Examples = [("crux files where $sum", "ends with 1 if no node has it")] };
+        var command = new TaughtCommand("where", "Lists the nodes that hold a file.", Traits.OnlyReads)
+        {
+            Arguments = { sum },
+            Examples = [("crux files where $sum", "ends with 1 if no node has it")],
+        };
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             var wanted = run.Parsed.GetValue(sum)!;
-            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new ListFilesRequest { Checksums = { wanted.ToString() } }, node.Within(token));
+            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(
+                new ListFilesRequest { Checksums = { wanted.ToString() } },
+                node.Within(token)
+            );
             var file = listing.Files.FirstOrDefault() ?? new FileLocation { Checksum = wanted.ToString() };
             run.Answer(() => FileJson.Of(file), screen => WriteHolders(file, screen));
             WarnAbout(run, listing);
@@ -134,7 +175,12 @@ internal static class FilesCommand
         }
         var table = new TextTable("CHECKSUM", "SIZE", "HELD BY", "");
         foreach (var file in listing.Files)
-            table.Add(file.Checksum, Words.Bytes((ulong)file.SizeBytes), HeldBy(file), FileJson.Of(file).Pinned ? "pinned" : "");
+            table.Add(
+                file.Checksum,
+                Words.Bytes((ulong)file.SizeBytes),
+                HeldBy(file),
+                FileJson.Of(file).Pinned ? "pinned" : ""
+            );
         // A checksum that is cut or wrapped can't be copied.
         table.Write(terminal with { Width = null });
     }

@@ -13,20 +13,38 @@ internal static class NodeChoice
     private static readonly TimeSpan NamingPause = TimeSpan.FromSeconds(5);
 
     public static Option<string?> Option(string description) =>
-        UnsetVariable.Refuse(new Option<string?>("--on") { Description = $"{description}: names with commas, or a khan set such as all or 'label(gpu)'", HelpName = "SET" });
+        UnsetVariable.Refuse(
+            new Option<string?>("--on")
+            {
+                Description = $"{description}: names with commas, or a khan set such as all or 'label(gpu)'",
+                HelpName = "SET",
+            }
+        );
 
-    public static async Task<List<Holder>> FindAsync(CommandRun run, NodeConnection node, string set, CancellationToken cancellationToken)
+    public static async Task<List<Holder>> FindAsync(
+        CommandRun run,
+        NodeConnection node,
+        string set,
+        CancellationToken cancellationToken
+    )
     {
         var members = await ListMembersAsync(run, node, withAttributes: false, cancellationToken);
         var names = set.Split(',', StringSplitOptions.TrimEntries).ToHashSet();
         await NodeNames.DemandUnambiguousAsync(node, [.. names.Where(name => name != "all")], cancellationToken);
         bool IsNamed(MemberInfo member) => names.Contains(member.Name) || names.Contains(IdOf(member).ToString());
-        var chosen = names.SetEquals(["all"]) ? members
-            : names.IsSubsetOf(members.SelectMany(member => new[] { member.Name, IdOf(member).ToString() })) ? members.FindAll(IsNamed)
+        var chosen =
+            names.SetEquals(["all"]) ? members
+            : names.IsSubsetOf(members.SelectMany(member => new[] { member.Name, IdOf(member).ToString() }))
+                ? members.FindAll(IsNamed)
             : Evaluate(set, await ListMembersAsync(run, node, withAttributes: true, cancellationToken));
         return chosen.Count == 0
             ? throw new Failure(ExitCode.No, $"No node is in the set '{set}'. See 'crux members --attributes'.")
-            : chosen.ConvertAll(member => new Holder { NodeId = IdOf(member).ToString(), Name = member.Name, Address = member.Address });
+            : chosen.ConvertAll(member => new Holder
+            {
+                NodeId = IdOf(member).ToString(),
+                Name = member.Name,
+                Address = member.Address,
+            });
     }
 
     private static NodeId IdOf(MemberInfo member) => NodeId.Read(member.NodeId.Span);
@@ -35,28 +53,61 @@ internal static class NodeChoice
     private static List<MemberInfo> Evaluate(string set, List<MemberInfo> members)
     {
         if (set.Replace(" ", "", StringComparison.Ordinal).Contains("nodes(", StringComparison.OrdinalIgnoreCase))
-            throw new Failure(ExitCode.Usage, "--on does not take nodes(SERVICE). Choose nodes by their names or attributes.");
+            throw new Failure(
+                ExitCode.Usage,
+                "--on does not take nodes(SERVICE). Choose nodes by their names or attributes."
+            );
         var list = KhanList.Read($"run files on {set.ReplaceLineEndings(" ")}\n");
         if (list.Errors is [var error, ..])
-            throw new Failure(ExitCode.Usage, $"'{set}' is neither names from 'crux members' nor a set such as 'rack == \"a\"'. {error.Message}");
-        static long MemoryOf(MemberInfo member) => long.TryParse(member.Attributes.GetValueOrDefault("memory-mib"), CultureInfo.InvariantCulture, out var mib) ? mib << 20 : 0;
-        var nodes = members.ConvertAll(member => new PlanNode(IdOf(member), member.Name, member.Rack, int.MaxValue, MemoryOf(member), member.Attributes));
-        var planned = Planner.Plan(new PlanInput(list.Services, nodes, [])).SelectMany(plan => plan.Slots).Select(slot => slot.Node).ToHashSet();
+            throw new Failure(
+                ExitCode.Usage,
+                $"'{set}' is neither names from 'crux members' nor a set such as 'rack == \"a\"'. {error.Message}"
+            );
+        static long MemoryOf(MemberInfo member) =>
+            long.TryParse(member.Attributes.GetValueOrDefault("memory-mib"), CultureInfo.InvariantCulture, out var mib)
+                ? mib << 20
+                : 0;
+        var nodes = members.ConvertAll(member => new PlanNode(
+            IdOf(member),
+            member.Name,
+            member.Rack,
+            int.MaxValue,
+            MemoryOf(member),
+            member.Attributes
+        ));
+        var planned = Planner
+            .Plan(new PlanInput(list.Services, nodes, []))
+            .SelectMany(plan => plan.Slots)
+            .Select(slot => slot.Node)
+            .ToHashSet();
         return members.FindAll(member => planned.Contains(IdOf(member)));
     }
 
     // In a large flock a node learns the names of all members only when it is asked for them.
-    private static async Task<List<MemberInfo>> ListMembersAsync(CommandRun run, NodeConnection node, bool withAttributes, CancellationToken cancellationToken)
+    private static async Task<List<MemberInfo>> ListMembersAsync(
+        CommandRun run,
+        NodeConnection node,
+        bool withAttributes,
+        CancellationToken cancellationToken
+    )
     {
         using var progress = new ProgressLine(run.Terminal);
-        for (var before = long.MaxValue; ;)
+        for (var before = long.MaxValue; ; )
         {
-            var reply = await node.Operator.ListMembersAsync(new ListMembersRequest { Attributes = withAttributes }, MusterLookup.Within(node, cancellationToken));
+            var reply = await node.Operator.ListMembersAsync(
+                new ListMembersRequest { Attributes = withAttributes },
+                MusterLookup.Within(node, cancellationToken)
+            );
             var missing = (long)reply.Unnamed - reply.UnnamedUnreachable;
             if (missing <= 0 || missing >= before)
             {
-                var unknown = reply.Unnamed + reply.Members.Count(member => withAttributes && member.Attributes.Count == 0);
-                run.Warn(unknown > 0 ? $"This node lacks the names or attributes of {unknown} members, so they may be left out. Try again, or ask the leader." : "");
+                var unknown =
+                    reply.Unnamed + reply.Members.Count(member => withAttributes && member.Attributes.Count == 0);
+                run.Warn(
+                    unknown > 0
+                        ? $"This node lacks the names or attributes of {unknown} members, so they may be left out. Try again, or ask the leader."
+                        : ""
+                );
                 return [.. reply.Members];
             }
             progress.Show($"The node is learning the names of {before = missing} more members");

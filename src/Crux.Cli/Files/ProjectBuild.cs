@@ -9,9 +9,16 @@ internal sealed class ProjectBuild : IDisposable
     public string Folder { get; } = Directory.CreateTempSubdirectory("crux-build-").FullName;
 
     /// <summary>Builds a project file, or a directory that holds exactly one; null for any other path.</summary>
-    public static async Task<ProjectBuild?> TryRunAsync(string path, Terminal terminal, CancellationToken cancellationToken)
+    public static async Task<ProjectBuild?> TryRunAsync(
+        string path,
+        Terminal terminal,
+        CancellationToken cancellationToken
+    )
     {
-        if ((Directory.Exists(path) ? Directory.GetFiles(path, "*.csproj") : [path]) is not [var project] || Path.GetExtension(project) != ".csproj")
+        if (
+            (Directory.Exists(path) ? Directory.GetFiles(path, "*.csproj") : [path]) is not [var project]
+            || Path.GetExtension(project) != ".csproj"
+        )
             return null;
         var build = new ProjectBuild();
         try
@@ -32,7 +39,17 @@ internal sealed class ProjectBuild : IDisposable
     private async Task RunAsync(string project, Terminal terminal, CancellationToken cancellationToken)
     {
         // A build server would keep the pipe open.
-        string[] arguments = ["publish", Path.GetFullPath(project), "-o", Folder, "-v", "quiet", "--nologo", "--disable-build-servers"];
+        string[] arguments =
+        [
+            "publish",
+            Path.GetFullPath(project),
+            "-o",
+            Folder,
+            "-v",
+            "quiet",
+            "--nologo",
+            "--disable-build-servers",
+        ];
         ChildResult dotnet;
         try
         {
@@ -40,11 +57,16 @@ internal sealed class ProjectBuild : IDisposable
         }
         catch (Win32Exception)
         {
-            throw new Failure(ExitCode.Refused, "Building a project needs the .NET SDK on PATH. Install it, or name the output of 'dotnet publish'.");
+            throw new Failure(
+                ExitCode.Refused,
+                "Building a project needs the .NET SDK on PATH. Install it, or name the output of 'dotnet publish'."
+            );
         }
         terminal.Error.Write(dotnet.Output + dotnet.Errors);
         if (dotnet.ExitCode != 0)
-            throw new Failure(ExitCode.No,
-                $"{project} does not build; the errors are above. Nothing was published. Correct them, and publish again.");
+            throw new Failure(
+                ExitCode.No,
+                $"{project} does not build; the errors are above. Nothing was published. Correct them, and publish again."
+            );
     }
 }

@@ -6,4 +6,9 @@ namespace Crux.Cli.Files;
 /// <param name="Created">False if the same program was published under this name before.</param>
 /// <param name="Holders">The names of the nodes that have the archive on disk.</param>
 /// <param name="Removed">The older instances that the retention rule removed.</param>
-internal sealed record Publication(MusterRecord Record, bool Created, IReadOnlyList<string> Holders, IReadOnlyList<string> Removed);
+internal sealed record Publication(
+    MusterRecord Record,
+    bool Created,
+    IReadOnlyList<string> Holders,
+    IReadOnlyList<string> Removed
+);

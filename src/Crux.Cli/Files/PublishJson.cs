@@ -3,5 +3,15 @@ namespace Crux.Cli.Files;
 /// <summary>The answer of <c>crux publish</c>.</summary>
 [AnswerOf("publish")]
 internal sealed record PublishJson(
-    string Horde, string Api, string Instance, string Checksum, long SizeBytes, string Exec, string Function, bool SelfRegistering, bool Created, IReadOnlyList<string> Holders,
-    IReadOnlyList<string> Removed);
+    string Horde,
+    string Api,
+    string Instance,
+    string Checksum,
+    long SizeBytes,
+    string Exec,
+    string Function,
+    bool SelfRegistering,
+    bool Created,
+    IReadOnlyList<string> Holders,
+    IReadOnlyList<string> Removed
+);

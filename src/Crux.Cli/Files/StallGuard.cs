@@ -9,7 +9,11 @@ internal static class StallGuard
 {
     /// <summary>Runs <paramref name="transfer"/>, which calls its first argument after each step.</summary>
     /// <exception cref="Failure">Nothing moved for a minute, or for <c>--timeout</c> if that is longer.</exception>
-    public static async Task<T> RunAsync<T>(CommandRun run, Func<Action, CancellationToken, Task<T>> transfer, CancellationToken cancellationToken)
+    public static async Task<T> RunAsync<T>(
+        CommandRun run,
+        Func<Action, CancellationToken, Task<T>> transfer,
+        CancellationToken cancellationToken
+    )
     {
         var limit = TimeSpan.FromTicks(Math.Max(run.Timeout.Ticks, 2 * PasticheLimits.StallLimit.Ticks));
         using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -18,9 +22,16 @@ internal static class StallGuard
         {
             return await transfer(() => stall.CancelAfter(limit), stall.Token);
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException && stall.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException
+                && stall.IsCancellationRequested
+                && !cancellationToken.IsCancellationRequested
+            )
         {
-            throw new Failure(ExitCode.Timeout, $"The transfer made no progress for {SpanText.Brief(limit)}. Try again, or allow more with --timeout.");
+            throw new Failure(
+                ExitCode.Timeout,
+                $"The transfer made no progress for {SpanText.Brief(limit)}. Try again, or allow more with --timeout."
+            );
         }
     }
 }

@@ -16,13 +16,19 @@ internal sealed class TransferMeter(long startBytes, TimeSpan startedAt)
     {
         while (_samples.Count > 1 && now - _samples.Peek().At > Window)
             _samples.Dequeue();
-        var rate = now > _samples.Peek().At ? (doneBytes - _samples.Peek().Bytes) / (now - _samples.Peek().At).TotalSeconds : 0;
+        var rate =
+            now > _samples.Peek().At
+                ? (doneBytes - _samples.Peek().Bytes) / (now - _samples.Peek().At).TotalSeconds
+                : 0;
         _samples.Enqueue((doneBytes, now));
         var speed = rate >= 1 ? $", {Words.Bytes((ulong)rate)}/s" : "";
         if (totalBytes <= 0)
             return Words.Bytes((ulong)doneBytes) + speed;
         var share = Math.Clamp((double)doneBytes / totalBytes, 0, 1);
-        var left = rate >= 1 && share < 1 ? $", {SpanText.Brief(TimeSpan.FromSeconds(Math.Min(Math.Ceiling((totalBytes - doneBytes) / rate), int.MaxValue)))} left" : "";
+        var left =
+            rate >= 1 && share < 1
+                ? $", {SpanText.Brief(TimeSpan.FromSeconds(Math.Min(Math.Ceiling((totalBytes - doneBytes) / rate), int.MaxValue)))} left"
+                : "";
         return $"[{new string('#', (int)(share * BarWidth)).PadRight(BarWidth, '-')}] {(int)(100 * share)}% of {Words.Bytes((ulong)totalBytes)}{speed}{left}";
     }
 }

@@ -12,17 +12,25 @@ internal sealed class Upload : IDisposable
 {
     private readonly FileStream _content;
 
-    private Upload(FileStream content, Checksum sum) => (_content, Checksum, SizeBytes) = (content, sum, content.Position);
+    private Upload(FileStream content, Checksum sum) =>
+        (_content, Checksum, SizeBytes) = (content, sum, content.Position);
 
     public Checksum Checksum { get; }
 
     public long SizeBytes { get; }
 
     /// <summary>A file as it is. A pipe is copied to a temporary file first, because the checksum is sent before the content.</summary>
-    public static async Task<Upload> OfFileAsync(string path, ProgressLine progress, CancellationToken cancellationToken)
+    public static async Task<Upload> OfFileAsync(
+        string path,
+        ProgressLine progress,
+        CancellationToken cancellationToken
+    )
     {
         if (Directory.Exists(path))
-            throw new Failure(ExitCode.Usage, $"{path} is a directory. Name a file, or use 'crux publish' for a program.");
+            throw new Failure(
+                ExitCode.Usage,
+                $"{path} is a directory. Name a file, or use 'crux publish' for a program."
+            );
         FileStream file;
         try
         {
@@ -30,17 +38,29 @@ internal sealed class Upload : IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new Failure(ExitCode.Refused,
-                Path.Exists(path) ? $"{path} can't be read: {problem.Message}" : $"There is no file at {path}. Check the path.");
+            throw new Failure(
+                ExitCode.Refused,
+                Path.Exists(path)
+                    ? $"{path} can't be read: {problem.Message}"
+                    : $"There is no file at {path}. Check the path."
+            );
         }
         if (file.CanSeek)
             return Hash(file, progress, cancellationToken);
         await using (file)
-            return await OfOutputAsync(spool => file.CopyToAsync(spool, cancellationToken), progress, cancellationToken);
+            return await OfOutputAsync(
+                spool => file.CopyToAsync(spool, cancellationToken),
+                progress,
+                cancellationToken
+            );
     }
 
     /// <summary>What <paramref name="write"/> writes, kept in a temporary file.</summary>
-    public static async Task<Upload> OfOutputAsync(Func<Stream, Task> write, ProgressLine progress, CancellationToken cancellationToken)
+    public static async Task<Upload> OfOutputAsync(
+        Func<Stream, Task> write,
+        ProgressLine progress,
+        CancellationToken cancellationToken
+    )
     {
         var path = Path.GetTempFileName();
         var spool = new FileStream(path, FileMode.Open, FileAccess.ReadWrite);
@@ -61,19 +81,45 @@ internal sealed class Upload : IDisposable
 
     /// <summary>Sends the bytes unless the node has them, and returns when enough nodes have them on disk.</summary>
     /// <returns>The names of those nodes.</returns>
-    public Task<IReadOnlyList<string>> SendAsync(CommandRun run, NodeConnection node, FileMarks marks, ProgressLine progress, CancellationToken cancellationToken) =>
-        StallGuard.RunAsync<IReadOnlyList<string>>(run, async (moved, token) =>
-        {
-            using var call = new FileDesk.FileDeskClient(node.Invoker).Put(cancellationToken: token);
-            await TryWriteAsync(call, new PutRequest { Header = new HeldFile { Checksum = Checksum.ToString(), SizeBytes = SizeBytes, Marks = (uint)marks } });
-            if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)
-                await SendContentAsync(call, progress, moved);
-            await call.RequestStream.CompleteAsync();
-            return (await FollowAsync(run, call.ResponseStream.ReadAllAsync(token), progress, moved)).Holders;
-        }, cancellationToken);
+    public Task<IReadOnlyList<string>> SendAsync(
+        CommandRun run,
+        NodeConnection node,
+        FileMarks marks,
+        ProgressLine progress,
+        CancellationToken cancellationToken
+    ) =>
+        StallGuard.RunAsync<IReadOnlyList<string>>(
+            run,
+            async (moved, token) =>
+            {
+                using var call = new FileDesk.FileDeskClient(node.Invoker).Put(cancellationToken: token);
+                await TryWriteAsync(
+                    call,
+                    new PutRequest
+                    {
+                        Header = new HeldFile
+                        {
+                            Checksum = Checksum.ToString(),
+                            SizeBytes = SizeBytes,
+                            Marks = (uint)marks,
+                        },
+                    }
+                );
+                if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)
+                    await SendContentAsync(call, progress, moved);
+                await call.RequestStream.CompleteAsync();
+                return (await FollowAsync(run, call.ResponseStream.ReadAllAsync(token), progress, moved)).Holders;
+            },
+            cancellationToken
+        );
 
     /// <summary>Shows the node's progress until enough nodes have the file.</summary>
-    public static async Task<(long SizeBytes, IReadOnlyList<string> Holders)> FollowAsync(CommandRun run, IAsyncEnumerable<PutReply> replies, ProgressLine progress, Action moved)
+    public static async Task<(long SizeBytes, IReadOnlyList<string> Holders)> FollowAsync(
+        CommandRun run,
+        IAsyncEnumerable<PutReply> replies,
+        ProgressLine progress,
+        Action moved
+    )
     {
         var last = new PutReply();
         await foreach (var reply in replies)
@@ -113,7 +159,10 @@ internal sealed class Upload : IDisposable
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 if (Math.Max(totalBytes, content.Position) > PasticheLimits.MaxFileBytes)
-                    throw new Failure(ExitCode.Refused, $"The file is larger than {PasticheLimits.MaxFileBytes >> 30} GiB, which is the limit. Split it.");
+                    throw new Failure(
+                        ExitCode.Refused,
+                        $"The file is larger than {PasticheLimits.MaxFileBytes >> 30} GiB, which is the limit. Split it."
+                    );
                 hash.AppendData(buffer, 0, read);
                 progress.Show("Reading", content.Position, totalBytes);
             }
@@ -140,11 +189,21 @@ internal sealed class Upload : IDisposable
         }
     }
 
-    private async Task SendContentAsync(AsyncDuplexStreamingCall<PutRequest, PutReply> call, ProgressLine progress, Action moved)
+    private async Task SendContentAsync(
+        AsyncDuplexStreamingCall<PutRequest, PutReply> call,
+        ProgressLine progress,
+        Action moved
+    )
     {
         var buffer = new byte[PasticheLimits.ChunkBytes];
         _content.Position = 0;
-        while (_content.Read(buffer) is > 0 and var read && await TryWriteAsync(call, new PutRequest { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }))
+        while (
+            _content.Read(buffer) is > 0 and var read
+            && await TryWriteAsync(
+                call,
+                new PutRequest { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }
+            )
+        )
         {
             moved();
             progress.Show("Uploading", _content.Position, SizeBytes);

@@ -17,9 +17,22 @@ internal sealed class UrlOptions
     public Option<Checksum?> Sum { get; } = FilesCommand.SumOption("The checksum that the URL's content must have");
 
     public Option<string?> Endpoint { get; } =
-        UnsetVariable.Refuse(new Option<string?>("--endpoint") { Description = "The server of an s3:// URL; also AWS_ENDPOINT_URL. Default: Amazon's", HelpName = "URL" });
+        UnsetVariable.Refuse(
+            new Option<string?>("--endpoint")
+            {
+                Description = "The server of an s3:// URL; also AWS_ENDPOINT_URL. Default: Amazon's",
+                HelpName = "URL",
+            }
+        );
 
-    public Option<string?> Ca { get; } = UnsetVariable.Refuse(new Option<string?>("--ca") { Description = "The root certificates to trust for the URL, in PEM", HelpName = "FILE" });
+    public Option<string?> Ca { get; } =
+        UnsetVariable.Refuse(
+            new Option<string?>("--ca")
+            {
+                Description = "The root certificates to trust for the URL, in PEM",
+                HelpName = "FILE",
+            }
+        );
 
     public static bool IsUrl(string text) => text.Contains("://", StringComparison.Ordinal);
 
@@ -30,9 +43,15 @@ internal sealed class UrlOptions
         var ca = run.Parsed.GetValue(Ca) ?? (isS3 ? run.Terminal.Variable("AWS_CA_BUNDLE") : null);
         return new FetchRequest
         {
-            Checksum = run.Parsed.GetValue(Sum)?.ToString() ?? throw new Failure(ExitCode.Usage, "A URL needs --sha256 with the checksum of its content."),
+            Checksum = run.Parsed.GetValue(Sum)?.ToString()
+                ?? throw new Failure(ExitCode.Usage, "A URL needs --sha256 with the checksum of its content."),
             Url = isS3 ? await PresignAsync(run, url) : url,
-            RootCertificates = string.IsNullOrEmpty(ca) ? "" : CertificatesOf(await TextInput.ReadAsync(run.Terminal, ca, MaxCertificateBytes, cancellationToken), ca),
+            RootCertificates = string.IsNullOrEmpty(ca)
+                ? ""
+                : CertificatesOf(
+                    await TextInput.ReadAsync(run.Terminal, ca, MaxCertificateBytes, cancellationToken),
+                    ca
+                ),
         };
     }
 
@@ -40,12 +59,18 @@ internal sealed class UrlOptions
     private static string CertificatesOf(string pem, string path)
     {
         var certificates = new List<string>();
-        for (var rest = pem.AsSpan(); System.Security.Cryptography.PemEncoding.TryFind(rest, out var fields); rest = rest[fields.Location.End..])
+        for (
+            var rest = pem.AsSpan();
+            System.Security.Cryptography.PemEncoding.TryFind(rest, out var fields);
+            rest = rest[fields.Location.End..]
+        )
         {
             if (rest[fields.Label] is "CERTIFICATE")
                 certificates.Add(rest[fields.Location].ToString());
         }
-        return certificates.Count > 0 ? string.Join('\n', certificates) : throw new Failure(ExitCode.Usage, $"{path} holds no certificate in PEM.");
+        return certificates.Count > 0
+            ? string.Join('\n', certificates)
+            : throw new Failure(ExitCode.Usage, $"{path} holds no certificate in PEM.");
     }
 
     private async Task<string> PresignAsync(CommandRun run, string url)
@@ -55,12 +80,26 @@ internal sealed class UrlOptions
         try
         {
             using var client = S3Input.Connect(run.Terminal, run.Parsed.GetValue(Endpoint));
-            var protocol = client.Config.ServiceURL?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true ? Protocol.HTTP : Protocol.HTTPS;
-            return await client.GetPreSignedURLAsync(new() { BucketName = bucket, Key = key, Protocol = protocol, Expires = DateTime.UtcNow + SignatureLifetime });
+            var protocol =
+                client.Config.ServiceURL?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true
+                    ? Protocol.HTTP
+                    : Protocol.HTTPS;
+            return await client.GetPreSignedURLAsync(
+                new()
+                {
+                    BucketName = bucket,
+                    Key = key,
+                    Protocol = protocol,
+                    Expires = DateTime.UtcNow + SignatureLifetime,
+                }
+            );
         }
         catch (Exception problem) when (problem is Amazon.Runtime.AmazonClientException or ArgumentException)
         {
-            throw new Failure(ExitCode.Usage, $"{url} can't be signed: {problem.Message.TrimEnd('.')}. Check the name, --endpoint and AWS_REGION.");
+            throw new Failure(
+                ExitCode.Usage,
+                $"{url} can't be signed: {problem.Message.TrimEnd('.')}. Check the name, --endpoint and AWS_REGION."
+            );
         }
     }
 }

@@ -20,8 +20,14 @@ internal static class HordeAudit
     {
         try
         {
-            using var call = new HordeDesk.HordeDeskClient(node.Invoker).ListAudit(new(), MusterLookup.Within(node, cancellationToken));
-            return await call.ResponseStream.ReadAllAsync(cancellationToken).Select(it => new HordeActionJson(Words.At(it.UnixMs), it.Horde, it.Node, it.Operator, it.What)).ToListAsync(cancellationToken);
+            using var call = new HordeDesk.HordeDeskClient(node.Invoker).ListAudit(
+                new(),
+                MusterLookup.Within(node, cancellationToken)
+            );
+            return await call
+                .ResponseStream.ReadAllAsync(cancellationToken)
+                .Select(it => new HordeActionJson(Words.At(it.UnixMs), it.Horde, it.Node, it.Operator, it.What))
+                .ToListAsync(cancellationToken);
         }
         catch (RpcException problem) when (problem.StatusCode == StatusCode.Unimplemented)
         {
@@ -40,7 +46,15 @@ internal static class HordeAudit
     private static TextTable TableOf(List<HordeActionJson> actions)
     {
         var table = new TextTable("TAKEN", "HORDE", "NODE", "OPERATOR", "WHAT");
-        actions.ForEach(it => table.Add(it.TakenAt, it.Horde.Length > 0 ? it.Horde : "-", it.Node, new Cell(it.Operator, Tone.Strong), it.What));
+        actions.ForEach(it =>
+            table.Add(
+                it.TakenAt,
+                it.Horde.Length > 0 ? it.Horde : "-",
+                it.Node,
+                new Cell(it.Operator, Tone.Strong),
+                it.What
+            )
+        );
         return table;
     }
 }

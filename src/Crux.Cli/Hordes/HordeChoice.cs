@@ -7,7 +7,10 @@ internal static class HordeChoice
     public static void DemandShortName(string command, string firstArgument)
     {
         if (HordeNames.HordeOf(firstArgument) is { Length: > 0 } horde)
-            throw new Failure(ExitCode.Usage, $"Give the horde as an option: crux {command} {HordeNames.LocalOf(firstArgument)} --horde {horde}");
+            throw new Failure(
+                ExitCode.Usage,
+                $"Give the horde as an option: crux {command} {HordeNames.LocalOf(firstArgument)} --horde {horde}"
+            );
     }
 
     /// <summary>Empty for none.</summary>
@@ -16,11 +19,19 @@ internal static class HordeChoice
     {
         if (!isInHorde)
         {
-            return option is null ? ""
-                : throw new Failure(ExitCode.Usage, $"'crux {command}' concerns the whole flock, so it takes no --horde.{(command.StartsWith("trust", StringComparison.Ordinal) ? " Write HORDE/NAME in a rule." : "")}");
+            return option is null
+                ? ""
+                : throw new Failure(
+                    ExitCode.Usage,
+                    $"'crux {command}' concerns the whole flock, so it takes no --horde.{(command.StartsWith("trust", StringComparison.Ordinal) ? " Write HORDE/NAME in a rule." : "")}"
+                );
         }
         // The flock's own name is valid too, and follows the wider rule.
-        return (option ?? variable ?? "") is var horde && (horde.Length == 0 || NameRules.Holds(horde)) ? horde
-            : throw new Failure(ExitCode.Usage, $"The name of a horde needs {HordeNames.InWords}. Check --horde and {HordeNames.Variable}.");
+        return (option ?? variable ?? "") is var horde && (horde.Length == 0 || NameRules.Holds(horde))
+            ? horde
+            : throw new Failure(
+                ExitCode.Usage,
+                $"The name of a horde needs {HordeNames.InWords}. Check --horde and {HordeNames.Variable}."
+            );
     }
 }

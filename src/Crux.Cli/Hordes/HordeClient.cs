@@ -10,7 +10,13 @@ using Grpc.Core;
 namespace Crux.Cli.Hordes;
 
 /// <summary>Reads the hordes from a node, and signs changes.</summary>
-internal sealed class HordeClient(CommandRun run, NodeConnection node, string? keyPath, HordeListing listing, CancellationToken cancellationToken)
+internal sealed class HordeClient(
+    CommandRun run,
+    NodeConnection node,
+    string? keyPath,
+    HordeListing listing,
+    CancellationToken cancellationToken
+)
 {
     public CommandRun Run => run;
 
@@ -25,36 +31,64 @@ internal sealed class HordeClient(CommandRun run, NodeConnection node, string? k
     public CallOptions Options => MusterLookup.Within(node, cancellationToken);
 
     /// <exception cref="Failure">The command names none.</exception>
-    public string Horde => node.Horde.Length > 0 ? node.Horde : throw new Failure(ExitCode.Usage, $"Name a horde with --horde or {HordeNames.Variable}. 'crux horde list' shows them.");
+    public string Horde =>
+        node.Horde.Length > 0
+            ? node.Horde
+            : throw new Failure(
+                ExitCode.Usage,
+                $"Name a horde with --horde or {HordeNames.Variable}. 'crux horde list' shows them."
+            );
 
     /// <param name="hordeOf">For a command whose arguments can name the horde.</param>
-    public static Command Attach(Command command, Terminal terminal, GlobalOptions options, Func<HordeClient, Task> action, Func<ParseResult, string?>? hordeOf = null)
+    public static Command Attach(
+        Command command,
+        Terminal terminal,
+        GlobalOptions options,
+        Func<HordeClient, Task> action,
+        Func<ParseResult, string?>? hordeOf = null
+    )
     {
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed) { NamedHorde = hordeOf?.Invoke(parsed) };
-            return run.AskAsync(
-                async (node, stop) =>
-                {
-                    await node.GetAuthorityAsync(stop);
-                    var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(new() { Full = true }, MusterLookup.Within(node, stop));
-                    await action(new(run, node, parsed.GetValue(options.OperatorKey), listing, stop));
-                    return ExitCode.Ok;
-                },
-                token);
-        });
+        command.SetAction(
+            (parsed, token) =>
+            {
+                var run = new CommandRun(terminal, options, parsed) { NamedHorde = hordeOf?.Invoke(parsed) };
+                return run.AskAsync(
+                    async (node, stop) =>
+                    {
+                        await node.GetAuthorityAsync(stop);
+                        var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(
+                            new() { Full = true },
+                            MusterLookup.Within(node, stop)
+                        );
+                        await action(new(run, node, parsed.GetValue(options.OperatorKey), listing, stop));
+                        return ExitCode.Ok;
+                    },
+                    token
+                );
+            }
+        );
         return command;
     }
 
     /// <summary>The words of an option that can be repeated, or have commas.</summary>
-    public static string[] Split(string[]? values) => [.. (values ?? []).SelectMany(value => value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)).Distinct()];
+    public static string[] Split(string[]? values) =>
+        [
+            .. (values ?? [])
+                .SelectMany(value =>
+                    value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                )
+                .Distinct(),
+        ];
 
     /// <summary>A copy of a stored record to make the next one from. Without the check, a node could have its own changes signed.</summary>
     public async Task<HordeRecord> EditAsync(HordeDocument stored)
     {
         var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
         if (!SignerRoles.Judge(Book, scrutiny, keyPath!, node, "signed the present record").Accepts(stored))
-            new Doubt($"no present operator has signed this record, so review it: {HordeFormat.Describe(stored.Record)}.", Id128.Read(SHA256.HashData(stored.Entry.Value.Span))).Raise(node.Believed);
+            new Doubt(
+                $"no present operator has signed this record, so review it: {HordeFormat.Describe(stored.Record)}.",
+                Id128.Read(SHA256.HashData(stored.Entry.Value.Span))
+            ).Raise(node.Believed);
         return stored.Record.Clone();
     }
 
@@ -63,16 +97,28 @@ internal sealed class HordeClient(CommandRun run, NodeConnection node, string? k
         Check(record).BaseRevision = Book.Find(record)?.Entry.Revision ?? 0;
         using var key = OperatorOrders.Read(keyPath!);
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
-        var document = SignedDocument.Sign(key.Signer, HordeFormat.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
-        return await Calls.ChangeAsync(new() { Document = ByteString.CopyFrom(document), Invitation = invitation }, Options);
+        var document = SignedDocument.Sign(
+            key.Signer,
+            HordeFormat.Kind,
+            $"{flock.Bloc}/{flock.Flock}",
+            record.ToByteArray()
+        );
+        return await Calls.ChangeAsync(
+            new() { Document = ByteString.CopyFrom(document), Invitation = invitation },
+            Options
+        );
     }
 
     /// <param name="file">What the command has written.</param>
     public void Answer(string horde, string done, HordeOutcome outcome, string? file = null)
     {
-        run.Answer(() => new HordeChangeJson(horde, file), terminal => terminal.Out.WriteLine(new Text.Cell(done).Text));
+        run.Answer(
+            () => new HordeChangeJson(horde, file),
+            terminal => terminal.Out.WriteLine(new Text.Cell(done).Text)
+        );
         outcome.Warnings.ToList().ForEach(run.Warn);
     }
 
-    public static HordeRecord Check(HordeRecord record) => HordeFormat.FindProblem(record) is { } problem ? throw new Failure(ExitCode.Usage, problem) : record;
+    public static HordeRecord Check(HordeRecord record) =>
+        HordeFormat.FindProblem(record) is { } problem ? throw new Failure(ExitCode.Usage, problem) : record;
 }

@@ -4,12 +4,36 @@ using Crux.Intent.Hordes;
 namespace Crux.Cli.Hordes;
 
 /// <summary>A horde's settings.</summary>
-internal sealed record HordeJson(string Name, string Set, bool Exclusive, int NodeCount, long CpuMillis, long MemoryBytes, long Instances, IReadOnlyDictionary<string, string> Rules, IReadOnlyList<string> Publishers)
+internal sealed record HordeJson(
+    string Name,
+    string Set,
+    bool Exclusive,
+    int NodeCount,
+    long CpuMillis,
+    long MemoryBytes,
+    long Instances,
+    IReadOnlyDictionary<string, string> Rules,
+    IReadOnlyList<string> Publishers
+)
 {
     public static HordeJson Of(HordeState state, HordeBook book)
     {
-        var settings = book.Hordes.GetValueOrDefault(state.Name)?.Record.Settings ?? throw new Failure(ExitCode.Refused, $"The horde '{state.Name}' can't be read. Compare 'crux --version' with 'fulcrum --version'.");
+        var settings = book.Hordes.GetValueOrDefault(state.Name)?.Record.Settings
+            ?? throw new Failure(
+                ExitCode.Refused,
+                $"The horde '{state.Name}' can't be read. Compare 'crux --version' with 'fulcrum --version'."
+            );
         var rules = AdmissionRules.All.ToDictionary(rule => rule, rule => AdmissionRules.ModeOf(settings, rule));
-        return new(state.Name, settings.Nodes, settings.ExclusiveSinceUnixMs != 0, state.NodeCount, settings.CpuMillis, settings.MemoryBytes, settings.Instances, rules, [.. settings.Publishers.Values]);
+        return new(
+            state.Name,
+            settings.Nodes,
+            settings.ExclusiveSinceUnixMs != 0,
+            state.NodeCount,
+            settings.CpuMillis,
+            settings.MemoryBytes,
+            settings.Instances,
+            rules,
+            [.. settings.Publishers.Values]
+        );
     }
 }

@@ -23,11 +23,15 @@ internal static class InvitationFile
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new Failure(ExitCode.Refused, $"{path} can't be written: {problem.Message} Invite again with another --out.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} can't be written: {problem.Message} Invite again with another --out."
+            );
         }
     }
 
-    public static string Format(Invitation invitation) => $"{Prefix}{Convert.ToBase64String([.. SumOf(invitation.ToByteArray()), .. invitation.ToByteArray()])}\n";
+    public static string Format(Invitation invitation) =>
+        $"{Prefix}{Convert.ToBase64String([.. SumOf(invitation.ToByteArray()), .. invitation.ToByteArray()])}\n";
 
     /// <summary>Null if it is none, or is damaged.</summary>
     public static Invitation? Parse(string text)
@@ -35,8 +39,13 @@ internal static class InvitationFile
         try
         {
             text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
-            return text.StartsWith(Prefix, StringComparison.Ordinal) && Convert.FromBase64String(text[Prefix.Length..]) is { Length: > SumBytes } bytes && bytes.AsSpan().StartsWith(SumOf(bytes[SumBytes..]))
-                && Invitation.Parser.ParseFrom(bytes.AsSpan(SumBytes)) is { Inviter: not null } invitation ? invitation : null;
+            return
+                text.StartsWith(Prefix, StringComparison.Ordinal)
+                && Convert.FromBase64String(text[Prefix.Length..]) is { Length: > SumBytes } bytes
+                && bytes.AsSpan().StartsWith(SumOf(bytes[SumBytes..]))
+                && Invitation.Parser.ParseFrom(bytes.AsSpan(SumBytes)) is { Inviter: not null } invitation
+                ? invitation
+                : null;
         }
         catch (Exception problem) when (problem is FormatException or InvalidProtocolBufferException)
         {

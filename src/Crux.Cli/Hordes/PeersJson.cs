@@ -4,5 +4,13 @@ namespace Crux.Cli.Hordes;
 [AnswerOf("horde peer list")]
 internal sealed record PeersJson(IReadOnlyList<PeersJson.Peer> Peers)
 {
-    internal sealed record Peer(string Name, string State, string Flock, string Horde, IReadOnlyList<string> Exports, IReadOnlyList<string> Imports, IReadOnlyList<string> Failover);
+    internal sealed record Peer(
+        string Name,
+        string State,
+        string Flock,
+        string Horde,
+        IReadOnlyList<string> Exports,
+        IReadOnlyList<string> Imports,
+        IReadOnlyList<string> Failover
+    );
 }

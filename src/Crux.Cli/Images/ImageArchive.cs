@@ -19,16 +19,32 @@ internal static partial class ImageArchive
         try
         {
             // A pipe has no length, and could be read only once.
-            return new FileInfo(path) is { Exists: true, Length: > 0 } && Read(path).Select(entry => NameOf(entry.Name)).TakeWhile(name => ImageEntry.IsMatch(name)).Any(name => name.Length >= 64);
+            return new FileInfo(path) is { Exists: true, Length: > 0 }
+                && Read(path)
+                    .Select(entry => NameOf(entry.Name))
+                    .TakeWhile(name => ImageEntry.IsMatch(name))
+                    .Any(name => name.Length >= 64);
         }
-        catch (Exception problem) when (problem is InvalidDataException or IOException or UnauthorizedAccessException or FormatException or OverflowException or NotSupportedException)
+        catch (Exception problem)
+            when (problem
+                    is InvalidDataException
+                        or IOException
+                        or UnauthorizedAccessException
+                        or FormatException
+                        or OverflowException
+                        or NotSupportedException
+            )
         {
             return false;
         }
     }
 
     /// <summary>Copies the files into <paramref name="folder"/> under numbers, and returns the path of each by its name in the archive.</summary>
-    public static async Task<Dictionary<string, string>> ExtractAsync(string path, string folder, CancellationToken cancellationToken)
+    public static async Task<Dictionary<string, string>> ExtractAsync(
+        string path,
+        string folder,
+        CancellationToken cancellationToken
+    )
     {
         var (files, links, bytes) = (new Dictionary<string, string>(), new List<(string Name, string Target)>(), 0L);
         foreach (var (number, entry) in Read(path).Index())
@@ -37,7 +53,16 @@ internal static partial class ImageArchive
                 throw new InvalidDataException($"It holds more than {LayerContent.MaxImageBytes >> 30} GiB.");
             // Docker stores a repeated layer as a link.
             if (entry.EntryType is TarEntryType.SymbolicLink or TarEntryType.HardLink)
-                links.Add((NameOf(entry.Name), NameOf(entry.EntryType == TarEntryType.HardLink ? entry.LinkName : $"{entry.Name}/../{entry.LinkName}")));
+                links.Add(
+                    (
+                        NameOf(entry.Name),
+                        NameOf(
+                            entry.EntryType == TarEntryType.HardLink
+                                ? entry.LinkName
+                                : $"{entry.Name}/../{entry.LinkName}"
+                        )
+                    )
+                );
             await using var copy = File.Create(files[NameOf(entry.Name)] = Path.Join(folder, $"{number}"));
             await (entry.DataStream ?? Stream.Null).CopyToAsync(copy, cancellationToken);
         }

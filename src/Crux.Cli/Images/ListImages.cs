@@ -25,7 +25,10 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     public async Task LookUpAsync(IEnumerable<Service> services, CancellationToken cancellationToken)
     {
         const int MaxAtOnce = 8;
-        var tags = services.Select(KeyOf).Distinct().Where(key => key.Image[0] is not ('.' or '/') && !key.Image.Contains('@', StringComparison.Ordinal));
+        var tags = services
+            .Select(KeyOf)
+            .Distinct()
+            .Where(key => key.Image[0] is not ('.' or '/') && !key.Image.Contains('@', StringComparison.Ordinal));
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(tags, options, async (key, stop) =>
         {
@@ -42,11 +45,21 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         try
         {
             if (!_resolved.ContainsKey(key))
-                _resolved[key] = await FindKeptAsync(key, cancellationToken) ?? await FetchAsync(key.Image, key.Arch, cancellationToken);
+                _resolved[key] = await FindKeptAsync(key, cancellationToken)
+                    ?? await FetchAsync(key.Image, key.Arch, cancellationToken);
         }
         catch (Exception problem) when (LocalImage.IsFault(problem))
         {
-            file.Demand(client.Run, [ListSurroundings.ErrorAt(service, $"The image {key.Image} can't be used. {problem.Message}", "Check the 'image' line. For a private registry, run 'skopeo login' first.")]);
+            file.Demand(
+                client.Run,
+                [
+                    ListSurroundings.ErrorAt(
+                        service,
+                        $"The image {key.Image} can't be used. {problem.Message}",
+                        "Check the 'image' line. For a private registry, run 'skopeo login' first."
+                    ),
+                ]
+            );
         }
         return new ListArtifact(_resolved[key]) { Instance = InstanceOf(service) };
     }
@@ -54,16 +67,34 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     private static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
 
     private static (string Image, string? Arch) KeyOf(Service service) =>
-        (service.Program.Image!, service.Where.OfType<NodeSet.Comparison>().FirstOrDefault(it => it is { Key: "arch", Operator: "==", ManifestKey: null })?.Values[0]);
+        (
+            service.Program.Image!,
+            service
+                .Where.OfType<NodeSet.Comparison>()
+                .FirstOrDefault(it => it is { Key: "arch", Operator: "==", ManifestKey: null })
+                ?.Values[0]
+        );
 
     // A tag that has moved must not upgrade a database in an apply that was meant for another service.
     // Other services of the same tag keep it too, so that a worker and its application stay one version.
-    private async Task<ListArtifact?> FindKeptAsync((string Image, string? Arch) key, CancellationToken cancellationToken)
+    private async Task<ListArtifact?> FindKeptAsync(
+        (string Image, string? Arch) key,
+        CancellationToken cancellationToken
+    )
     {
-        if (_appliedList is null || !_configs.TryGetValue(key, out var lookup) || ChangeFlags.Of(client.Run).Contains(Objection.Pull))
+        if (
+            _appliedList is null
+            || !_configs.TryGetValue(key, out var lookup)
+            || ChangeFlags.Of(client.Run).Contains(Objection.Pull)
+        )
             return null;
-        var names = file.List.Services.Where(it => it.Program.Image is { Length: > 0 } && KeyOf(it) == key).Select(it => it.Name).ToHashSet();
-        var holder = KhanList.Read(_appliedList.Source).Services.FirstOrDefault(it => names.Contains(it.Name) && HasData(it) && KeyOf(it) == key);
+        var names = file
+            .List.Services.Where(it => it.Program.Image is { Length: > 0 } && KeyOf(it) == key)
+            .Select(it => it.Name)
+            .ToHashSet();
+        var holder = KhanList
+            .Read(_appliedList.Source)
+            .Services.FirstOrDefault(it => names.Contains(it.Name) && HasData(it) && KeyOf(it) == key);
         if (holder is null || !lookup.IsCompletedSuccessfully)
             return null;
         var newest = LocalImage.Describe(await lookup, key.Arch).Record.Checksum;
@@ -78,13 +109,19 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         }
         catch (Failure problem) when (_appliedList.Problem.Length > 0)
         {
-            throw new Failure(problem.ExitCode, $"{key.Image} has a newer image, and the one of {holder.Name} can't be kept, because "
-                + $"{_appliedList.Problem}; nothing was changed. Name the version that should run. {advice}");
+            throw new Failure(
+                problem.ExitCode,
+                $"{key.Image} has a newer image, and the one of {holder.Name} can't be kept, because "
+                    + $"{_appliedList.Problem}; nothing was changed. Name the version that should run. {advice}"
+            );
         }
-        client.Run.Warn($"{key.Image} has a newer image. {holder.Name} has storage, so it keeps the one that it runs. {advice}");
+        client.Run.Warn(
+            $"{key.Image} has a newer image. {holder.Name} has storage, so it keeps the one that it runs. {advice}"
+        );
         return held;
 
-        static bool HasData(Service service) => service.Program.Image is { Length: > 0 }
+        static bool HasData(Service service) =>
+            service.Program.Image is { Length: > 0 }
             && (service.Program.AllVolumes.Any() || service.Program.Container.Mounts.Any(mount => !mount.IsReadOnly));
     }
 
@@ -92,10 +129,16 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     {
         using var progress = new ProgressLine(client.Run.Terminal);
         var source = file.Archives?.GetValueOrDefault(name)
-            ?? (name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name);
+            ?? (
+                name[0] is '.' or '/'
+                    ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name)
+                    : Skopeo.Scheme + name
+            );
         if (LocalImage.IsReference(source))
         {
-            var config = await _configs.GetOrAdd((name, arch), _ => new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken));
+            var config = await _configs.GetOrAdd((name, arch), _ =>
+                new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken)
+            );
             var artifact = ListFormat.ArtifactOf(LocalImage.Describe(config, arch).Record);
             // These need no proof: launchers verify each layer against the configuration.
             artifact.Layers.AddRange(_applied!.Find(it => it.Checksum == artifact.Checksum)?.Layers ?? []);
@@ -105,7 +148,9 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         else if (client.Run.Terminal.Caller?.HasSent(source) == false)
         {
             return AppliedBody.FindImage(file.Applied ?? new(), name)
-                ?? throw new InvalidDataException("The API reads no file of its own machine. Name an image in a registry, or publish the archive.");
+                ?? throw new InvalidDataException(
+                    "The API reads no file of its own machine. Name an image in a registry, or publish the archive."
+                );
         }
         using var image = new LocalImage();
         await image.LoadAsync(source, arch, progress, cancellationToken);
@@ -117,15 +162,40 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     // A digest that this key has resolved before needs no registry at all.
     private async Task<List<ListArtifact>> ReadAppliedAsync(CancellationToken cancellationToken)
     {
-        if (await client.GetListsAsync(file.Name, cancellationToken) is not [var list] || !SignedDocument.TryRead(list.Document.Memory, out var document))
+        if (
+            await client.GetListsAsync(file.Name, cancellationToken) is not [var list]
+            || !SignedDocument.TryRead(list.Document.Memory, out var document)
+        )
             return [];
         _appliedList = list;
-        var (body, flock) = (ListBody.Parser.ParseFrom(document.Body.Span), (await client.Node.GetAuthorityAsync(cancellationToken)).Reply);
+        var (body, flock) = (
+            ListBody.Parser.ParseFrom(document.Body.Span),
+            (await client.Node.GetAuthorityAsync(cancellationToken)).Reply
+        );
         using var key = keyPath is null ? null : OperatorOrders.Read(keyPath);
-        if (key is null || (document.SignerKey.Span.SequenceEqual(key.PublicKey) && document.FindProblem(ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", _ => OperatorRole.Operate) is null))
+        if (
+            key is null
+            || (
+                document.SignerKey.Span.SequenceEqual(key.PublicKey)
+                && document.FindProblem(ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", _ => OperatorRole.Operate)
+                    is null
+            )
+        )
         {
-            var pinned = KhanList.Read(body.Source).Services.Where(service => service.Program.Image is [not ('.' or '/'), ..] image && image.Contains('@', StringComparison.Ordinal));
-            foreach (var (service, artifact) in pinned.Join(body.Artifacts, InstanceOf, artifact => artifact.Instance, ValueTuple.Create))
+            var pinned = KhanList
+                .Read(body.Source)
+                .Services.Where(service =>
+                    service.Program.Image is [not ('.' or '/'), ..] image
+                    && image.Contains('@', StringComparison.Ordinal)
+                );
+            foreach (
+                var (service, artifact) in pinned.Join(
+                    body.Artifacts,
+                    InstanceOf,
+                    artifact => artifact.Instance,
+                    ValueTuple.Create
+                )
+            )
                 _resolved[KeyOf(service)] = artifact;
         }
         return [.. body.Artifacts];

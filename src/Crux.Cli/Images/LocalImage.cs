@@ -22,12 +22,14 @@ internal sealed class LocalImage : IDisposable
     public byte[] Config { get; private set; } = [];
 
     /// <summary>Whether <c>crux publish</c> takes this for an image.</summary>
-    public static bool Is(string source) => IsReference(source) || File.Exists(Path.Join(source, "oci-layout")) || ImageArchive.Is(source);
+    public static bool Is(string source) =>
+        IsReference(source) || File.Exists(Path.Join(source, "oci-layout")) || ImageArchive.Is(source);
 
     public static bool IsReference(string source) => source.StartsWith(Skopeo.Scheme, StringComparison.Ordinal);
 
     /// <summary>Whether an exception of this folder's classes says what is wrong with an image.</summary>
-    public static bool IsFault(Exception problem) => problem is InvalidDataException or IOException or UnauthorizedAccessException;
+    public static bool IsFault(Exception problem) =>
+        problem is InvalidDataException or IOException or UnauthorizedAccessException;
 
     /// <summary>A record without layers.</summary>
     /// <param name="arch">The architecture that it must have; null for any.</param>
@@ -55,13 +57,24 @@ internal sealed class LocalImage : IDisposable
             source = _temporary.FullName;
         }
         if (!Directory.Exists(source) && !ImageArchive.Is(source))
-            throw new InvalidDataException(File.Exists(source) ? "It is neither an OCI layout nor an archive of 'docker save'." : "There is no such file.");
-        var extracted = Directory.Exists(source) ? null : await ImageArchive.ExtractAsync(source, _temporary.FullName, cancellationToken);
-        var (configPath, layers) = new ImageIndex(name => extracted is null ? Path.Join(source, name) : extracted.GetValueOrDefault(name), arch).Find();
+            throw new InvalidDataException(
+                File.Exists(source)
+                    ? "It is neither an OCI layout nor an archive of 'docker save'."
+                    : "There is no such file."
+            );
+        var extracted = Directory.Exists(source)
+            ? null
+            : await ImageArchive.ExtractAsync(source, _temporary.FullName, cancellationToken);
+        var (configPath, layers) = new ImageIndex(
+            name => extracted is null ? Path.Join(source, name) : extracted.GetValueOrDefault(name),
+            arch
+        ).Find();
         Config = await File.ReadAllBytesAsync(configPath, cancellationToken);
         (Record, var config) = Describe(Config, arch);
         if (layers.Count != config.Layers.Count)
-            throw new InvalidDataException($"Its manifest names {layers.Count} layers, and its configuration {config.Layers.Count}.");
+            throw new InvalidDataException(
+                $"Its manifest names {layers.Count} layers, and its configuration {config.Layers.Count}."
+            );
         var bytesLeft = LayerContent.MaxImageBytes;
         foreach (var (index, path) in layers.Index())
         {
@@ -76,7 +89,12 @@ internal sealed class LocalImage : IDisposable
     }
 
     /// <summary>Sends the files that the node lacks. Returns the nodes that hold any of them.</summary>
-    public async Task<IReadOnlyList<string>> SendAsync(CommandRun run, NodeConnection node, ProgressLine progress, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> SendAsync(
+        CommandRun run,
+        NodeConnection node,
+        ProgressLine progress,
+        CancellationToken cancellationToken
+    )
     {
         var holders = new SortedSet<string>(Text.NaturalOrder.Instance);
         foreach (var file in _files)
@@ -93,8 +111,11 @@ internal sealed class LocalImage : IDisposable
     // Only those that a line of a list can name.
     private static IEnumerable<string> VolumesOf(byte[] json) =>
         JsonNode.Parse(json)?["config"] is JsonObject run && run["Volumes"] is JsonObject volumes
-            ? volumes.Select(volume => volume.Key.TrimEnd('/'))
-                .Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal) && !path.Any(char.IsControl))
+            ? volumes
+                .Select(volume => volume.Key.TrimEnd('/'))
+                .Where(path =>
+                    path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal) && !path.Any(char.IsControl)
+                )
                 .Order(StringComparer.Ordinal)
             : [];
 }

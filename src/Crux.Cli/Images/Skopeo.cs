@@ -15,7 +15,10 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(200);
 
     // skopeo refuses a tag beside a digest.
-    private readonly string _name = TagBeforeDigest.Replace(reference.Replace(Scheme, "", StringComparison.Ordinal), "");
+    private readonly string _name = TagBeforeDigest.Replace(
+        reference.Replace(Scheme, "", StringComparison.Ordinal),
+        ""
+    );
 
     [GeneratedRegex(@":[^/:@]+(?=@)")]
     private static partial Regex TagBeforeDigest { get; }
@@ -27,11 +30,23 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
     private static partial Regex Message { get; }
 
     /// <summary>Fetches no layer.</summary>
-    public Task<byte[]> ReadConfigAsync(CancellationToken cancellationToken) => RunAsync(["inspect", "--raw", "--config", .. Tls("--tls-verify"), Scheme + _name], () => 0, cancellationToken);
+    public Task<byte[]> ReadConfigAsync(CancellationToken cancellationToken) =>
+        RunAsync(["inspect", "--raw", "--config", .. Tls("--tls-verify"), Scheme + _name], () => 0, cancellationToken);
 
     /// <summary>Writes <c>manifest.json</c>, and each blob under its digest.</summary>
     public Task CopyAsync(DirectoryInfo folder, CancellationToken cancellationToken) =>
-        RunAsync(["copy", "--quiet", "--retry-times=2", .. Tls("--src-tls-verify"), Scheme + _name, $"dir:{folder.FullName}"], () => folder.GetFiles().Sum(file => file.Exists ? file.Length : 0), cancellationToken);
+        RunAsync(
+            [
+                "copy",
+                "--quiet",
+                "--retry-times=2",
+                .. Tls("--src-tls-verify"),
+                Scheme + _name,
+                $"dir:{folder.FullName}",
+            ],
+            () => folder.GetFiles().Sum(file => file.Exists ? file.Length : 0),
+            cancellationToken
+        );
 
     private static async Task<ChildResult> StartAsync(string[] arguments, CancellationToken cancellationToken)
     {
@@ -41,7 +56,9 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
         }
         catch (Win32Exception)
         {
-            throw new InvalidDataException("Reading a registry needs skopeo on this machine. Run 'apt-get install skopeo', or use the archive of 'docker save'.");
+            throw new InvalidDataException(
+                "Reading a registry needs skopeo on this machine. Run 'apt-get install skopeo', or use the archive of 'docker save'."
+            );
         }
     }
 
@@ -50,17 +67,24 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
 
     private async Task<byte[]> RunAsync(string[] arguments, Func<long> doneBytes, CancellationToken cancellationToken)
     {
-        string[] choice = arch is null ? [] : [$"--override-arch={(ImageConfig.ArchOf("amd64") == arch ? "amd64" : arch)}"];
+        string[] choice = arch is null
+            ? []
+            : [$"--override-arch={(ImageConfig.ArchOf("amd64") == arch ? "amd64" : arch)}"];
         var running = StartAsync([.. choice, .. arguments], cancellationToken);
         while (await Task.WhenAny(running, Task.Delay(ProgressPeriod, CancellationToken.None)) != running)
             progress.Show("Pulling", doneBytes(), 0, $" of {_name}");
         var skopeo = await running;
-        return skopeo.ExitCode == 0 ? skopeo.OutputBytes : throw new InvalidDataException(Explain(skopeo.Errors.Trim()));
+        return skopeo.ExitCode == 0
+            ? skopeo.OutputBytes
+            : throw new InvalidDataException(Explain(skopeo.Errors.Trim()));
     }
 
     private string Explain(string errors)
     {
-        if (errors.Contains("manifest unknown", StringComparison.Ordinal) || errors.Contains("name unknown", StringComparison.Ordinal))
+        if (
+            errors.Contains("manifest unknown", StringComparison.Ordinal)
+            || errors.Contains("name unknown", StringComparison.Ordinal)
+        )
             return $"The registry has no image with this name and {(_name.Contains('@', StringComparison.Ordinal) ? "digest" : "tag")}.";
         var match = Message.Match(errors);
         return $"skopeo says: {(match.Success ? match.Groups[1].Value.Replace("\\\"", "'", StringComparison.Ordinal) : errors)}";

@@ -19,6 +19,13 @@ internal static class BackupItems
         var (key, value) = BackupContents.CreateHold(nowUnixMs);
         if (backup.Items.FirstOrDefault(item => item.Key == key) is { } earlier)
             backup.Items.Remove(earlier);
-        backup.Items.Add(new Item { Key = key, Value = value, Revision = 1 });
+        backup.Items.Add(
+            new Item
+            {
+                Key = key,
+                Value = value,
+                Revision = 1,
+            }
+        );
     }
 }

@@ -24,42 +24,94 @@ internal static class InfoBackupCommands
     public static Command CreateBackup(Terminal terminal, GlobalOptions options)
     {
         var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "The file to write" });
-        var salvage = new Option<bool>("--salvage") { Description = "Without a majority: read the most advanced keeper that is left" };
+        var salvage = new Option<bool>("--salvage")
+        {
+            Description = "Without a majority: read the most advanced keeper that is left",
+        };
         var force = new Option<bool>("--force") { Description = "Replace FILE if it exists" };
-        return new TaughtCommand("backup", "Writes all of group info to a file, at one revision. Secrets stay encrypted.")
+        return new TaughtCommand(
+            "backup",
+            "Writes all of group info to a file, at one revision. Secrets stay encrypted."
+        )
         {
             Arguments = { file },
             Options = { salvage, force },
-            Examples = [("crux info backup prod.backup", "while the store runs"), ("crux info backup rest.backup --salvage", "after most keepers are lost")],
-        }.Connecting(terminal, options, (run, node, stop) => BackUpAsync(run, node, run.Parsed.GetValue(file)!, run.Parsed.GetValue(salvage), run.Parsed.GetValue(force), stop));
+            Examples =
+            [
+                ("crux info backup prod.backup", "while the store runs"),
+                ("crux info backup rest.backup --salvage", "after most keepers are lost"),
+            ],
+        }.Connecting(terminal, options, (run, node, stop) =>
+            BackUpAsync(
+                run,
+                node,
+                run.Parsed.GetValue(file)!,
+                run.Parsed.GetValue(salvage),
+                run.Parsed.GetValue(force),
+                stop
+            )
+        );
     }
 
     public static Command CreateRestore(Terminal terminal, GlobalOptions options)
     {
-        var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A file from 'crux info backup'" });
-        var force = new Option<bool>("--force") { Description = "Also if the store still works; what was written since the backup is lost" };
-        var hold = new Option<bool>("--hold") { Description = "Stop nothing and run no job until 'crux hold release'. The default" };
-        var noHold = new Option<bool>("--no-hold") { Description = "Run the backup's lists and unfinished jobs at once, and stop all else" };
+        var file = UnsetVariable.Refuse(
+            new Argument<string>("FILE") { Description = "A file from 'crux info backup'" }
+        );
+        var force = new Option<bool>("--force")
+        {
+            Description = "Also if the store still works; what was written since the backup is lost",
+        };
+        var hold = new Option<bool>("--hold")
+        {
+            Description = "Stop nothing and run no job until 'crux hold release'. The default",
+        };
+        var noHold = new Option<bool>("--no-hold")
+        {
+            Description = "Run the backup's lists and unfinished jobs at once, and stop all else",
+        };
         return new TaughtCommand("restore", "Replaces group info with a backup. Needs the root key, and no keeper.")
         {
             Arguments = { file },
             Options = { force, hold, noHold },
-            Examples = [("crux info backup rest.backup --salvage", "first, if any keeper is left"), ("crux info restore rest.backup", "a new store; then see 'crux hold'")],
-        }.Signing(options).Connecting(terminal, options, (run, node, stop) =>
-        {
-            var parsed = run.Parsed;
-            if (parsed.GetValue(hold) && parsed.GetValue(noHold))
-                throw new Failure(ExitCode.Usage, "--hold and --no-hold exclude each other. Leave one out.");
-            var keyPath = parsed.GetValue(options.OperatorKey)!;
-            return RestoreAsync(run, node, parsed.GetValue(file)!, keyPath, parsed.GetValue(force), !parsed.GetValue(noHold), stop);
-        });
+            Examples =
+            [
+                ("crux info backup rest.backup --salvage", "first, if any keeper is left"),
+                ("crux info restore rest.backup", "a new store; then see 'crux hold'"),
+            ],
+        }
+            .Signing(options)
+            .Connecting(terminal, options, (run, node, stop) =>
+            {
+                var parsed = run.Parsed;
+                if (parsed.GetValue(hold) && parsed.GetValue(noHold))
+                    throw new Failure(ExitCode.Usage, "--hold and --no-hold exclude each other. Leave one out.");
+                var keyPath = parsed.GetValue(options.OperatorKey)!;
+                return RestoreAsync(
+                    run,
+                    node,
+                    parsed.GetValue(file)!,
+                    keyPath,
+                    parsed.GetValue(force),
+                    !parsed.GetValue(noHold),
+                    stop
+                );
+            });
     }
 
     /// <summary>Replaces the store, with a hold. Returns a warning, which is empty if all secrets are usable.</summary>
     public static async Task<string> RestoreHeldAsync(
-        CommandRun run, NodeConnection node, OperatorKey root, Backup backup, CancellationToken cancellationToken)
+        CommandRun run,
+        NodeConnection node,
+        OperatorKey root,
+        Backup backup,
+        CancellationToken cancellationToken
+    )
     {
-        var (flock, info) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker));
+        var (flock, info) = (
+            (await node.GetAuthorityAsync(cancellationToken)).Reply,
+            new Store.Wire.Info.InfoClient(node.Invoker)
+        );
         var present = await info.GetStatusAsync(new() { Local = true }, MusterLookup.Within(node, cancellationToken));
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
         var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
@@ -69,20 +121,38 @@ internal static class InfoBackupCommands
         return locked;
     }
 
-    private static CallOptions Transfer(CommandRun run, CancellationToken cancellationToken) => new(deadline: DateTime.UtcNow + TransferLimit + run.Timeout, cancellationToken: cancellationToken);
+    private static CallOptions Transfer(CommandRun run, CancellationToken cancellationToken) =>
+        new(deadline: DateTime.UtcNow + TransferLimit + run.Timeout, cancellationToken: cancellationToken);
 
-    private static async Task<int> BackUpAsync(CommandRun run, NodeConnection node, string path, bool salvages, bool replaces, CancellationToken cancellationToken)
+    private static async Task<int> BackUpAsync(
+        CommandRun run,
+        NodeConnection node,
+        string path,
+        bool salvages,
+        bool replaces,
+        CancellationToken cancellationToken
+    )
     {
         if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))))
             throw new Failure(ExitCode.Refused, $"{path} can't be written. Name a file in a folder that exists.");
         // A device such as /dev/stdout has no length, and the rename would replace it.
         if (File.Exists(path) && (!replaces || new FileInfo(path) is { Length: 0 } or { LinkTarget: not null }))
-            throw new Failure(ExitCode.Refused, replaces ? $"{path} is a link, a device or empty, and is not replaced. Name another file." : $"{path} exists. Name another file, or add --force.");
-        var (flock, info) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker));
+            throw new Failure(
+                ExitCode.Refused,
+                replaces
+                    ? $"{path} is a link, a device or empty, and is not replaced. Name another file."
+                    : $"{path} exists. Name another file, or add --force."
+            );
+        var (flock, info) = (
+            (await node.GetAuthorityAsync(cancellationToken)).Reply,
+            new Store.Wire.Info.InfoClient(node.Invoker)
+        );
         var (listing, bytes) = (new Reply(), 0UL);
         using (var progress = new ProgressLine(run.Terminal))
         {
-            using var call = salvages ? info.Salvage(new(), Transfer(run, cancellationToken)) : info.List(new(), Transfer(run, cancellationToken));
+            using var call = salvages
+                ? info.Salvage(new(), Transfer(run, cancellationToken))
+                : info.List(new(), Transfer(run, cancellationToken));
             await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
             {
                 listing.MergeFrom(part);
@@ -98,35 +168,67 @@ internal static class InfoBackupCommands
             Items = { listing.Items },
         };
         DurableFile.Replace(path, BackupCodec.Write(backup));
-        run.Answer(() => JsonOf(path, backup, backup.Revision), screen => screen.Out.WriteLine($"Wrote {CountOf(backup)} at revision {backup.Revision} to {path}."));
+        run.Answer(
+            () => JsonOf(path, backup, backup.Revision),
+            screen => screen.Out.WriteLine($"Wrote {CountOf(backup)} at revision {backup.Revision} to {path}.")
+        );
         if (Store.AuditKeys.AreLeftOut([.. listing.Items.Select(item => item.Key)]))
-            run.Warn("It lacks the entries of 'crux audit', which the role view can't read, so a restore loses them. Use the role operate.");
+            run.Warn(
+                "It lacks the entries of 'crux audit', which the role view can't read, so a restore loses them. Use the role operate."
+            );
         if (salvages)
-            run.Warn($"This is the log of {listing.Leader?.Name}. It lacks any write that reached only the missing keepers, and may hold some that were never acknowledged.");
+            run.Warn(
+                $"This is the log of {listing.Leader?.Name}. It lacks any write that reached only the missing keepers, and may hold some that were never acknowledged."
+            );
         if (BackupCodec.Fits(backup))
             return ExitCode.Ok;
-        run.Warn($"The backup holds more than {InfoLimits.MaxStoreBytes >> 20} MiB and can't be restored. Delete keys, and take another.");
+        run.Warn(
+            $"The backup holds more than {InfoLimits.MaxStoreBytes >> 20} MiB and can't be restored. Delete keys, and take another."
+        );
         return ExitCode.No;
     }
 
-    private static async Task<int> RestoreAsync(CommandRun run, NodeConnection node, string path, string keyPath, bool isForced, bool holds, CancellationToken cancellationToken)
+    private static async Task<int> RestoreAsync(
+        CommandRun run,
+        NodeConnection node,
+        string path,
+        string keyPath,
+        bool isForced,
+        bool holds,
+        CancellationToken cancellationToken
+    )
     {
         using var root = await InfoCommand.ReadRootKeyAsync(node, keyPath, cancellationToken);
-        var (flock, info, backup) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker), Load(path));
+        var (flock, info, backup) = (
+            (await node.GetAuthorityAsync(cancellationToken)).Reply,
+            new Store.Wire.Info.InfoClient(node.Invoker),
+            Load(path)
+        );
         if (backup.FlockId != $"{flock.Bloc}/{flock.Flock}" || backup.RootKey != flock.OperatorKey)
-            throw new Failure(ExitCode.Refused, $"{path} is a backup of another flock ({backup.FlockId}). Its signatures and secrets need the same bloc, name and root key.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} is a backup of another flock ({backup.FlockId}). Its signatures and secrets need the same bloc, name and root key."
+            );
         if (run.Terminal.IsWatched && !isForced)
             await run.Terminal.Error.WriteLineAsync("Looking for the present store...");
-        var present = await info.GetStatusAsync(new() { Local = isForced }, MusterLookup.Within(node, cancellationToken));
+        var present = await info.GetStatusAsync(
+            new() { Local = isForced },
+            MusterLookup.Within(node, cancellationToken)
+        );
         if (present.Problem.Length == 0 && !isForced)
         {
             throw new Failure(
                 ExitCode.Refused,
-                $"Group info works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it.");
+                $"Group info works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it."
+            );
         }
         var restored = backup.Clone();
         var known = await PresentInfo.ReadAsync(node, cancellationToken);
-        var limited = new RestoredAccess(root, OperatorOrders.RosterOf(flock)).Limit(restored, known.Items, known.Revision);
+        var limited = new RestoredAccess(root, OperatorOrders.RosterOf(flock)).Limit(
+            restored,
+            known.Items,
+            known.Revision
+        );
         var isUnclaimed = ClaimRules.Withdraw(restored, known.IsWhole ? known.Items : null, Words.Hex(flock.Lineage));
         if (holds)
             BackupItems.AddHold(restored, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -141,25 +243,45 @@ internal static class InfoBackupCommands
         var revision = await UploadAsync(run, info, restored, order, cancellationToken);
         run.Answer(
             () => JsonOf(path, backup, revision),
-            screen => screen.Out.WriteLine($"Restored {CountOf(backup)} from {Words.At(backup.TakenUnixMs)}. Revisions continue from {revision}."));
+            screen =>
+                screen.Out.WriteLine(
+                    $"Restored {CountOf(backup)} from {Words.At(backup.TakenUnixMs)}. Revisions continue from {revision}."
+                )
+        );
         run.Warn(locked);
         run.Warn(limited ?? "");
         if (!known.IsWhole)
-            run.Warn("No keeper answered, so keys and permissions that were removed after the backup may be valid again. Remove them once more.");
+            run.Warn(
+                "No keeper answered, so keys and permissions that were removed after the backup may be valid again. Remove them once more."
+            );
         if (isUnclaimed)
             run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
-        run.Warn(holds ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it." : "");
-        if (await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken) is not { Keepers.Count: not 1 })
+        run.Warn(
+            holds
+                ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it."
+                : ""
+        );
+        if (
+            await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken)
+            is not { Keepers.Count: not 1 }
+        )
             run.Warn("The store is on fewer than 3 nodes so far, so keep the backup. See 'crux info status'.");
         return locked.Length == 0 ? ExitCode.Ok : ExitCode.No;
     }
 
     /// <summary>Returns a warning, which is empty if all secrets are usable.</summary>
-    private static async Task<string> TryUnlockAsync(NodeConnection node, OperatorKey root, Backup backup, CancellationToken cancellationToken)
+    private static async Task<string> TryUnlockAsync(
+        NodeConnection node,
+        OperatorKey root,
+        Backup backup,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            return SecretCommands.WarningOf(await SecretCommands.UnlockAsync(node, root, backup.Items, cancellationToken));
+            return SecretCommands.WarningOf(
+                await SecretCommands.UnlockAsync(node, root, backup.Items, cancellationToken)
+            );
         }
         catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
         {
@@ -167,7 +289,13 @@ internal static class InfoBackupCommands
         }
     }
 
-    private static async Task<long> UploadAsync(CommandRun run, Store.Wire.Info.InfoClient info, Backup backup, ByteString order, CancellationToken cancellationToken)
+    private static async Task<long> UploadAsync(
+        CommandRun run,
+        Store.Wire.Info.InfoClient info,
+        Backup backup,
+        ByteString order,
+        CancellationToken cancellationToken
+    )
     {
         using var progress = new ProgressLine(run.Terminal);
         using var call = info.Restore(Transfer(run, cancellationToken));
@@ -175,7 +303,11 @@ internal static class InfoBackupCommands
         for (var (done, sent) = (0, 0L); done < backup.Items.Count; progress.Show("Sent", sent, total))
         {
             var part = new RestorePart();
-            for (var start = sent; done < backup.Items.Count && sent - start < PartBytes; sent += backup.Items[done++].CalculateSize())
+            for (
+                var start = sent;
+                done < backup.Items.Count && sent - start < PartBytes;
+                sent += backup.Items[done++].CalculateSize()
+            )
                 part.Items.Add(backup.Items[done]);
             await call.RequestStream.WriteAsync(part, cancellationToken);
         }
@@ -192,15 +324,21 @@ internal static class InfoBackupCommands
             using var file = File.OpenRead(path);
             var bytes = new byte[Math.Min(file.CanSeek ? file.Length : long.MaxValue, BackupCodec.MaxBytes) + 1];
             var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length <= BackupCodec.MaxBytes ? BackupCodec.Read(bytes.AsSpan(0, length)) : throw new InvalidDataException($"it is larger than {InfoLimits.MaxStoreBytes >> 20} MiB");
+            return length <= BackupCodec.MaxBytes
+                ? BackupCodec.Read(bytes.AsSpan(0, length))
+                : throw new InvalidDataException($"it is larger than {InfoLimits.MaxStoreBytes >> 20} MiB");
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new Failure(ExitCode.Refused, $"{path} can't be restored: {problem.Message.TrimEnd('.')}. Use a file from 'crux info backup'.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} can't be restored: {problem.Message.TrimEnd('.')}. Use a file from 'crux info backup'."
+            );
         }
     }
 
     private static string CountOf(Backup backup) => backup.Items.Count == 1 ? "1 key" : $"{backup.Items.Count} keys";
 
-    private static InfoBackupJson JsonOf(string path, Backup backup, long revision) => new(Path.GetFullPath(path), Words.At(backup.TakenUnixMs), backup.Items.Count, revision);
+    private static InfoBackupJson JsonOf(string path, Backup backup, long revision) =>
+        new(Path.GetFullPath(path), Words.At(backup.TakenUnixMs), backup.Items.Count, revision);
 }

@@ -7,5 +7,7 @@ namespace Crux.Cli.Info;
 internal sealed record InfoChangeJson(long Revision, string Kind, string Key, string? Value, string? ValueBase64)
 {
     public static InfoChangeJson Of(long revision, Write write) =>
-        write.HasValue ? new(revision, "put", write.Key, InfoValue.TextOf(write.Value), InfoValue.Base64Of(write.Value)) : new(revision, "delete", write.Key, null, null);
+        write.HasValue
+            ? new(revision, "put", write.Key, InfoValue.TextOf(write.Value), InfoValue.Base64Of(write.Value))
+            : new(revision, "delete", write.Key, null, null);
 }

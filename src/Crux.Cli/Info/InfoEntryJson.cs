@@ -6,5 +6,6 @@ namespace Crux.Cli.Info;
 [AnswerOf("info get")]
 internal sealed record InfoEntryJson(string Key, string? Value, string? ValueBase64, long Revision)
 {
-    public static InfoEntryJson Of(Item item) => new(item.Key, InfoValue.TextOf(item.Value), InfoValue.Base64Of(item.Value), item.Revision);
+    public static InfoEntryJson Of(Item item) =>
+        new(item.Key, InfoValue.TextOf(item.Value), InfoValue.Base64Of(item.Value), item.Revision);
 }

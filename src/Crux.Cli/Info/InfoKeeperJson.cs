@@ -2,4 +2,13 @@ namespace Crux.Cli.Info;
 
 /// <summary>One keeper in <c>crux info status</c>.</summary>
 internal sealed record InfoKeeperJson(
-    string Name, string Id, string Address, string Rack, string Role, string State, long? Behind, double? SilentSeconds, string? Problem);
+    string Name,
+    string Id,
+    string Address,
+    string Rack,
+    string Role,
+    string State,
+    long? Behind,
+    double? SilentSeconds,
+    string? Problem
+);

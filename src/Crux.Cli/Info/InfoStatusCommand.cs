@@ -8,47 +8,93 @@ namespace Crux.Cli.Info;
 /// <summary><c>crux info status</c>: the store and its keepers.</summary>
 internal static class InfoStatusCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("status", "Shows the store and its keepers. Exit code 1 if it is unavailable.",
-        Traits.OnlyReads)
-    {
-        Examples = [("crux info status", "revision, size and keepers"), ("crux info status --json | jq -r .leader", "the node that leads the keepers")],
-    }.Asking(terminal, options, async (run, info, call) => Show(run, await info.GetStatusAsync(new StatusRequest(), call)));
+    public static Command Create(Terminal terminal, GlobalOptions options) =>
+        new TaughtCommand(
+            "status",
+            "Shows the store and its keepers. Exit code 1 if it is unavailable.",
+            Traits.OnlyReads
+        )
+        {
+            Examples =
+            [
+                ("crux info status", "revision, size and keepers"),
+                ("crux info status --json | jq -r .leader", "the node that leads the keepers"),
+            ],
+        }.Asking(terminal, options, async (run, info, call) =>
+            Show(run, await info.GetStatusAsync(new StatusRequest(), call))
+        );
 
     public static int Show(CommandRun run, StoreStatus reply)
     {
         var etcd = reply.Etcd.Length > 0 ? reply.Etcd : null;
         var isUp = reply.Problem.Length == 0;
         long? Known(long figure) => isUp ? figure : null;
-        var keepers = reply.Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance).Select(it => new InfoKeeperJson(
-            it.Keeper.Name, Words.Hex(it.Keeper.Node), it.Keeper.Address, it.Keeper.Rack, it.Leads ? "leader" : it.Keeper.Learner ? "learner" : "voter",
-            isUp ? StateOf(it) : "unknown", Known(it.Behind), isUp ? it.SilentMs / 1000.0 : null, KeeperHealth.Describe(it))).ToList();
+        var keepers = reply
+            .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
+            .Select(it => new InfoKeeperJson(
+                it.Keeper.Name,
+                Words.Hex(it.Keeper.Node),
+                it.Keeper.Address,
+                it.Keeper.Rack,
+                it.Leads ? "leader"
+                    : it.Keeper.Learner ? "learner"
+                    : "voter",
+                isUp ? StateOf(it) : "unknown",
+                Known(it.Behind),
+                isUp ? it.SilentMs / 1000.0 : null,
+                KeeperHealth.Describe(it)
+            ))
+            .ToList();
         var status = new InfoStatusJson(
-            isUp, Words.Hex(reply.Store), keepers.Find(it => it.Role == "leader")?.Name, etcd is null ? Known(reply.Term) : null, Known(reply.Revision),
-            etcd is null ? Known(reply.OldestRevision) : null, Known(reply.Keys), Known(reply.SizeBytes), keepers, [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)], etcd);
+            isUp,
+            Words.Hex(reply.Store),
+            keepers.Find(it => it.Role == "leader")?.Name,
+            etcd is null ? Known(reply.Term) : null,
+            Known(reply.Revision),
+            etcd is null ? Known(reply.OldestRevision) : null,
+            Known(reply.Keys),
+            Known(reply.SizeBytes),
+            keepers,
+            [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)],
+            etcd
+        );
         run.Answer(() => status, screen => Print(status, screen));
         foreach (var warning in reply.Warnings.Prepend(reply.Problem))
-            run.Warn(warning.Replace(", then see 'crux info status'", "", StringComparison.Ordinal).Replace(" See 'crux info status'.", "", StringComparison.Ordinal));
+            run.Warn(
+                warning
+                    .Replace(", then see 'crux info status'", "", StringComparison.Ordinal)
+                    .Replace(" See 'crux info status'.", "", StringComparison.Ordinal)
+            );
         return isUp ? ExitCode.Ok : ExitCode.No;
     }
 
-    private static string StateOf(KeeperStatus keeper) => KeeperHealth.FaultOf(keeper) switch
-    {
-        KeeperFault.Lost => "lost",
-        KeeperFault.Disk => "disk",
-        KeeperFault.Silent => "away",
-        KeeperFault.Stalled => "stalled",
-        _ => "up",
-    };
+    private static string StateOf(KeeperStatus keeper) =>
+        KeeperHealth.FaultOf(keeper) switch
+        {
+            KeeperFault.Lost => "lost",
+            KeeperFault.Disk => "disk",
+            KeeperFault.Silent => "away",
+            KeeperFault.Stalled => "stalled",
+            _ => "up",
+        };
 
     private static void Print(InfoStatusJson status, Terminal terminal)
     {
         if (status.Store.Length > 0)
             terminal.Out.WriteLine($"store     {status.Store}");
-        terminal.Out.WriteLine(status.Etcd is not null ? $"etcd      {status.Etcd}" : status.Available ? $"leader    {status.Leader}, term {status.Term}" : "leader    none reached");
+        terminal.Out.WriteLine(
+            status.Etcd is not null ? $"etcd      {status.Etcd}"
+            : status.Available ? $"leader    {status.Leader}, term {status.Term}"
+            : "leader    none reached"
+        );
         if (status.Available)
         {
-            terminal.Out.WriteLine($"revision  {status.Revision}{(status.OldestRevision is { } oldest ? $"; a watch can start from {oldest}" : "")}");
-            terminal.Out.WriteLine($"keys      {status.Keys}, using {(double?)status.SizeBytes / (1 << 20):0.0#} of {InfoLimits.MaxStoreBytes >> 20} MiB");
+            terminal.Out.WriteLine(
+                $"revision  {status.Revision}{(status.OldestRevision is { } oldest ? $"; a watch can start from {oldest}" : "")}"
+            );
+            terminal.Out.WriteLine(
+                $"keys      {status.Keys}, using {(double?)status.SizeBytes / (1 << 20):0.0#} of {InfoLimits.MaxStoreBytes >> 20} MiB"
+            );
         }
         if (status.Chosen.Count > 0)
             terminal.Out.WriteLine($"chosen    {new Cell(string.Join(", ", status.Chosen)).Text}");
@@ -58,14 +104,27 @@ internal static class InfoStatusCommand
         var table = new TextTable("KEEPER", "ADDRESS", "RACK", "ROLE", "BEHIND", "STATE");
         foreach (var keeper in status.Keepers)
         {
-            var state = keeper.State == "away" ? $"away for {SpanText.Brief(TimeSpan.FromSeconds(keeper.SilentSeconds ?? 0))}" : keeper.State;
+            var state =
+                keeper.State == "away"
+                    ? $"away for {SpanText.Brief(TimeSpan.FromSeconds(keeper.SilentSeconds ?? 0))}"
+                    : keeper.State;
             table.Add(
-                new Cell(keeper.Name, Tone.Strong), keeper.Address, keeper.Rack.Length > 0 ? keeper.Rack : "-", keeper.Role, keeper.Behind is { } behind ? $"{behind}" : "-",
-                new Cell(state, keeper.State == "up" ? Tone.Good : Tone.Warn));
+                new Cell(keeper.Name, Tone.Strong),
+                keeper.Address,
+                keeper.Rack.Length > 0 ? keeper.Rack : "-",
+                keeper.Role,
+                keeper.Behind is { } behind ? $"{behind}" : "-",
+                new Cell(state, keeper.State == "up" ? Tone.Good : Tone.Warn)
+            );
         }
         table.Write(terminal);
         // For the other states the table says it all.
         foreach (var keeper in status.Keepers.Where(it => it.Problem is not null && it.State is not ("away" or "lost")))
-            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), new Cell($"{keeper.Name} {keeper.Problem}.").Text);
+            Paragraph.Write(
+                terminal.Out,
+                terminal,
+                new Cell("!", Tone.Warn),
+                new Cell($"{keeper.Name} {keeper.Problem}.").Text
+            );
     }
 }

@@ -16,13 +16,16 @@ internal static class InfoValue
     public static string? Base64Of(ByteString value) => Utf8.IsValid(value.Span) ? null : value.ToBase64();
 
     /// <summary>Whether a terminal would show the text, and not act on it.</summary>
-    public static bool IsPrintable(string text) => !text.Any(it => char.IsControl(it) && it is not ('\n' or '\r' or '\t'));
+    public static bool IsPrintable(string text) =>
+        !text.Any(it => char.IsControl(it) && it is not ('\n' or '\r' or '\t'));
 
     /// <summary>The start of the value, for one line of a table.</summary>
     public static Cell Preview(ByteString value)
     {
         if (TextOf(value) is not { } text || !IsPrintable(text))
             return new Cell($"(binary, {Words.Bytes((ulong)value.Length)})", Tone.Faint);
-        return text.Length <= PreviewLength ? text : $"{string.Concat(text.EnumerateRunes().Take(PreviewLength - 3))}...";
+        return text.Length <= PreviewLength
+            ? text
+            : $"{string.Concat(text.EnumerateRunes().Take(PreviewLength - 3))}...";
     }
 }

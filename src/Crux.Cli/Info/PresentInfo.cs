@@ -9,7 +9,8 @@ namespace Crux.Cli.Info;
 /// <param name="IsWhole">False if only the node's copy of the hordes is left, or nothing.</param>
 internal sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revision, bool IsWhole)
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5), TransferLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5),
+        TransferLimit = TimeSpan.FromMinutes(10);
 
     /// <summary>Asks the store, or else the keepers that are left, or else the node itself.</summary>
     public static async Task<PresentInfo> ReadAsync(NodeConnection node, CancellationToken cancellationToken)
@@ -20,7 +21,8 @@ internal sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revisio
             ?? await TryAsync(ReadHordesAsync)
             ?? new([], 0, IsWhole: false);
 
-        CallOptions Within(TimeSpan limit) => new(deadline: DateTime.UtcNow + limit, cancellationToken: cancellationToken);
+        CallOptions Within(TimeSpan limit) =>
+            new(deadline: DateTime.UtcNow + limit, cancellationToken: cancellationToken);
 
         async Task<PresentInfo> ListAsync()
         {
@@ -44,7 +46,14 @@ internal sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revisio
         {
             var desk = new HordeDesk.HordeDeskClient(node.Invoker);
             var listing = await desk.ReadAsync(new() { Full = true }, MusterLookup.Within(node, cancellationToken));
-            var items = listing.Entries.Select(entry => new Item { Key = entry.Key, Value = entry.Value, Revision = entry.Revision }).ToList();
+            var items = listing
+                .Entries.Select(entry => new Item
+                {
+                    Key = entry.Key,
+                    Value = entry.Value,
+                    Revision = entry.Revision,
+                })
+                .ToList();
             return new(items, items.Select(item => item.Revision).DefaultIfEmpty().Max(), IsWhole: false);
         }
 

@@ -14,9 +14,15 @@ internal static class RestoreReview
 
     /// <summary>Names what a restore without a hold would undo, and asks if somebody is at the terminal.</summary>
     /// <exception cref="Failure">The operator declines.</exception>
-    public static async Task ConfirmAsync(CommandRun run, NodeConnection node, Backup backup, CancellationToken cancellationToken)
+    public static async Task ConfirmAsync(
+        CommandRun run,
+        NodeConnection node,
+        Backup backup,
+        CancellationToken cancellationToken
+    )
     {
-        var effects = ListEffects(BackupItems.Read(backup), await ReadStateAsync(run, node, cancellationToken)).ToList();
+        var effects = ListEffects(BackupItems.Read(backup), await ReadStateAsync(run, node, cancellationToken))
+            .ToList();
         if (effects.Count == 0)
             return;
         effects.Add("Without --no-hold, nothing changes until you have seen the difference in 'crux hold'.");
@@ -30,7 +36,10 @@ internal static class RestoreReview
         using var input = new StreamReader(run.Terminal.OpenInput());
         var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
         if (answer?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-            throw new Failure(ExitCode.No, "Nothing was restored. Leave out --no-hold to restore without stopping anything.");
+            throw new Failure(
+                ExitCode.No,
+                "Nothing was restored. Leave out --no-hold to restore without stopping anything."
+            );
     }
 
     internal static IEnumerable<string> ListEffects(BackupContents backup, PlacementState state)
@@ -40,8 +49,11 @@ internal static class RestoreReview
         if (newer.Count > 0)
             yield return $"The backup lacks these services, so the restore stops them: {Names(newer)}.";
 
-        var older = running.Where(it => backup.InstanceOf(it.Name) is { Length: > 0 } instance && instance != it.Status.Instance)
-            .Select(it => $"{it.Status.Instance} by {backup.InstanceOf(it.Name)}").Distinct().ToList();
+        var older = running
+            .Where(it => backup.InstanceOf(it.Name) is { Length: > 0 } instance && instance != it.Status.Instance)
+            .Select(it => $"{it.Status.Instance} by {backup.InstanceOf(it.Name)}")
+            .Distinct()
+            .ToList();
         if (older.Count > 0)
             yield return $"The restore replaces {Names(older)}.";
 
@@ -52,7 +64,9 @@ internal static class RestoreReview
         }
 
         // Without proctor it is unknown which of them have succeeded since.
-        var open = state.Services.Where(service => service.Job is { Record.Succeeded: false }).Select(service => service.Name);
+        var open = state
+            .Services.Where(service => service.Job is { Record.Succeeded: false })
+            .Select(service => service.Name);
         if (backup.UnfinishedJobs.Except(open).ToList() is [_, ..] jobs)
             yield return $"These jobs had not succeeded at the time of the backup, so the restore runs them: {Names(jobs)}.";
         if (state.Unavailable.Length > 0 && (running.Count > 0 || backup.Services.Any()))
@@ -65,16 +79,21 @@ internal static class RestoreReview
     private static List<string> ListChanged(BackupContents backup, PlacementState state, List<InstanceState> running)
     {
         var hashes = backup.ListRequestHashes();
-        var changed = state.Services.Where(service => service is { RequestHash.Length: > 0, Job: null })
+        var changed = state
+            .Services.Where(service => service is { RequestHash.Length: > 0, Job: null })
             .Where(service => hashes.TryGetValue(service.Name, out var hash) && hash != service.RequestHash);
         return [.. changed.Select(service => service.Name).Intersect(running.Select(instance => instance.Name))];
     }
 
     private static string Names(List<string> names) =>
         string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamed))
-            + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
+        + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
 
-    private static async Task<PlacementState> ReadStateAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
+    private static async Task<PlacementState> ReadStateAsync(
+        CommandRun run,
+        NodeConnection node,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

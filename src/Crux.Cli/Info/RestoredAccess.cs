@@ -44,8 +44,16 @@ internal sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
     private List<string> LimitManifests(Backup backup, IEnumerable<Item> later)
     {
         var newer = ManifestsIn(later).ToDictionary(it => it.Item.Key, it => it.Manifest);
-        var book = HordeBook.Of(backup.Items.Where(item => item.Key.StartsWith(RemovedAccess.HordePrefix, StringComparison.Ordinal))
-            .Select(item => new HordeEntry { Key = item.Key, Value = item.Value, Revision = item.Revision }));
+        var book = HordeBook.Of(
+            backup
+                .Items.Where(item => item.Key.StartsWith(RemovedAccess.HordePrefix, StringComparison.Ordinal))
+                .Select(item => new HordeEntry
+                {
+                    Key = item.Key,
+                    Value = item.Value,
+                    Revision = item.Revision,
+                })
+        );
         var hordes = new HordeAuthority(book, backup.FlockId, RoleOf);
         List<string> changed = [];
         foreach (var (item, manifest) in ManifestsIn(backup.Items).Where(it => newer.ContainsKey(it.Item.Key)))
@@ -68,5 +76,7 @@ internal sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
     }
 
     private OperatorRole RoleOf(Id128 key) =>
-        key == OperatorRoster.KeyOf(root.PublicKey) ? OperatorRole.Root : operators.Find(key)?.Role ?? OperatorRole.None;
+        key == OperatorRoster.KeyOf(root.PublicKey)
+            ? OperatorRole.Root
+            : operators.Find(key)?.Role ?? OperatorRole.None;
 }

@@ -5,10 +5,24 @@ namespace Crux.Cli.Ingress;
 
 /// <summary>A certificate, and the order of its successor.</summary>
 [AnswerOf("ingress cert put", "ingress cert rm", "ingress cert renew")]
-internal sealed record CertificateJson(List<string> Names, string Source, string? Expires, bool Ordering, string Problem, string? NextTry)
+internal sealed record CertificateJson(
+    List<string> Names,
+    string Source,
+    string? Expires,
+    bool Ordering,
+    string Problem,
+    string? NextTry
+)
 {
     public static CertificateJson Of(CertificateState state) =>
-        new([.. state.Names], state.Source, TimeOf(state.NotAfterUnixMs), state.Ordering, state.Problem, TimeOf(state.NextTryUnixMs));
+        new(
+            [.. state.Names],
+            state.Source,
+            TimeOf(state.NotAfterUnixMs),
+            state.Ordering,
+            state.Problem,
+            TimeOf(state.NextTryUnixMs)
+        );
 
     private static string? TimeOf(long unixMs) => unixMs == 0 ? null : Words.At(unixMs);
 }

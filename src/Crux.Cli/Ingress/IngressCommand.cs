@@ -10,19 +10,25 @@ internal static class IngressCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var authority = new TaughtCommand("ca", "Prints the root of the flock's own authority, which signs names such as shop.internal.",
-            Traits.OnlyReads)
+        var authority = new TaughtCommand(
+            "ca",
+            "Prints the root of the flock's own authority, which signs names such as shop.internal.",
+            Traits.OnlyReads
+        )
         {
             Examples = [("crux ingress ca > flock.pem", "for curl --cacert, or a browser")],
         };
         authority.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-        {
-            var root = await CallsOf(client).GetAuthorityAsync(new(), client.Options(stop));
-            client.Run.Answer(() => new AuthorityJson(root.Chain), screen => screen.Out.Write(root.Chain));
-            return ExitCode.Ok;
-        }));
-        var command = new TaughtCommand("ingress", "Shows the routes with their instances and certificates, and the nodes that serve them.",
-            Traits.InHorde | Traits.OnlyReads)
+            {
+                var root = await CallsOf(client).GetAuthorityAsync(new(), client.Options(stop));
+                client.Run.Answer(() => new AuthorityJson(root.Chain), screen => screen.Out.Write(root.Chain));
+                return ExitCode.Ok;
+            }));
+        var command = new TaughtCommand(
+            "ingress",
+            "Shows the routes with their instances and certificates, and the nodes that serve them.",
+            Traits.InHorde | Traits.OnlyReads
+        )
         {
             Subcommands = { authority, CertificateCommands.Create(terminal, options) },
             Examples = [("crux ingress", "also why an order fails"), ("crux logs --access -f", "the requests")],
@@ -47,7 +53,11 @@ internal static class IngressCommand
     {
         if (overview.Nodes.Count == 0)
         {
-            terminal.Out.WriteLine(overview.On.Length > 0 ? "No node is in the ingress's set." : "No list has an 'ingress' statement, such as: ingress on all");
+            terminal.Out.WriteLine(
+                overview.On.Length > 0
+                    ? "No node is in the ingress's set."
+                    : "No list has an 'ingress' statement, such as: ingress on all"
+            );
             return;
         }
         if (overview.Routes.Count > 0)
@@ -58,8 +68,18 @@ internal static class IngressCommand
         var nodes = new TextTable("NODE", "ADDRESS", "PORTS", "STATE");
         foreach (var node in overview.Nodes)
         {
-            var tone = node.State switch { "serving" => Tone.Good, "failing" or "unknown" => Tone.Bad, _ => Tone.Warn };
-            nodes.Add(new Cell(node.Name, Tone.Strong), node.Address, node.HttpPort > 0 ? $"{node.HttpPort}, {node.HttpsPort}" : "-", new Cell(node.State, tone));
+            var tone = node.State switch
+            {
+                "serving" => Tone.Good,
+                "failing" or "unknown" => Tone.Bad,
+                _ => Tone.Warn,
+            };
+            nodes.Add(
+                new Cell(node.Name, Tone.Strong),
+                node.Address,
+                node.HttpPort > 0 ? $"{node.HttpPort}, {node.HttpsPort}" : "-",
+                new Cell(node.State, tone)
+            );
         }
         nodes.Write(terminal);
         if (overview.Certificates.Count == 0)

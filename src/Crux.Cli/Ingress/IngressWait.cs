@@ -18,7 +18,12 @@ internal static class IngressWait
 
     /// <param name="verdict">The verdict on the list's services, which are done.</param>
     public static async Task<WaitVerdict> ConfirmAsync(
-        PlacementClient client, KhanList list, WaitVerdict verdict, TimeSpan? limit, CancellationToken cancellationToken)
+        PlacementClient client,
+        KhanList list,
+        WaitVerdict verdict,
+        TimeSpan? limit,
+        CancellationToken cancellationToken
+    )
     {
         if (list.Ingress is not { } wanted)
             return verdict;
@@ -42,7 +47,11 @@ internal static class IngressWait
             if (sinceStart.Elapsed > limit)
             {
                 var cause = late is null ? overview.Unavailable : $"The ingress on {late.Name} is {late.State}.";
-                return verdict with { IsDone = false, Problem = $"No progress for {SpanText.Brief(limit.Value)}. {cause} See 'crux ingress'." };
+                return verdict with
+                {
+                    IsDone = false,
+                    Problem = $"No progress for {SpanText.Brief(limit.Value)}. {cause} See 'crux ingress'.",
+                };
             }
         }
     }
@@ -54,7 +63,9 @@ internal static class IngressWait
     {
         try
         {
-            return await IngressCommand.CallsOf(client).GetStateAsync(new() { OnlyTroubles = true }, client.Options(cancellationToken));
+            return await IngressCommand
+                .CallsOf(client)
+                .GetStateAsync(new() { OnlyTroubles = true }, client.Options(cancellationToken));
         }
         catch (RpcException lost) when (!cancellationToken.IsCancellationRequested)
         {

@@ -11,13 +11,19 @@ internal static class RouteText
     private const int MaxInstancesShown = 3;
 
     /// <summary>For <c>crux why</c>: a service's routes and their troubles. Null if it has none, or the node has no ingress.</summary>
-    public static async Task<IngressOverview?> FindAsync(PlacementClient client, string service, CancellationToken cancellationToken)
+    public static async Task<IngressOverview?> FindAsync(
+        PlacementClient client,
+        string service,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             var calls = new IngressDesk.IngressDeskClient(client.Node.Invoker);
             var overview = await calls.GetStateAsync(new() { Service = service }, client.Options(cancellationToken));
-            return overview.Routes.Count > 0 || overview.Troubles.Any(trouble => trouble.Code == "ingress-missing") ? overview : null;
+            return overview.Routes.Count > 0 || overview.Troubles.Any(trouble => trouble.Code == "ingress-missing")
+                ? overview
+                : null;
         }
         catch (RpcException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -38,8 +44,15 @@ internal static class RouteText
         foreach (var route in routes)
         {
             table.Add(
-                new Cell($"{(route.Plain ? "http" : "https")}://{route.Host}{route.Path}", Tone.Strong), route.Service, InstancesOf(route),
-                Describe(route.Certificate), Words.Number((ulong)route.Requests), Words.Number((ulong)route.Errors), Within(route, 0.5), Within(route, 0.99));
+                new Cell($"{(route.Plain ? "http" : "https")}://{route.Host}{route.Path}", Tone.Strong),
+                route.Service,
+                InstancesOf(route),
+                Describe(route.Certificate),
+                Words.Number((ulong)route.Requests),
+                Words.Number((ulong)route.Errors),
+                Within(route, 0.5),
+                Within(route, 0.99)
+            );
         }
         table.Write(terminal);
     }
@@ -61,14 +74,17 @@ internal static class RouteText
 
     public static string DayOf(long unixMs) => Words.At(unixMs)[..10];
 
-    private static Cell InstancesOf(RouteState route) => route.Serving == 0
-        ? new Cell("none serves", Tone.Bad)
-        : string.Join(", ", route.Instances.Take(MaxInstancesShown)) + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");
+    private static Cell InstancesOf(RouteState route) =>
+        route.Serving == 0
+            ? new Cell("none serves", Tone.Bad)
+            : string.Join(", ", route.Instances.Take(MaxInstancesShown))
+                + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");
 
-    private static string Within(RouteState route, double share) => LatencyBuckets.Percentile(route.Latencies, share) switch
-    {
-        null => "-",
-        double.PositiveInfinity => $"> {LatencyBuckets.Bounds[^2]} ms",
-        var bound => $"< {bound} ms",
-    };
+    private static string Within(RouteState route, double share) =>
+        LatencyBuckets.Percentile(route.Latencies, share) switch
+        {
+            null => "-",
+            double.PositiveInfinity => $"> {LatencyBuckets.Bounds[^2]} ms",
+            var bound => $"< {bound} ms",
+        };
 }

@@ -2,4 +2,9 @@ namespace Crux.Cli.Manifests;
 
 /// <summary>The answer of a command that changes a manifest.</summary>
 [AnswerOf("manifest set", "manifest unset", "manifest import", "manifest revert", "secret set", "secret allow")]
-internal sealed record ManifestChangeJson(string App, long Version, bool Changed, IReadOnlyList<SettingChangeJson> Changes);
+internal sealed record ManifestChangeJson(
+    string App,
+    long Version,
+    bool Changed,
+    IReadOnlyList<SettingChangeJson> Changes
+);

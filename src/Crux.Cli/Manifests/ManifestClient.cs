@@ -12,7 +12,13 @@ using Grpc.Core;
 namespace Crux.Cli.Manifests;
 
 /// <summary>Reads one application's manifest from a node, and signs its next version.</summary>
-internal sealed class ManifestClient(CommandRun run, NodeConnection node, string app, string? keyPath, CancellationToken cancellationToken)
+internal sealed class ManifestClient(
+    CommandRun run,
+    NodeConnection node,
+    string app,
+    string? keyPath,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>How often a change is made anew because another operator was faster.</summary>
     private const int MaxAttempts = 16;
@@ -31,7 +37,10 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
 
     public Failure Missing => new(ExitCode.No, $"{app} has no manifest. See 'crux manifest list'.");
 
-    public static IEnumerable<Manifest> ManifestsIn(Reply reply) => reply.Items.Select(item => Manifest.TryRead(item.Value.Memory, out var manifest) ? manifest : null).OfType<Manifest>();
+    public static IEnumerable<Manifest> ManifestsIn(Reply reply) =>
+        reply
+            .Items.Select(item => Manifest.TryRead(item.Value.Memory, out var manifest) ? manifest : null)
+            .OfType<Manifest>();
 
     /// <summary>The current manifest, if there is a readable one, and the revision of its key.</summary>
     public async Task<(Manifest? Manifest, long Revision)> FindAsync()
@@ -41,22 +50,35 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
     }
 
     /// <summary>The kept versions, oldest first.</summary>
-    public async Task<List<Manifest>> GetHistoryAsync() => [.. ManifestsIn(await _info.ListAllAsync(ManifestKeys.HistoryOf(app), Call))];
+    public async Task<List<Manifest>> GetHistoryAsync() =>
+        [.. ManifestsIn(await _info.ListAllAsync(ManifestKeys.HistoryOf(app), Call))];
 
     /// <param name="version">Null for the current one.</param>
-    public async Task<Manifest> GetAsync(long? version = null) => version is null
-        ? (await FindAsync()).Manifest ?? throw Missing
-        : (await GetHistoryAsync()).Find(it => it.Version == version) ?? throw new Failure(ExitCode.No, $"{app} has no version {version}. See 'crux manifest history {app}'.");
+    public async Task<Manifest> GetAsync(long? version = null) =>
+        version is null
+            ? (await FindAsync()).Manifest ?? throw Missing
+            : (await GetHistoryAsync()).Find(it => it.Version == version)
+                ?? throw new Failure(
+                    ExitCode.No,
+                    $"{app} has no version {version}. See 'crux manifest history {app}'."
+                );
 
     /// <summary>Edits a copy of the current manifest, or of <paramref name="source"/>, stores it as the next version, and answers.</summary>
     /// <param name="isForced">Withdraw the permission also of a service that still reads the secrets.</param>
     public async Task<int> ChangeAsync(
-        Action<ManifestBody> edit, IReadOnlyList<OpenSecret>? secrets = null, Manifest? source = null, bool isDryRun = false, bool isForced = false)
+        Action<ManifestBody> edit,
+        IReadOnlyList<OpenSecret>? secrets = null,
+        Manifest? source = null,
+        bool isDryRun = false,
+        bool isForced = false
+    )
     {
         using var key = OperatorOrders.Read(keyPath!);
         var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
         var flockId = $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
-        var roles = SignerRoles.Judge(node.Hordes, scrutiny, keyPath!, node, "signed this manifest").RolesIn(node.Horde, HordeRights.Deploy);
+        var roles = SignerRoles
+            .Judge(node.Hordes, scrutiny, keyPath!, node, "signed this manifest")
+            .RolesIn(node.Horde, HordeRights.Deploy);
         string? ProblemOf(Manifest manifest) => manifest.FindProblem(node.Qualify(app), flockId, roles);
 
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
@@ -73,7 +95,11 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             }
             edit(body);
             var last = current ?? (await GetHistoryAsync()).LastOrDefault();
-            (body.App, body.Version, body.ChangedUnixMs) = (node.Qualify(app), (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            (body.App, body.Version, body.ChangedUnixMs) = (
+                node.Qualify(app),
+                (last?.Version ?? 0) + 1,
+                DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+            );
             if (ManifestRules.FindProblem(body) is { } problem)
                 throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
             var next = Manifest.Sign(key.Signer, flockId, body);
@@ -83,31 +109,51 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             if (changes.Count > 0 && secrets is null)
             {
                 var query = new StopQuery { Manifest = ByteString.CopyFrom(next.Raw.Span) };
-                await (isDryRun ? guard.WarnAsync(query, cancellationToken) : guard.CheckAsync(query, cancellationToken));
+                await (
+                    isDryRun ? guard.WarnAsync(query, cancellationToken) : guard.CheckAsync(query, cancellationToken)
+                );
             }
             if (isDryRun || (changes.Count == 0 && (current is null || ProblemOf(current) is null)))
                 return Answer(new(app, current?.Version ?? 0, false, changes), current is null);
-            var change = new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secrets = { secrets ?? [] }, Force = isForced };
+            var change = new ManifestChange
+            {
+                Document = ByteString.CopyFrom(next.Raw.Span),
+                BaseRevision = revision,
+                Secrets = { secrets ?? [] },
+                Force = isForced,
+            };
             if ((await Admin.CommitAsync(change, Call)).Succeeded)
             {
                 await guard.ConfirmAsync(cancellationToken);
                 return Answer(new(app, next.Version, true, changes), current is null);
             }
         }
-        throw new Failure(ExitCode.Refused, $"Others kept changing the manifest of {app}, so this change was not made. Try again.");
+        throw new Failure(
+            ExitCode.Refused,
+            $"Others kept changing the manifest of {app}, so this change was not made. Try again."
+        );
     }
 
-    private Doubt DoubtOf(Manifest manifest, string problem) => new(
-        $"version {manifest.Version} of {app} can't be verified, because {problem}. Review it with 'crux manifest get {app}' on a node that you trust.",
-        Id128.Read(SHA256.HashData(manifest.Raw.Span)));
+    private Doubt DoubtOf(Manifest manifest, string problem) =>
+        new(
+            $"version {manifest.Version} of {app} can't be verified, because {problem}. Review it with 'crux manifest get {app}' on a node that you trust.",
+            Id128.Read(SHA256.HashData(manifest.Raw.Span))
+        );
 
     private int Answer(ManifestChangeJson answer, bool isFirst)
     {
-        run.Answer(() => answer, terminal =>
-        {
-            ManifestDiff.Print(answer.Changes, terminal);
-            terminal.Out.WriteLine(answer.Changed ? $"The manifest of {app} is now at version {answer.Version}." : $"The manifest of {app} is unchanged.");
-        });
+        run.Answer(
+            () => answer,
+            terminal =>
+            {
+                ManifestDiff.Print(answer.Changes, terminal);
+                terminal.Out.WriteLine(
+                    answer.Changed
+                        ? $"The manifest of {app} is now at version {answer.Version}."
+                        : $"The manifest of {app} is unchanged."
+                );
+            }
+        );
         if (isFirst && TrustParty.ApiOf(app) is { } api)
             run.Warn($"{app} looks like an instance. Instances read the manifest of their api, which would be {api}.");
         return ExitCode.Ok;

@@ -9,15 +9,19 @@ namespace Crux.Cli.Manifests;
 internal static class ManifestDiff
 {
     public static List<SettingChangeJson> Between(Manifest? before, Manifest after) =>
-    [
-        .. Compare("value", before, after, manifest => manifest.Values)
-            // A value that has become a secret is not repeated.
-            .Select(change => after.Secrets.ContainsKey(change.Key) ? change with { Before = null } : change),
-        .. Compare("secret", before, after, manifest => manifest.Secrets).Select(change => change with { Before = null, After = null }),
-        .. Compare("node", before, after, manifest => manifest.AllowedNodes.Distinct().ToDictionary(id => id)).Select(change => change with { Before = null, After = null }),
-        .. Compare("service", before, after, manifest => manifest.AllowedServices.Select(HordeNames.LocalOf).Distinct().ToDictionary(name => name))
-            .Select(change => change with { Before = null, After = null }),
-    ];
+        [
+            .. Compare("value", before, after, manifest => manifest.Values)
+                // A value that has become a secret is not repeated.
+                .Select(change => after.Secrets.ContainsKey(change.Key) ? change with { Before = null } : change),
+            .. Compare("secret", before, after, manifest => manifest.Secrets)
+                .Select(change => change with { Before = null, After = null }),
+            .. Compare("node", before, after, manifest => manifest.AllowedNodes.Distinct().ToDictionary(id => id))
+                .Select(change => change with { Before = null, After = null }),
+            .. Compare("service", before, after, manifest =>
+                    manifest.AllowedServices.Select(HordeNames.LocalOf).Distinct().ToDictionary(name => name)
+                )
+                .Select(change => change with { Before = null, After = null }),
+        ];
 
     public static Cell Preview(string value) => InfoValue.Preview(ByteString.CopyFromUtf8(value));
 
@@ -25,11 +29,18 @@ internal static class ManifestDiff
     {
         foreach (var change in changes)
         {
-            var mark = change.Change switch { "added" => new Cell("+", Tone.Good), "removed" => new Cell("-", Tone.Bad), _ => new Cell("~", Tone.Warn) };
+            var mark = change.Change switch
+            {
+                "added" => new Cell("+", Tone.Good),
+                "removed" => new Cell("-", Tone.Bad),
+                _ => new Cell("~", Tone.Warn),
+            };
             var text = change switch
             {
                 { Kind: "secret" } => $"{change.Key} (secret)",
-                { Kind: "node" } => change.Key == ManifestRules.AllNodes ? "secrets for all nodes" : $"secrets for node {change.Key}",
+                { Kind: "node" } => change.Key == ManifestRules.AllNodes
+                    ? "secrets for all nodes"
+                    : $"secrets for node {change.Key}",
                 { Kind: "service" } => $"secrets for the service {change.Key}",
                 { After: null } => change.Key,
                 { Before: null } => $"{change.Key} = {Preview(change.After).Text}",
@@ -39,14 +50,26 @@ internal static class ManifestDiff
         }
     }
 
-    private static IEnumerable<SettingChangeJson> Compare(string kind, Manifest? before, Manifest after, Func<Manifest, IReadOnlyDictionary<string, string>> part)
+    private static IEnumerable<SettingChangeJson> Compare(
+        string kind,
+        Manifest? before,
+        Manifest after,
+        Func<Manifest, IReadOnlyDictionary<string, string>> part
+    )
     {
         var (old, now) = (before is null ? new Dictionary<string, string>() : part(before), part(after));
-        return
-            from key in now.Keys.Union(old.Keys, ManifestRules.KeyComparer).Order(NaturalOrder.Instance)
+        return from key in now.Keys.Union(old.Keys, ManifestRules.KeyComparer).Order(NaturalOrder.Instance)
             let was = old.GetValueOrDefault(key)
             let value = now.GetValueOrDefault(key)
             where was != value
-            select new SettingChangeJson(kind, key, was is null ? "added" : value is null ? "removed" : "changed", was, value);
+            select new SettingChangeJson(
+                kind,
+                key,
+                was is null ? "added"
+                    : value is null ? "removed"
+                    : "changed",
+                was,
+                value
+            );
     }
 }

@@ -13,7 +13,10 @@ internal static class ManifestEdits
         foreach (var (key, value, _) in settings)
         {
             if (body.Secrets.Keys.Contains(key, ManifestRules.KeyComparer))
-                throw new Failure(ExitCode.Refused, $"Nothing was changed: '{key}' is a secret. Change it with 'crux secret set', or remove it first with 'crux manifest unset'.");
+                throw new Failure(
+                    ExitCode.Refused,
+                    $"Nothing was changed: '{key}' is a secret. Change it with 'crux secret set', or remove it first with 'crux manifest unset'."
+                );
             body.Values[spellings.TryGetValue(key, out var known) ? known : key] = value;
         }
     }
@@ -23,7 +26,10 @@ internal static class ManifestEdits
     {
         if (present.Contains(ManifestRules.AllNodes))
             return;
-        string[] allowed = [.. body.AllowedNodes.Contains(ManifestRules.AllNodes) ? present : body.AllowedNodes.Intersect(present)];
+        string[] allowed =
+        [
+            .. body.AllowedNodes.Contains(ManifestRules.AllNodes) ? present : body.AllowedNodes.Intersect(present),
+        ];
         body.AllowedNodes.Clear();
         body.AllowedNodes.AddRange(allowed);
     }
@@ -37,5 +43,7 @@ internal static class ManifestEdits
 
     /// <summary>Removes a value or a secret, and returns whether there was one.</summary>
     public static bool Unset(this ManifestBody body, string key) =>
-        body.Values.Keys.Concat(body.Secrets.Keys).FirstOrDefault(it => ManifestRules.KeyComparer.Equals(it, key)) is { } known && (body.Values.Remove(known) || body.Secrets.Remove(known));
+        body.Values.Keys.Concat(body.Secrets.Keys).FirstOrDefault(it => ManifestRules.KeyComparer.Equals(it, key))
+            is { } known
+        && (body.Values.Remove(known) || body.Secrets.Remove(known));
 }

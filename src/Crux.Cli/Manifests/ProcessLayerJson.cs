@@ -1,4 +1,10 @@
 namespace Crux.Cli.Manifests;
 
 /// <summary>Where one process gets a value from. The version is null if it did not answer.</summary>
-internal sealed record ProcessLayerJson(string Node, string Name, long? Version, string? Layer, IReadOnlyList<string> Overrides);
+internal sealed record ProcessLayerJson(
+    string Node,
+    string Name,
+    long? Version,
+    string? Layer,
+    IReadOnlyList<string> Overrides
+);

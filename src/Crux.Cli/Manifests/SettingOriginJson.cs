@@ -2,4 +2,11 @@ namespace Crux.Cli.Manifests;
 
 /// <summary>The answer of <c>crux manifest explain</c>.</summary>
 [AnswerOf("manifest explain")]
-internal sealed record SettingOriginJson(string App, string Key, long Version, string? Value, bool Secret, IReadOnlyList<ProcessLayerJson> Processes);
+internal sealed record SettingOriginJson(
+    string App,
+    string Key,
+    long Version,
+    string? Value,
+    bool Secret,
+    IReadOnlyList<ProcessLayerJson> Processes
+);

@@ -19,33 +19,92 @@ internal static class BundleCommand
     /// <summary>None of these shows keys, manifests, the values in group info, the text of lists, or instances' logs.</summary>
     private static readonly string[] Commands =
     [
-        "status", "doctor", "boot", "members", "leader", "flock show", "node list", "key show", "info status", "services", "lists", "ps --all", "update status",
-        "muster", "files ls", "trust rules", "log list", "calls --limit 2000", "top --limit 2000", "events --limit 2000",
+        "status",
+        "doctor",
+        "boot",
+        "members",
+        "leader",
+        "flock show",
+        "node list",
+        "key show",
+        "info status",
+        "services",
+        "lists",
+        "ps --all",
+        "update status",
+        "muster",
+        "files ls",
+        "trust rules",
+        "log list",
+        "calls --limit 2000",
+        "top --limit 2000",
+        "events --limit 2000",
     ];
 
-    private static readonly JsonSerializerOptions Form = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Form = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Option<string?>("--out") { Description = "The archive to create. Default: crux-bundle-TIME.tar.gz", HelpName = "FILE" });
-        var command = new TaughtCommand("bundle", "Writes one archive for a bug report, without secrets.", Traits.OnlyReads)
+        var path = UnsetVariable.Refuse(
+            new Option<string?>("--out")
+            {
+                Description = "The archive to create. Default: crux-bundle-TIME.tar.gz",
+                HelpName = "FILE",
+            }
+        );
+        var command = new TaughtCommand(
+            "bundle",
+            "Writes one archive for a bug report, without secrets.",
+            Traits.OnlyReads
+        )
         {
             Options = { path },
-            Examples = [("crux bundle", "the flock's state and events, and this node's log"), ("crux bundle --host 10.0.0.7 --out n7.tar.gz", "as another node sees it")],
+            Examples =
+            [
+                ("crux bundle", "the flock's state and events, and this node's log"),
+                ("crux bundle --host 10.0.0.7 --out n7.tar.gz", "as another node sees it"),
+            ],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            string[] shared = [.. run.ConnectionArguments];
-            return run.AskAsync((node, stop) => WriteAsync(run, node, Path.GetFullPath(parsed.GetValue(path) ?? $"crux-bundle-{DateTime.UtcNow:yyyyMMdd-HHmmss}.tar.gz"), shared, stop), token);
-        });
+        command.SetAction(
+            (parsed, token) =>
+            {
+                var run = new CommandRun(terminal, options, parsed);
+                string[] shared = [.. run.ConnectionArguments];
+                return run.AskAsync(
+                    (node, stop) =>
+                        WriteAsync(
+                            run,
+                            node,
+                            Path.GetFullPath(
+                                parsed.GetValue(path) ?? $"crux-bundle-{DateTime.UtcNow:yyyyMMdd-HHmmss}.tar.gz"
+                            ),
+                            shared,
+                            stop
+                        ),
+                    token
+                );
+            }
+        );
         return command;
     }
 
-    private static async Task<int> WriteAsync(CommandRun run, NodeConnection node, string path, string[] shared, CancellationToken cancellationToken)
+    private static async Task<int> WriteAsync(
+        CommandRun run,
+        NodeConnection node,
+        string path,
+        string[] shared,
+        CancellationToken cancellationToken
+    )
     {
         if (Path.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
-            throw new Failure(ExitCode.Refused, $"{path} {(Path.Exists(path) ? "exists" : "is in a folder that does not exist")}. Name another file with --out.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} {(Path.Exists(path) ? "exists" : "is in a folder that does not exist")}. Name another file with --out."
+            );
         var (files, failed) = await CollectAsync(run, node, shared, cancellationToken);
         var archive = Pack(files);
         try
@@ -54,18 +113,31 @@ internal static class BundleCommand
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new Failure(ExitCode.Refused, $"{path} can't be written: {problem.Message} Name another file with --out.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} can't be written: {problem.Message} Name another file with --out."
+            );
         }
-        run.Answer(() => new BundleJson(path, archive.Length, [.. files.Keys]), screen =>
-        {
-            screen.Out.WriteLine($"Wrote {path}: {files.Count} files, {Words.Bytes((ulong)archive.Length)}.");
-            screen.Out.WriteLine("It has names and addresses, but no keys, secrets, settings or program output.");
-        });
-        run.Warn(failed.Count > 0 ? $"These files hold an error instead of an answer: {string.Join(", ", failed)}." : "");
+        run.Answer(
+            () => new BundleJson(path, archive.Length, [.. files.Keys]),
+            screen =>
+            {
+                screen.Out.WriteLine($"Wrote {path}: {files.Count} files, {Words.Bytes((ulong)archive.Length)}.");
+                screen.Out.WriteLine("It has names and addresses, but no keys, secrets, settings or program output.");
+            }
+        );
+        run.Warn(
+            failed.Count > 0 ? $"These files hold an error instead of an answer: {string.Join(", ", failed)}." : ""
+        );
         return ExitCode.Ok;
     }
 
-    private static async Task<(SortedDictionary<string, string> Files, List<string> Failed)> CollectAsync(CommandRun run, NodeConnection node, string[] shared, CancellationToken cancellationToken)
+    private static async Task<(SortedDictionary<string, string> Files, List<string> Failed)> CollectAsync(
+        CommandRun run,
+        NodeConnection node,
+        string[] shared,
+        CancellationToken cancellationToken
+    )
     {
         var (files, failed) = (new SortedDictionary<string, string>(StringComparer.Ordinal), new List<string>());
         using var progress = new ProgressLine(run.Terminal);
@@ -74,7 +146,8 @@ internal static class BundleCommand
             ["format"] = 1,
             ["takenAt"] = Words.At(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
             ["crux"] = $"{typeof(BundleCommand).Assembly.GetName().Version}",
-            ["system"] = $"{RuntimeInformation.OSDescription}, {RuntimeInformation.OSArchitecture}, {RuntimeInformation.FrameworkDescription}",
+            ["system"] =
+                $"{RuntimeInformation.OSDescription}, {RuntimeInformation.OSArchitecture}, {RuntimeInformation.FrameworkDescription}",
         }.ToJsonString(Form);
         try
         {
@@ -91,10 +164,20 @@ internal static class BundleCommand
             var name = string.Join('-', words.TakeWhile(word => word[0] != '-')) + ".json";
             progress.Show($"Collecting {name}");
             await using var output = new StringWriter();
-            await CruxCommand.RunAsync([.. words, .. shared, "--json"], new Terminal { Out = output, Error = TextWriter.Null, Variable = name => name == HordeNames.Variable ? null : run.Terminal.Variable(name) }, cancellationToken);
+            await CruxCommand.RunAsync(
+                [.. words, .. shared, "--json"],
+                new Terminal
+                {
+                    Out = output,
+                    Error = TextWriter.Null,
+                    Variable = name => name == HordeNames.Variable ? null : run.Terminal.Variable(name),
+                },
+                cancellationToken
+            );
             cancellationToken.ThrowIfCancellationRequested();
-            var answer = output.ToString() is { Length: > 0 } text ? JsonNode.Parse(text)! : throw new Failure(ExitCode.Interrupted,
-                "No bundle was written. Run the command again.");
+            var answer = output.ToString() is { Length: > 0 } text
+                ? JsonNode.Parse(text)!
+                : throw new Failure(ExitCode.Interrupted, "No bundle was written. Run the command again.");
             files[name] = BundleFilter.Clean(answer)!.ToJsonString(Form);
             if (answer["error"] is not null)
                 failed.Add(name);
@@ -108,7 +191,12 @@ internal static class BundleCommand
         using (var tar = new TarWriter(new GZipStream(archive, CompressionLevel.Optimal)))
         {
             foreach (var (name, text) in files)
-                tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, $"crux-bundle/{name}") { DataStream = new MemoryStream(Encoding.UTF8.GetBytes(text + "\n")) });
+                tar.WriteEntry(
+                    new UstarTarEntry(TarEntryType.RegularFile, $"crux-bundle/{name}")
+                    {
+                        DataStream = new MemoryStream(Encoding.UTF8.GetBytes(text + "\n")),
+                    }
+                );
         }
         return archive.ToArray();
     }

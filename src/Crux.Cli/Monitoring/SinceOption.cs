@@ -9,19 +9,30 @@ internal static class SinceOption
 {
     private static readonly string[] Formats = ["yyyy-MM-dd", "yyyy-MM-ddTHH:mmK", "yyyy-MM-ddTHH:mm:ss.FFFFFFFK"];
 
-    public static Option<long> Create() => new("--since")
-    {
-        Description = "Only what is newer than this: 10m, 2h, or a time such as 2027-01-31T14:00",
-        HelpName = "TIME",
-        CustomParser = result =>
+    public static Option<long> Create() =>
+        new("--since")
         {
-            var text = result.Tokens.Single().Value.Trim();
-            if (SpanText.TryParse(text, out var span, out _))
-                return Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - (long)span.TotalMilliseconds);
-            if (DateTimeOffset.TryParseExact(text.Replace(' ', 'T'), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time))
-                return Math.Max(1, time.ToUnixTimeMilliseconds());
-            result.AddError($"--since is '{text}': write a duration such as 10m, or a time such as 2027-01-31T14:00, with Z at its end for UTC.");
-            return 0;
-        },
-    };
+            Description = "Only what is newer than this: 10m, 2h, or a time such as 2027-01-31T14:00",
+            HelpName = "TIME",
+            CustomParser = result =>
+            {
+                var text = result.Tokens.Single().Value.Trim();
+                if (SpanText.TryParse(text, out var span, out _))
+                    return Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - (long)span.TotalMilliseconds);
+                if (
+                    DateTimeOffset.TryParseExact(
+                        text.Replace(' ', 'T'),
+                        Formats,
+                        CultureInfo.InvariantCulture,
+                        DateTimeStyles.AssumeLocal,
+                        out var time
+                    )
+                )
+                    return Math.Max(1, time.ToUnixTimeMilliseconds());
+                result.AddError(
+                    $"--since is '{text}': write a duration such as 10m, or a time such as 2027-01-31T14:00, with Z at its end for UTC."
+                );
+                return 0;
+            },
+        };
 }

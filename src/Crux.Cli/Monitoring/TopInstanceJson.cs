@@ -1,4 +1,14 @@
 namespace Crux.Cli.Monitoring;
 
 /// <summary>What one instance uses.</summary>
-internal sealed record TopInstanceJson(string Name, string Instance, int Index, string Id, string Node, double Cpu, double? CpuLimit, long MemoryBytes, long? MemoryLimitBytes);
+internal sealed record TopInstanceJson(
+    string Name,
+    string Instance,
+    int Index,
+    string Id,
+    string Node,
+    double Cpu,
+    double? CpuLimit,
+    long MemoryBytes,
+    long? MemoryLimitBytes
+);

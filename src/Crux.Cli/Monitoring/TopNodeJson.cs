@@ -3,4 +3,12 @@ namespace Crux.Cli.Monitoring;
 /// <summary>What one machine uses.</summary>
 /// <param name="DiskTotalBytes">Null if it is not known.</param>
 internal sealed record TopNodeJson(
-    string Name, double Cpu, int Cores, long MemoryBytes, long MemoryTotalBytes, int Instances, long? DiskFreeBytes, long? DiskTotalBytes);
+    string Name,
+    double Cpu,
+    int Cores,
+    long MemoryBytes,
+    long MemoryTotalBytes,
+    int Instances,
+    long? DiskFreeBytes,
+    long? DiskTotalBytes
+);

@@ -3,9 +3,22 @@ using Crux.Overlay;
 namespace Crux.Cli.Overlay;
 
 /// <summary>One update in the history of fulcrum.</summary>
-internal sealed record FulcrumPastUpdateJson(DateTimeOffset OrderedAt, string To, string Checksum, string State, string Reason)
+internal sealed record FulcrumPastUpdateJson(
+    DateTimeOffset OrderedAt,
+    string To,
+    string Checksum,
+    string State,
+    string Reason
+)
 {
-    public static FulcrumPastUpdateJson Of(PastOverlay past) => new(
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(past.Order?.SignedUnixMs ?? 0, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
-        OverlayText.InstanceOf(past.Order), past.Order?.Checksum ?? "", OverlayText.WordFor(past.Phase), past.Reason);
+    public static FulcrumPastUpdateJson Of(PastOverlay past) =>
+        new(
+            DateTimeOffset.FromUnixTimeMilliseconds(
+                Math.Clamp(past.Order?.SignedUnixMs ?? 0, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            ),
+            OverlayText.InstanceOf(past.Order),
+            past.Order?.Checksum ?? "",
+            OverlayText.WordFor(past.Phase),
+            past.Reason
+        );
 }

@@ -8,68 +8,103 @@ namespace Crux.Cli.Overlay;
 /// <summary>Puts the state of an update of fulcrum into words.</summary>
 internal static class OverlayText
 {
-    public const string NeverUpdated = "This flock has never updated fulcrum: each node runs its image's. See 'crux members'.";
+    public const string NeverUpdated =
+        "This flock has never updated fulcrum: each node runs its image's. See 'crux members'.";
 
-    private const int BarWidth = 20, MaxNames = 5;
+    private const int BarWidth = 20,
+        MaxNames = 5;
 
     public static string WordFor(Enum value) => value.ToString().ToLowerInvariant();
 
-    public static string InstanceOf(OverlayOrder? order) => order is { Instance.Length: > 0 } ? order.Instance : OverlayRules.Image;
+    public static string InstanceOf(OverlayOrder? order) =>
+        order is { Instance.Length: > 0 } ? order.Instance : OverlayRules.Image;
 
     /// <summary>The stored phase, unless nodes have come, gone or failed since the update finished.</summary>
     public static OverlayPhase PhaseOf(OverlayStatus status) =>
         status.Rollout.Phase is not (OverlayPhase.Done or OverlayPhase.Incomplete) ? status.Rollout.Phase
-        : status.Rollout.Turn.Length > 0 || status.Obstacle.Length > 0 || status.Nodes.Any(it => it.Stage is NodeStage.Checking or NodeStage.Ready or NodeStage.Restarting) ? OverlayPhase.Running
+        : status.Rollout.Turn.Length > 0
+        || status.Obstacle.Length > 0
+        || status.Nodes.Any(it => it.Stage is NodeStage.Checking or NodeStage.Ready or NodeStage.Restarting)
+            ? OverlayPhase.Running
         : status.Nodes.All(it => it.Stage == NodeStage.Done) ? OverlayPhase.Done
         : OverlayPhase.Incomplete;
 
     /// <summary>Why the update has stopped short, and what to do; null if it runs or is done.</summary>
-    public static string? ProblemOf(OverlayStatus status) => PhaseOf(status) switch
-    {
-        OverlayPhase.Paused => "The update is paused. Continue with 'crux update resume fulcrum'.",
-        OverlayPhase.Halted => $"The update halted at {status.Rollout.HaltedBy?.Name}. {status.Rollout.HaltedBy?.Reason} "
-            + "Update to a corrected build, undo this one with 'crux update revert fulcrum', or try again with 'crux update resume fulcrum'.",
-        OverlayPhase.Incomplete when status.Nodes.Where(it => it.Stage != NodeStage.Done).ToList() is var rest =>
-            $"Not updated: {string.Join(", ", rest.Take(MaxNames).Select(it => $"{it.Name} ({WordFor(it.Stage)})"))}{(rest.Count > MaxNames ? $" and {rest.Count - MaxNames} more" : "")}."
-            + (rest.Exists(it => it.Stage == NodeStage.Unknown) ? " An unknown node is updated when it returns." : "")
-            + (rest.Exists(it => it.Stage == NodeStage.Failed) ? " Try a failed node again with 'crux update resume fulcrum'." : ""),
-        _ => null,
-    };
+    public static string? ProblemOf(OverlayStatus status) =>
+        PhaseOf(status) switch
+        {
+            OverlayPhase.Paused => "The update is paused. Continue with 'crux update resume fulcrum'.",
+            OverlayPhase.Halted =>
+                $"The update halted at {status.Rollout.HaltedBy?.Name}. {status.Rollout.HaltedBy?.Reason} "
+                    + "Update to a corrected build, undo this one with 'crux update revert fulcrum', or try again with 'crux update resume fulcrum'.",
+            OverlayPhase.Incomplete when status.Nodes.Where(it => it.Stage != NodeStage.Done).ToList() is var rest =>
+                $"Not updated: {string.Join(", ", rest.Take(MaxNames).Select(it => $"{it.Name} ({WordFor(it.Stage)})"))}{(rest.Count > MaxNames ? $" and {rest.Count - MaxNames} more" : "")}."
+                    + (
+                        rest.Exists(it => it.Stage == NodeStage.Unknown)
+                            ? " An unknown node is updated when it returns."
+                            : ""
+                    )
+                    + (
+                        rest.Exists(it => it.Stage == NodeStage.Failed)
+                            ? " Try a failed node again with 'crux update resume fulcrum'."
+                            : ""
+                    ),
+            _ => null,
+        };
 
     /// <summary>The node whose output explains a failure.</summary>
-    public static NodeProgress? FailedOf(OverlayStatus status) => status.Rollout.HaltedBy ?? status.Nodes.FirstOrDefault(it => it.Stage == NodeStage.Failed);
+    public static NodeProgress? FailedOf(OverlayStatus status) =>
+        status.Rollout.HaltedBy ?? status.Nodes.FirstOrDefault(it => it.Stage == NodeStage.Failed);
 
-    public static string BarOf(OverlayStatus status) => $"[{new string('#', BarWidth * DoneIn(status) / Math.Max(1, status.Nodes.Count)).PadRight(BarWidth, '.')}]";
+    public static string BarOf(OverlayStatus status) =>
+        $"[{new string('#', BarWidth * DoneIn(status) / Math.Max(1, status.Nodes.Count)).PadRight(BarWidth, '.')}]";
 
     public static string ProgressOf(OverlayStatus status) =>
         $"{DoneIn(status)} of {status.Nodes.Count} nodes done{(RestartingOf(status) is { } name ? $", restarting {name}" : "")}. {status.Obstacle}".TrimEnd();
 
-    public static string? RestartingOf(OverlayStatus status) => status.Nodes.FirstOrDefault(it => it.Id.Length > 0 && it.Id == status.Rollout.Turn)?.Name;
+    public static string? RestartingOf(OverlayStatus status) =>
+        status.Nodes.FirstOrDefault(it => it.Id.Length > 0 && it.Id == status.Rollout.Turn)?.Name;
 
-    public static void Answer(CommandRun run, OverlayStatus status) => run.Answer(() => FulcrumUpdateJson.Of(status), terminal =>
-    {
-        if (OverlayRules.Read(status.Rollout.Order) is not { } order)
-        {
-            terminal.Out.WriteLine(NeverUpdated);
-            return;
-        }
-        var table = new TextTable("NODE", "VERSION", "STATE", "");
-        foreach (var node in status.Nodes.OrderBy(it => it.Name, NaturalOrder.Instance))
-            table.Add(new Cell(node.Name, Tone.Strong), node.Version.Length > 0 ? node.Version : "-", new Cell(WordFor(node.Stage), ToneOf(node.Stage)), node.Reason);
-        table.Write(terminal);
-        terminal.Out.WriteLine($"The update to {OverlayRules.NameOf(order)} is {WordFor(PhaseOf(status))}: {DoneIn(status)} of {status.Nodes.Count} nodes run it.");
-        if (FailedOf(status) is not { LastOutput.Length: > 0 } failed)
-            return;
-        terminal.Out.WriteLine(new Cell($"Its last output on {failed.Name}:").Text);
-        foreach (var line in failed.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-            terminal.Out.WriteLine($"  | {PlacementText.Printable(line)}");
-    });
+    public static void Answer(CommandRun run, OverlayStatus status) =>
+        run.Answer(
+            () => FulcrumUpdateJson.Of(status),
+            terminal =>
+            {
+                if (OverlayRules.Read(status.Rollout.Order) is not { } order)
+                {
+                    terminal.Out.WriteLine(NeverUpdated);
+                    return;
+                }
+                var table = new TextTable("NODE", "VERSION", "STATE", "");
+                foreach (var node in status.Nodes.OrderBy(it => it.Name, NaturalOrder.Instance))
+                    table.Add(
+                        new Cell(node.Name, Tone.Strong),
+                        node.Version.Length > 0 ? node.Version : "-",
+                        new Cell(WordFor(node.Stage), ToneOf(node.Stage)),
+                        node.Reason
+                    );
+                table.Write(terminal);
+                terminal.Out.WriteLine(
+                    $"The update to {OverlayRules.NameOf(order)} is {WordFor(PhaseOf(status))}: {DoneIn(status)} of {status.Nodes.Count} nodes run it."
+                );
+                if (FailedOf(status) is not { LastOutput.Length: > 0 } failed)
+                    return;
+                terminal.Out.WriteLine(new Cell($"Its last output on {failed.Name}:").Text);
+                foreach (var line in failed.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                    terminal.Out.WriteLine($"  | {PlacementText.Printable(line)}");
+            }
+        );
 
     public static void WriteHistory(Terminal terminal, List<FulcrumPastUpdateJson> updates)
     {
         var table = new TextTable("ORDERED (UTC)", "TO", "STATE", "");
         foreach (var update in updates)
-            table.Add(update.OrderedAt.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), new Cell(update.To, Tone.Strong), update.State, update.Reason);
+            table.Add(
+                update.OrderedAt.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
+                new Cell(update.To, Tone.Strong),
+                update.State,
+                update.Reason
+            );
         if (updates.Count == 0)
             terminal.Out.WriteLine(NeverUpdated);
         else
@@ -78,11 +113,12 @@ internal static class OverlayText
 
     private static int DoneIn(OverlayStatus status) => status.Nodes.Count(it => it.Stage == NodeStage.Done);
 
-    private static Tone ToneOf(NodeStage stage) => stage switch
-    {
-        NodeStage.Done => Tone.Good,
-        NodeStage.Failed or NodeStage.Refused => Tone.Bad,
-        NodeStage.Unknown => Tone.Warn,
-        _ => Tone.Plain,
-    };
+    private static Tone ToneOf(NodeStage stage) =>
+        stage switch
+        {
+            NodeStage.Done => Tone.Good,
+            NodeStage.Failed or NodeStage.Refused => Tone.Bad,
+            NodeStage.Unknown => Tone.Warn,
+            _ => Tone.Plain,
+        };
 }

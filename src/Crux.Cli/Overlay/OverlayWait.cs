@@ -11,7 +11,13 @@ internal static class OverlayWait
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(300);
 
-    public static async Task<int> RunAsync(CommandRun run, NodeConnection node, OverlayOrder order, TimeSpan limit, CancellationToken cancellationToken)
+    public static async Task<int> RunAsync(
+        CommandRun run,
+        NodeConnection node,
+        OverlayOrder order,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -22,7 +28,10 @@ internal static class OverlayWait
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the update goes on. See 'crux update status fulcrum'.");
+            throw new Failure(
+                ExitCode.Interrupted,
+                "Only the waiting was interrupted; the update goes on. See 'crux update status fulcrum'."
+            );
         }
     }
 
@@ -33,13 +42,20 @@ internal static class OverlayWait
         {
             return await FulcrumUpdate.GetStatusAsync(node, cancellationToken);
         }
-        catch (RpcException lost) when (lost.StatusCode != StatusCode.PermissionDenied && !cancellationToken.IsCancellationRequested)
+        catch (RpcException lost)
+            when (lost.StatusCode != StatusCode.PermissionDenied && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }
     }
 
-    private static async Task<(OverlayStatus?, string?)> FollowAsync(CommandRun run, NodeConnection node, OverlayOrder order, TimeSpan limit, CancellationToken cancellationToken)
+    private static async Task<(OverlayStatus?, string?)> FollowAsync(
+        CommandRun run,
+        NodeConnection node,
+        OverlayOrder order,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
     {
         using var progress = new ProgressLine(run.Terminal);
         var (sinceProgress, seen) = (Stopwatch.StartNew(), new HashSet<(string, int)>());
@@ -48,14 +64,22 @@ internal static class OverlayWait
             var status = await TryLookAsync(node, cancellationToken);
             if (status is not null)
             {
-                if (OverlayRules.Read(status.Rollout.Order) is var present && OverlayRules.BuildOf(present) != OverlayRules.BuildOf(order))
-                    return (status, $"An update to {OverlayRules.NameOf(present)} superseded this one. See 'crux update status fulcrum'.");
+                if (
+                    OverlayRules.Read(status.Rollout.Order) is var present
+                    && OverlayRules.BuildOf(present) != OverlayRules.BuildOf(order)
+                )
+                    return (
+                        status,
+                        $"An update to {OverlayRules.NameOf(present)} superseded this one. See 'crux update status fulcrum'."
+                    );
                 if (OverlayText.PhaseOf(status) != OverlayPhase.Running)
                     return (status, OverlayText.ProblemOf(status));
                 if (seen.Add((status.Rollout.Turn, status.Nodes.Count(it => it.Stage == NodeStage.Done))))
                     sinceProgress.Restart();
             }
-            var text = status is null ? "Waiting for the node that was asked, or for group info." : OverlayText.ProgressOf(status);
+            var text = status is null
+                ? "Waiting for the node that was asked, or for group info."
+                : OverlayText.ProgressOf(status);
             if (sinceProgress.Elapsed > limit)
                 return (status, $"No progress for {SpanText.Brief(limit)}. {text} The update goes on when it can.");
             progress.Show(status is null ? text : $"{OverlayText.BarOf(status)} {text}");

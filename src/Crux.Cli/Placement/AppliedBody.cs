@@ -13,7 +13,12 @@ internal static class AppliedBody
 {
     /// <param name="keyPath">The key that will sign those parts; null for a preview, which checks no signature.</param>
     /// <exception cref="Failure">No present operator has signed it, so the node may have made it up.</exception>
-    public static async Task<ListBody> ReadAsync(PlacementClient client, ListState list, string? keyPath, CancellationToken cancellationToken)
+    public static async Task<ListBody> ReadAsync(
+        PlacementClient client,
+        ListState list,
+        string? keyPath,
+        CancellationToken cancellationToken
+    )
     {
         var node = client.Node;
         if (!SignedDocument.TryRead(list.Document.Memory, out var document))
@@ -21,22 +26,38 @@ internal static class AppliedBody
         if (keyPath is not null)
         {
             var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
-            var roles = SignerRoles.Judge(node.Hordes, scrutiny, keyPath, node, "applied this list").RolesIn(node.Horde, HordeRights.Deploy);
-            if (document.FindProblem(ListFormat.Kind, $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}", roles) is { } problem)
+            var roles = SignerRoles
+                .Judge(node.Hordes, scrutiny, keyPath, node, "applied this list")
+                .RolesIn(node.Horde, HordeRights.Deploy);
+            if (
+                document.FindProblem(
+                    ListFormat.Kind,
+                    $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}",
+                    roles
+                ) is
+                { } problem
+            )
                 throw Unusable(list, problem);
         }
         var body = ListBody.Parser.ParseFrom(document.Body.Span);
-        return body.Name == list.Name && body.Horde == node.Horde ? body : throw Unusable(list, "the node shows another list under its name");
+        return body.Name == list.Name && body.Horde == node.Horde
+            ? body
+            : throw Unusable(list, "the node shows another list under its name");
     }
 
     /// <summary>The artifact of an image that the list names; null if it has none of that name.</summary>
-    public static ListArtifact? FindImage(ListBody body, string image) => KhanList.Read(body.Source).Services
-        .Where(service => service.Program.Image == image)
-        .Select(service => body.Artifacts.FirstOrDefault(artifact => artifact.Instance == InstanceOf(service)))
-        .FirstOrDefault();
+    public static ListArtifact? FindImage(ListBody body, string image) =>
+        KhanList
+            .Read(body.Source)
+            .Services.Where(service => service.Program.Image == image)
+            .Select(service => body.Artifacts.FirstOrDefault(artifact => artifact.Instance == InstanceOf(service)))
+            .FirstOrDefault();
 
     private static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
 
     private static Failure Unusable(ListState list, string problem) =>
-        new(ExitCode.Refused, $"The applied list '{list.Name}' can't be used: {problem}. Apply it again from its file with 'crux apply'.");
+        new(
+            ExitCode.Refused,
+            $"The applied list '{list.Name}' can't be used: {problem}. Apply it again from its file with 'crux apply'."
+        );
 }

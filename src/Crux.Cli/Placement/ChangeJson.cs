@@ -2,8 +2,24 @@ namespace Crux.Cli.Placement;
 
 /// <summary>The answer of a command that changes intent.</summary>
 [AnswerOf(
-    "apply", "run", "delete", "restart", "scale", "rebalance", "node drain", "node undrain", "node forget", "hold release", "job run",
-    "volume move", "update", "update pause", "update resume", "update promote", "update revert")]
+    "apply",
+    "run",
+    "delete",
+    "restart",
+    "scale",
+    "rebalance",
+    "node drain",
+    "node undrain",
+    "node forget",
+    "hold release",
+    "job run",
+    "volume move",
+    "update",
+    "update pause",
+    "update resume",
+    "update promote",
+    "update revert"
+)]
 [AnswerOf("update status", When = "with --wait")]
 internal sealed record ChangeJson(bool Changed, long Revision, bool Done, List<InstanceJson> Instances)
 {

@@ -14,18 +14,37 @@ namespace Crux.Cli.Placement;
 internal static class CommandAudit
 {
     /// <summary>The commands, and a warning if they can't be read. The orders must be shown even while the keepers are down.</summary>
-    public static async Task<(List<AuditedCommandJson> Commands, string Warning)> ReadAsync(CommandRun run, NodeConnection node, OrderSignatures signatures, CancellationToken cancellationToken)
+    public static async Task<(List<AuditedCommandJson> Commands, string Warning)> ReadAsync(
+        CommandRun run,
+        NodeConnection node,
+        OrderSignatures signatures,
+        CancellationToken cancellationToken
+    )
     {
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
         try
         {
             using var call = new CommandDesk.CommandDeskClient(node.Invoker).ListAudit(
-                new() { TakesSummaries = true, WithRestores = true }, deadline: DateTime.UtcNow + run.Timeout, cancellationToken: cancellationToken);
-            return (await call.ResponseStream.ReadAllAsync(cancellationToken).Select(entry => Read(entry, $"{flock.Bloc}/{flock.Flock}", signatures)).ToListAsync(cancellationToken), "");
+                new() { TakesSummaries = true, WithRestores = true },
+                deadline: DateTime.UtcNow + run.Timeout,
+                cancellationToken: cancellationToken
+            );
+            return (
+                await call
+                    .ResponseStream.ReadAllAsync(cancellationToken)
+                    .Select(entry => Read(entry, $"{flock.Bloc}/{flock.Flock}", signatures))
+                    .ToListAsync(cancellationToken),
+                ""
+            );
         }
         catch (RpcException problem) when (!cancellationToken.IsCancellationRequested)
         {
-            return ([], problem.StatusCode == StatusCode.Unimplemented ? "" : "Changes in hordes and uses of 'crux exec', 'crux volume rm' and 'crux volume restore' are not shown, because group info did not answer. See 'crux info status'.");
+            return (
+                [],
+                problem.StatusCode == StatusCode.Unimplemented
+                    ? ""
+                    : "Changes in hordes and uses of 'crux exec', 'crux volume rm' and 'crux volume restore' are not shown, because group info did not answer. See 'crux info status'."
+            );
         }
     }
 
@@ -36,7 +55,8 @@ internal static class CommandAudit
         var table = new TextTable("TAKEN", "NODE", "SIGNED", "COMMAND");
         foreach (var it in commands)
         {
-            var signer = it.Verified ? new Cell(it.SignedBy, Tone.Good)
+            var signer =
+                it.Verified ? new Cell(it.SignedBy, Tone.Good)
                 : it.ArgumentsHidden ? new Cell($"{it.SignedBy} (not checked)", Tone.Strong)
                 : new Cell("not by us", Tone.Bad);
             var arguments = it.ArgumentsHidden ? [CommandFormat.HiddenArguments] : it.Arguments.Select(KhanText.Quote);
@@ -49,14 +69,34 @@ internal static class CommandAudit
     private static AuditedCommandJson Read(AuditedCommand entry, string flockId, OrderSignatures signatures)
     {
         if (entry.Summary.Length > 0)
-            return new(Words.At(entry.UnixMs), entry.Node, entry.Operator, Verified: false, entry.Summary, [], ArgumentsHidden: true);
+            return new(
+                Words.At(entry.UnixMs),
+                entry.Node,
+                entry.Operator,
+                Verified: false,
+                entry.Summary,
+                [],
+                ArgumentsHidden: true
+            );
         var kind = entry.IsRestore ? BackupKeys.RestoreKind : CommandFormat.Kind;
-        var signer = SignedDocument.TryRead(entry.Document.Memory, out var document) && document.FindProblem(kind, flockId, _ => OperatorRole.Operate) is null
-            ? signatures.OperatorOf(document.SignerKey)
-            : null;
+        var signer =
+            SignedDocument.TryRead(entry.Document.Memory, out var document)
+            && document.FindProblem(kind, flockId, _ => OperatorRole.Operate) is null
+                ? signatures.OperatorOf(document.SignerKey)
+                : null;
         var command = entry.IsRestore ? null : CommandFormat.Read(entry.Document.Memory);
         var restore = entry.IsRestore ? RestoreOrders.Read(entry.Document.Memory) : null;
-        var what = restore is not null ? RestoreOrders.Describe(restore) : command is null ? "unknown" : CommandFormat.Describe(command);
-        return new(Words.At(entry.UnixMs), entry.Node, signer ?? entry.Operator, signer is not null, what, [.. command?.Arguments ?? []]);
+        var what =
+            restore is not null ? RestoreOrders.Describe(restore)
+            : command is null ? "unknown"
+            : CommandFormat.Describe(command);
+        return new(
+            Words.At(entry.UnixMs),
+            entry.Node,
+            signer ?? entry.Operator,
+            signer is not null,
+            what,
+            [.. command?.Arguments ?? []]
+        );
     }
 }

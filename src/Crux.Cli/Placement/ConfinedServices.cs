@@ -12,20 +12,29 @@ internal static class ConfinedServices
 {
     /// <returns>The errors that the list has only with those defaults.</returns>
     public static async Task<IReadOnlyList<KhanError>> MarkAsync(
-        PlacementClient client, ListBody body, KhanList list, CancellationToken cancellationToken)
+        PlacementClient client,
+        ListBody body,
+        KhanList list,
+        CancellationToken cancellationToken
+    )
     {
         var candidates = Confinement.Candidates(list, body.Horde).ToList();
         if (candidates.Count == 0)
             return [];
         var stored = await FindAsync(client, body.Name, cancellationToken);
-        var applied = stored is not null && SignedDocument.TryRead(stored.Document.Memory, out var document)
-            ? ListBody.Parser.ParseFrom(document.Body.Span)
-            : null;
+        var applied =
+            stored is not null && SignedDocument.TryRead(stored.Document.Memory, out var document)
+                ? ListBody.Parser.ParseFrom(document.Body.Span)
+                : null;
         Confinement.Mark(body, candidates, applied, stored?.Instances ?? []);
         return body.Horde.Length > 0 ? KhanList.Read(body.Source, body.Horde, body.Confined).Errors : [];
     }
 
-    private static async Task<ListState?> FindAsync(PlacementClient client, string name, CancellationToken cancellationToken)
+    private static async Task<ListState?> FindAsync(
+        PlacementClient client,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

@@ -13,7 +13,10 @@ internal sealed class ExecTerminal(bool hasKeys, string? type) : IExecTerminal, 
     /// <summary>With this many reads unsent, the next one waits.</summary>
     private const int MaxQueued = 16;
 
-    private const int ReadBytes = 4096, DefaultRows = 24, Interrupted = 4, TryAgain = 11;
+    private const int ReadBytes = 4096,
+        DefaultRows = 24,
+        Interrupted = 4,
+        TryAgain = 11;
     private const nuint GetSize = 0x5413;
 
     /// <summary>A <c>struct pollfd</c> that waits for standard input to be readable.</summary>
@@ -36,7 +39,8 @@ internal sealed class ExecTerminal(bool hasKeys, string? type) : IExecTerminal, 
     }
 
     /// <summary>Empty when the terminal has hung up.</summary>
-    public ValueTask<TerminalInput> ReadAsync(CancellationToken cancellationToken) => _events.Reader.ReadAsync(cancellationToken);
+    public ValueTask<TerminalInput> ReadAsync(CancellationToken cancellationToken) =>
+        _events.Reader.ReadAsync(cancellationToken);
 
     public void Dispose()
     {

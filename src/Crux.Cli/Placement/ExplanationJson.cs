@@ -3,5 +3,18 @@ namespace Crux.Cli.Placement;
 /// <summary>The answer of <c>crux why</c>.</summary>
 [AnswerOf("why")]
 internal sealed record ExplanationJson(
-    string Name, string List, string Instance, string Statement, int Wanted, int Ready, int Unplaced, uint Nodes, List<RuleEffectJson> Rules,
-    string WaitsFor, string Refusal, List<InstanceJson> Instances, Dictionary<string, string> EnvoyValues, List<string> Healing);
+    string Name,
+    string List,
+    string Instance,
+    string Statement,
+    int Wanted,
+    int Ready,
+    int Unplaced,
+    uint Nodes,
+    List<RuleEffectJson> Rules,
+    string WaitsFor,
+    string Refusal,
+    List<InstanceJson> Instances,
+    Dictionary<string, string> EnvoyValues,
+    List<string> Healing
+);

@@ -9,14 +9,17 @@ namespace Crux.Cli.Placement;
 internal sealed class FolderReader
 {
     private readonly FolderSpec _folder = new();
-    private int _entriesLeft = FolderRules.MaxEntries, _bytesLeft = FolderRules.MaxBytes;
+    private int _entriesLeft = FolderRules.MaxEntries,
+        _bytesLeft = FolderRules.MaxBytes;
 
     /// <summary>The entries in a fixed order, without owners and times, so that the same content gives the same bytes.</summary>
     /// <exception cref="IOException">The message says in sentences why the folder can't be used.</exception>
     public static FolderSpec Read(string path)
     {
         if (!Directory.Exists(path))
-            throw new IOException(File.Exists(path) ? "It is a file, which needs a 'file' line." : "There is no such folder.");
+            throw new IOException(
+                File.Exists(path) ? "It is a file, which needs a 'file' line." : "There is no such folder."
+            );
         var reader = new FolderReader();
         try
         {
@@ -64,7 +67,9 @@ internal sealed class FolderReader
             throw new IOException($"{name} is a pipe, a socket or a device.");
         using var file = File.OpenRead(path);
         if (file.Length > _bytesLeft)
-            throw new IOException($"With {name} it is larger than {FolderRules.MaxBytes >> 10} KiB. Put large files into the program or image.");
+            throw new IOException(
+                $"With {name} it is larger than {FolderRules.MaxBytes >> 10} KiB. Put large files into the program or image."
+            );
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
         _bytesLeft -= bytes.Length;

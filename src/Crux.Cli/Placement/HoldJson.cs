@@ -6,4 +6,11 @@ namespace Crux.Cli.Placement;
 /// <param name="Release">What a release would do.</param>
 [AnswerOf("hold")]
 internal sealed record HoldJson(
-    bool Held, string? Cause, string? Reason, string? Since, string? Until, List<AbsentNodeJson> Absent, List<ServiceChangeJson> Release);
+    bool Held,
+    string? Cause,
+    string? Reason,
+    string? Since,
+    string? Until,
+    List<AbsentNodeJson> Absent,
+    List<ServiceChangeJson> Release
+);

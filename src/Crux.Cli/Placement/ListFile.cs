@@ -34,22 +34,38 @@ internal sealed record ListFile(string Path, string Name, string Text)
     private ListSurroundings Surroundings => field ??= new(Path, List, Applied);
 
     /// <exception cref="Failure">The file can't be read.</exception>
-    public static ListFile Read(string path) => KhanFile.TryRead(path, out var text, out var problem)
-        ? new ListFile(path, System.IO.Path.GetFileNameWithoutExtension(path), text)
-        : throw new Failure(ExitCode.Refused, problem);
+    public static ListFile Read(string path) =>
+        KhanFile.TryRead(path, out var text, out var problem)
+            ? new ListFile(path, System.IO.Path.GetFileNameWithoutExtension(path), text)
+            : throw new Failure(ExitCode.Refused, problem);
 
     /// <summary>Reads the list that <c>plan</c> or <c>apply</c> names.</summary>
     /// <param name="keyPath">Null for a preview.</param>
-    public static async Task<ListFile> ReadAsync(PlacementClient client, string path, string? keyPath, CancellationToken cancellationToken)
+    public static async Task<ListFile> ReadAsync(
+        PlacementClient client,
+        string path,
+        string? keyPath,
+        CancellationToken cancellationToken
+    )
     {
         var file = Read(path);
         if (client.Run.Terminal.Caller is not { } caller)
             return file;
-        var named = file.List.Services.Select(service => service.Program).SelectMany(program => program.TemplateSources
-            .Concat(program.Folders.Select(folder => folder.Source)).Concat(program.Image is ['.' or '/', ..] ? [program.Image] : []));
-        var lacksFiles = named.Any(name => !caller.HasSent(System.IO.Path.Combine(System.IO.Path.GetDirectoryName(path)!, name)));
+        var named = file
+            .List.Services.Select(service => service.Program)
+            .SelectMany(program =>
+                program
+                    .TemplateSources.Concat(program.Folders.Select(folder => folder.Source))
+                    .Concat(program.Image is ['.' or '/', ..] ? [program.Image] : [])
+            );
+        var lacksFiles = named.Any(name =>
+            !caller.HasSent(System.IO.Path.Combine(System.IO.Path.GetDirectoryName(path)!, name))
+        );
         return lacksFiles && await client.GetListsAsync(file.Name, cancellationToken) is [var applied]
-            ? file with { Applied = await AppliedBody.ReadAsync(client, applied, keyPath, cancellationToken) }
+            ? file with
+            {
+                Applied = await AppliedBody.ReadAsync(client, applied, keyPath, cancellationToken),
+            }
             : file;
     }
 
@@ -59,9 +75,14 @@ internal sealed record ListFile(string Path, string Name, string Text)
         if (errors.Count == 0)
             return;
         Refuse?.Invoke(errors);
-        run.Answer(() => new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]), _ => WriteErrors(run.Terminal, errors));
-        throw new Failure(ExitCode.No,
-            $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed. Correct the list; 'crux khan check' needs no flock.");
+        run.Answer(
+            () => new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]),
+            _ => WriteErrors(run.Terminal, errors)
+        );
+        throw new Failure(
+            ExitCode.No,
+            $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed. Correct the list; 'crux khan check' needs no flock."
+        );
     }
 
     public void WriteErrors(Terminal terminal, IEnumerable<KhanError> errors)
@@ -72,19 +93,38 @@ internal sealed record ListFile(string Path, string Name, string Text)
 
     /// <summary>The list with the checksum of each published program.</summary>
     /// <param name="keyPath">The key that will sign it, and by which the muster records are checked; null for a preview.</param>
-    public async Task<ListBody> ResolveAsync(PlacementClient client, string? keyPath, CancellationToken cancellationToken)
+    public async Task<ListBody> ResolveAsync(
+        PlacementClient client,
+        string? keyPath,
+        CancellationToken cancellationToken
+    )
     {
         Demand(client.Run, Errors);
         if (!NameRules.Holds(Name))
-            throw new Failure(ExitCode.Usage, $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}.");
+            throw new Failure(
+                ExitCode.Usage,
+                $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}."
+            );
         // More likely a truncated file than a wish to stop everything.
         if (List is { Services.Count: 0, Ingress: null })
-            throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
-        var body = new ListBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
+            throw new Failure(
+                ExitCode.No,
+                $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'."
+            );
+        var body = new ListBody
+        {
+            Version = ListFormat.VersionFor(client.Node.Horde),
+            Horde = client.Node.Horde,
+            Name = Name,
+            Source = Text,
+            Templates = { Surroundings.Templates },
+        };
         body.Folders.Add(Surroundings.Folders);
         var images = new ListImages(client, this, keyPath);
         var errors = new List<KhanError>();
-        var published = List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }).ToList();
+        var published = List
+            .Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" })
+            .ToList();
         foreach (var service in published)
         {
             var wanted = service.Instance?.ToString() ?? service.Name;
@@ -95,8 +135,15 @@ internal sealed record ListFile(string Path, string Name, string Text)
                 (record, _) = await FindAsync(client.Node, keyPath, kept, cancellationToken);
                 if (record is null)
                 {
-                    errors.Add(new KhanError(service.Line, service.Column, wanted.Length, $"{reverted} was reverted, and {kept} is no longer published.",
-                        $"Publish a newer build, or name the one to run, as in 'run {reverted}'."));
+                    errors.Add(
+                        new KhanError(
+                            service.Line,
+                            service.Column,
+                            wanted.Length,
+                            $"{reverted} was reverted, and {kept} is no longer published.",
+                            $"Publish a newer build, or name the one to run, as in 'run {reverted}'."
+                        )
+                    );
                     continue;
                 }
                 client.Run.Warn(RevertedBuilds.Explain(reverted, kept));
@@ -106,9 +153,17 @@ internal sealed record ListFile(string Path, string Name, string Text)
                 body.Artifacts.Add(ListFormat.ArtifactOf(record));
                 continue;
             }
-            errors.Add(new KhanError(service.Line, service.Column, wanted.Length, $"Nothing is published as '{wanted}'.", service.Program.Executable is null
-                ? $"Run 'crux publish PATH --as {service.Instance?.ToString() ?? $"{wanted}_1"}', or see 'crux muster'. For an installed program, add an 'exec' with its absolute path."
-                : "For a program that is installed on the nodes, give 'exec' an absolute path. A relative one is looked for in what was published."));
+            errors.Add(
+                new KhanError(
+                    service.Line,
+                    service.Column,
+                    wanted.Length,
+                    $"Nothing is published as '{wanted}'.",
+                    service.Program.Executable is null
+                        ? $"Run 'crux publish PATH --as {service.Instance?.ToString() ?? $"{wanted}_1"}', or see 'crux muster'. For an installed program, add an 'exec' with its absolute path."
+                        : "For a program that is installed on the nodes, give 'exec' an absolute path. A relative one is looked for in what was published."
+                )
+            );
         }
         Demand(client.Run, [.. errors.OrderBy(error => error.Line)]);
         var containers = List.Services.Where(service => service.Program.Image is { Length: > 0 }).ToList();
@@ -118,15 +173,24 @@ internal sealed record ListFile(string Path, string Name, string Text)
         Demand(client.Run, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body
-            : throw new Failure(ExitCode.No, $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files.");
+            : throw new Failure(
+                ExitCode.No,
+                $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files."
+            );
     }
 
     private static async Task<(MusterRecord? Record, MusterEntry? Entry)> FindAsync(
-        NodeConnection node, string? keyPath, string wanted, CancellationToken cancellationToken)
+        NodeConnection node,
+        string? keyPath,
+        string wanted,
+        CancellationToken cancellationToken
+    )
     {
         if (keyPath is not null)
             return await MusterLookup.FindEntryAsync(node, keyPath, wanted, cancellationToken);
-        var filter = InstanceName.TryParse(wanted, out _, out _) ? new ListMusterRequest { Instance = wanted } : new ListMusterRequest { Api = wanted };
+        var filter = InstanceName.TryParse(wanted, out _, out _)
+            ? new ListMusterRequest { Instance = wanted }
+            : new ListMusterRequest { Api = wanted };
         return (await MusterLookup.ListAsync(node, filter, cancellationToken))
             .Where(it => !MusterRules.NeedsApproval(it.Record))
             .OrderByDescending(it => InstanceName.Parse(it.Record.Instance))

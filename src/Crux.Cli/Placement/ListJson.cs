@@ -1,4 +1,11 @@
 namespace Crux.Cli.Placement;
 
 /// <summary>One applied list.</summary>
-internal sealed record ListJson(string Name, long Revision, string Signer, List<string> Instances, string Problem, string Source);
+internal sealed record ListJson(
+    string Name,
+    long Revision,
+    string Signer,
+    List<string> Instances,
+    string Problem,
+    string Source
+);

@@ -20,12 +20,25 @@ internal sealed class ListSurroundings
         _applied = applied ?? new();
         foreach (var service in list.Services.OrderBy(service => service.Line))
         {
-            foreach (var file in service.Program.Files.Where(file => file.Text is null).DistinctBy(file => (file.Source, file.IsVerbatim)))
+            foreach (
+                var file in service
+                    .Program.Files.Where(file => file.Text is null)
+                    .DistinctBy(file => (file.Source, file.IsVerbatim))
+            )
                 Read(service, Path.GetDirectoryName(listPath) ?? "", file);
             if (service.Program.Folders.Count > 0)
                 ReadFolders(service, Path.GetDirectoryName(listPath) ?? "");
-            if ((service.Schedule ?? service.Program.Snapshots.Schedule) is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
-                _errors.Add(ErrorAt(service, $"There is no time zone '{zone}' on this machine.", "Write a name from /usr/share/zoneinfo, such as \"Europe/Berlin\", or install tzdata."));
+            if (
+                (service.Schedule ?? service.Program.Snapshots.Schedule) is { Zone: var zone }
+                && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _)
+            )
+                _errors.Add(
+                    ErrorAt(
+                        service,
+                        $"There is no time zone '{zone}' on this machine.",
+                        "Write a name from /usr/share/zoneinfo, such as \"Europe/Berlin\", or install tzdata."
+                    )
+                );
         }
     }
 
@@ -37,20 +50,31 @@ internal sealed class ListSurroundings
 
     public IReadOnlyList<KhanError> Errors => _errors;
 
-    public static KhanError ErrorAt(Service service, string message, string suggestion) => new(service.Line, service.Column, service.Name.Length, message, suggestion);
+    public static KhanError ErrorAt(Service service, string message, string suggestion) =>
+        new(service.Line, service.Column, service.Name.Length, message, suggestion);
 
     // Everybody with the role view can read an applied template, so a link in somebody's folder must not pull in a private file.
-    private static bool HasLink(string folder, string source) => source.Length > 0 && (new FileInfo(Path.Join(folder, source)).LinkTarget is not null || HasLink(folder, Path.GetDirectoryName(source)!));
+    private static bool HasLink(string folder, string source) =>
+        source.Length > 0
+        && (
+            new FileInfo(Path.Join(folder, source)).LinkTarget is not null
+            || HasLink(folder, Path.GetDirectoryName(source)!)
+        );
 
     private void ReadFolders(Service service, string folder)
     {
-        foreach (var source in service.Program.Folders.Select(line => line.Source).Distinct().Where(source => !Folders.ContainsKey(source)))
+        foreach (
+            var source in service
+                .Program.Folders.Select(line => line.Source)
+                .Distinct()
+                .Where(source => !Folders.ContainsKey(source))
+        )
         {
             var path = Path.Join(folder, source);
             try
             {
-                Folders[source] = HasLink(folder, source)
-                    ? throw new IOException("It is behind a symbolic link.")
+                Folders[source] =
+                    HasLink(folder, source) ? throw new IOException("It is behind a symbolic link.")
                     : _applied.Folders.TryGetValue(source, out var kept) && !Path.Exists(path) ? kept
                     : FolderReader.Read(path).ToByteString();
             }
@@ -60,11 +84,15 @@ internal sealed class ListSurroundings
                 _errors.Add(ErrorAt(service, $"The folder {path} can't be copied. {problem.Message}", Advice));
             }
         }
-        var bytes = service.Program.Folders.Sum(line => Folders.GetValueOrDefault(line.Source)?.Length ?? 0)
-            + service.Program.Files.Sum(line => Encoding.UTF8.GetByteCount(Templates.GetValueOrDefault(line.Source, "")));
+        var bytes =
+            service.Program.Folders.Sum(line => Folders.GetValueOrDefault(line.Source)?.Length ?? 0)
+            + service.Program.Files.Sum(line =>
+                Encoding.UTF8.GetByteCount(Templates.GetValueOrDefault(line.Source, ""))
+            );
         if (bytes > FolderRules.MaxTotalBytes)
         {
-            var text = $"The folders and templates of '{service.Name}' are larger than {FolderRules.MaxTotalBytes >> 10} KiB together.";
+            var text =
+                $"The folders and templates of '{service.Name}' are larger than {FolderRules.MaxTotalBytes >> 10} KiB together.";
             _errors.Add(ErrorAt(service, text, "Put large files into the program or image."));
         }
     }
@@ -74,11 +102,21 @@ internal sealed class ListSurroundings
         var source = file.Source;
         var path = Path.Join(folder, source);
         if (HasLink(folder, source))
-            _errors.Add(ErrorAt(service, $"The template {path} is behind a symbolic link.", "Copy it into the list's folder."));
-        else if (!KhanFile.TryRead(path, out var text, out var problem, kind: "template")
-            && (Path.Exists(path) || !_applied.Templates.TryGetValue(source, out text)))
-            _errors.Add(ErrorAt(service, problem, "After 'from', write the path of a text file, relative to the list."));
+            _errors.Add(
+                ErrorAt(service, $"The template {path} is behind a symbolic link.", "Copy it into the list's folder.")
+            );
+        else if (
+            !KhanFile.TryRead(path, out var text, out var problem, kind: "template")
+            && (Path.Exists(path) || !_applied.Templates.TryGetValue(source, out text))
+        )
+            _errors.Add(
+                ErrorAt(service, problem, "After 'from', write the path of a text file, relative to the list.")
+            );
         else
-            _errors.AddRange(FileTemplate.Of(file, Templates[source] = text!, service).Errors.Select(error => error with { Template = (path, text!) }));
+            _errors.AddRange(
+                FileTemplate
+                    .Of(file, Templates[source] = text!, service)
+                    .Errors.Select(error => error with { Template = (path, text!) })
+            );
     }
 }

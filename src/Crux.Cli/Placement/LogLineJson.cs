@@ -3,4 +3,12 @@ namespace Crux.Cli.Placement;
 /// <summary>One line of an instance's output.</summary>
 /// <param name="Base64">The bytes of a line that is not UTF-8; otherwise null.</param>
 [AnswerOf("logs")]
-internal sealed record LogLineJson(string Name, int Index, string Id, string Node, string Text, string? At, string? Base64);
+internal sealed record LogLineJson(
+    string Name,
+    int Index,
+    string Id,
+    string Node,
+    string Text,
+    string? At,
+    string? Base64
+);

@@ -8,5 +8,9 @@ namespace Crux.Cli.Placement;
 internal sealed record ObjectionJson(string? Service, string Text, string? Flag)
 {
     public static ObjectionJson Of(ListObjection objection) =>
-        new(objection.Service.Length > 0 ? objection.Service : null, objection.Text, objection.Flag.Length > 0 ? objection.Flag : null);
+        new(
+            objection.Service.Length > 0 ? objection.Service : null,
+            objection.Text,
+            objection.Flag.Length > 0 ? objection.Flag : null
+        );
 }

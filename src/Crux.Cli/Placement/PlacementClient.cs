@@ -17,7 +17,11 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
     public Placements.PlacementsClient Calls { get; } = new(node.Invoker);
 
     /// <summary>The action of a command that asks the placement service.</summary>
-    public static Func<System.CommandLine.ParseResult, CancellationToken, Task<int>> Action(Terminal terminal, GlobalOptions options, Func<PlacementClient, CancellationToken, Task<int>> command) =>
+    public static Func<System.CommandLine.ParseResult, CancellationToken, Task<int>> Action(
+        Terminal terminal,
+        GlobalOptions options,
+        Func<PlacementClient, CancellationToken, Task<int>> command
+    ) =>
         (parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
@@ -40,7 +44,9 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
 
     /// <summary>The answer in parts. <c>--timeout</c> limits the wait for each part, and does not count the caller's own time.</summary>
     public async IAsyncEnumerable<PlacementState> ReadStateAsync(
-        StateRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+        StateRequest request,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var call = Calls.GetState(request, cancellationToken: cancellationToken);
         while (await MoveNextAsync(call.ResponseStream, cancellationToken))
@@ -53,7 +59,10 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
         return await call.ResponseStream.ReadAllAsync(cancellationToken).ToListAsync(cancellationToken);
     }
 
-    private async Task<bool> MoveNextAsync(IAsyncStreamReader<PlacementState> parts, CancellationToken cancellationToken)
+    private async Task<bool> MoveNextAsync(
+        IAsyncStreamReader<PlacementState> parts,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(run.Timeout);
@@ -61,8 +70,11 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
         {
             return await parts.MoveNext(limit.Token);
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException
-            && limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException
+                && limit.IsCancellationRequested
+                && !cancellationToken.IsCancellationRequested
+            )
         {
             throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The node did not answer in time."));
         }

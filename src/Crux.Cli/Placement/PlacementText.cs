@@ -7,16 +7,20 @@ namespace Crux.Cli.Placement;
 /// <summary>The pieces of text that several placement commands show.</summary>
 internal static class PlacementText
 {
-    private const int MaxOutputLines = 20, MaxNamed = 20;
+    private const int MaxOutputLines = 20,
+        MaxNamed = 20;
 
     public static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 
     /// <summary><c>web1.0</c>: the service and the instance's index.</summary>
     public static string Label(InstanceState instance) => $"{instance.Name}.{instance.Status.Index}";
 
-    public static IEnumerable<InstanceState> InOrder(IEnumerable<InstanceState> instances) => instances
-        .OrderBy(instance => instance.Name, StringComparer.Ordinal).ThenBy(instance => instance.Status.Index).ThenBy(instance => instance.Node, NaturalOrder.Instance)
-        .ThenBy(instance => instance.Status.StartedUnixMs);
+    public static IEnumerable<InstanceState> InOrder(IEnumerable<InstanceState> instances) =>
+        instances
+            .OrderBy(instance => instance.Name, StringComparer.Ordinal)
+            .ThenBy(instance => instance.Status.Index)
+            .ThenBy(instance => instance.Node, NaturalOrder.Instance)
+            .ThenBy(instance => instance.Status.StartedUnixMs);
 
     /// <summary>Why some instances of a service have no node.</summary>
     public static string Shortfall(string name, int wanted, int unplaced, IEnumerable<RuleEffect> rules) =>
@@ -62,10 +66,27 @@ internal static class PlacementText
         foreach (var instance in InOrder(instances))
         {
             var status = instance.Status;
-            var tone = instance.State switch { InstanceStates.Serving => Tone.Good, InstanceStates.Backoff or InstanceStates.Failed => Tone.Bad, InstanceStates.Stopped => Tone.Faint, _ => Tone.Warn };
-            var ports = InstanceJson.EndpointsOf(instance).Select(port => $"{port.Key}={port.Value}").DefaultIfEmpty("-");
+            var tone = instance.State switch
+            {
+                InstanceStates.Serving => Tone.Good,
+                InstanceStates.Backoff or InstanceStates.Failed => Tone.Bad,
+                InstanceStates.Stopped => Tone.Faint,
+                _ => Tone.Warn,
+            };
+            var ports = InstanceJson
+                .EndpointsOf(instance)
+                .Select(port => $"{port.Key}={port.Value}")
+                .DefaultIfEmpty("-");
             table.Add(
-                new Cell(Label(instance), Tone.Strong), status.Instance, instance.Node, new Cell(instance.State, tone), status.Pid == 0 ? "-" : $"{status.Pid}", string.Join(',', ports), $"{status.Restarts}", Note(instance));
+                new Cell(Label(instance), Tone.Strong),
+                status.Instance,
+                instance.Node,
+                new Cell(instance.State, tone),
+                status.Pid == 0 ? "-" : $"{status.Pid}",
+                string.Join(',', ports),
+                $"{status.Restarts}",
+                Note(instance)
+            );
         }
         table.Write(terminal);
     }
@@ -74,35 +95,45 @@ internal static class PlacementText
     public static void WriteLastExit(TextWriter to, InstanceState instance)
     {
         var lines = instance.Status.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        to.WriteLine(new Cell($"{Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It wrote nothing.")}").Text);
+        to.WriteLine(
+            new Cell(
+                $"{Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It wrote nothing.")}"
+            ).Text
+        );
         foreach (var line in lines.TakeLast(MaxOutputLines))
             to.WriteLine($"  | {Printable(line)}");
     }
 
     /// <summary>A program's line without the control characters that a terminal would act on.</summary>
-    public static string Printable(string line) => string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
+    public static string Printable(string line) =>
+        string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
 
     /// <summary>What the kernel has done to an instance, when, and what to do.</summary>
     public static string Describe(InstanceState instance, KernelAction action)
     {
-        var when = action.SinceUnixMs == 0 ? "before that node's daemon started"
-            : $"first at {Words.At(action.SinceUnixMs)}{(action.Recent ? "" : ", but not in the last 10 minutes")}";
+        var when =
+            action.SinceUnixMs == 0
+                ? "before that node's daemon started"
+                : $"first at {Words.At(action.SinceUnixMs)}{(action.Recent ? "" : ", but not in the last 10 minutes")}";
         return $"{Label(instance)} on {instance.Node} {KernelText.Phrase(action.Kind)}, {when}. {KernelText.Advice(action.Kind)}";
     }
 
     private static string Note(InstanceState instance)
     {
-        var actions = instance.Status.KernelActions.Where(action => action.Recent).Select(action => KernelText.Brief(action.Kind));
+        var actions = instance
+            .Status.KernelActions.Where(action => action.Recent)
+            .Select(action => KernelText.Brief(action.Kind));
         return string.Join("; ", actions.Prepend(StateNote(instance)).Where(note => note.Length > 0));
     }
 
-    private static string StateNote(InstanceState instance) => instance switch
-    {
-        { State: InstanceStates.Unknown } => "its node is away",
-        { State: InstanceStates.Serving, OutOfPlace.Length: > 0 } => "out of place",
-        { State: InstanceStates.Serving, Stage: "trial" } => "on trial",
-        { State: InstanceStates.Serving } => instance.Outdated ? "to be replaced or stopped" : "",
-        { Status.Reason.Length: > 0 } => instance.Status.Reason,
-        _ => instance.Status.LastExit,
-    };
+    private static string StateNote(InstanceState instance) =>
+        instance switch
+        {
+            { State: InstanceStates.Unknown } => "its node is away",
+            { State: InstanceStates.Serving, OutOfPlace.Length: > 0 } => "out of place",
+            { State: InstanceStates.Serving, Stage: "trial" } => "on trial",
+            { State: InstanceStates.Serving } => instance.Outdated ? "to be replaced or stopped" : "",
+            { Status.Reason.Length: > 0 } => instance.Status.Reason,
+            _ => instance.Status.LastExit,
+        };
 }

@@ -10,4 +10,5 @@ internal sealed record PlanJson(
     Hordes.VerdictJson? Admission,
     bool NeedsAllowStop,
     List<ObjectionJson> Objections,
-    string? PlanId);
+    string? PlanId
+);

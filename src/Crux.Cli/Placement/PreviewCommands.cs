@@ -13,50 +13,93 @@ internal static class PreviewCommands
 
     public static Command CreatePlan(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("plan", "Shows what applying a list would start, replace, move and stop.",
-            Traits.InHorde | Traits.OnlyReads)
-        { Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
+        var command = new TaughtCommand(
+            "plan",
+            "Shows what applying a list would start, replace, move and stop.",
+            Traits.InHorde | Traits.OnlyReads
+        )
+        {
+            Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")],
+        };
         var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
         command.Add(ChangeFlags.SwitchVolumes);
         command.Add(ChangeFlags.RemoveOrphans);
         command.Add(ChangeFlags.Pull);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-        {
-            if (project.NamesProject(client.Run))
             {
-                var body = await Compose.ProjectCommands.PreviewAsync(client, options, project.Read(client.Run), stop);
-                return await ShowAsync(client, new() { List = body }, stop);
-            }
-            var file = await ListFile.ReadAsync(client, project.PathIn(client.Run), keyPath: null, stop);
-            await client.Node.DemandUpgradedFlockAsync(stop);
-            var list = await file.ResolveAsync(client, keyPath: null, stop);
-            // Before the preview, so that a change between the two makes the id stale, and not the plan.
-            var planId = client.Run.IsJson ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, stop)).FirstOrDefault()) : null;
-            return Show(client, await client.Calls.PreviewAsync(new() { List = list }, client.Options(stop)), planId);
-        }));
+                if (project.NamesProject(client.Run))
+                {
+                    var body = await Compose.ProjectCommands.PreviewAsync(
+                        client,
+                        options,
+                        project.Read(client.Run),
+                        stop
+                    );
+                    return await ShowAsync(client, new() { List = body }, stop);
+                }
+                var file = await ListFile.ReadAsync(client, project.PathIn(client.Run), keyPath: null, stop);
+                await client.Node.DemandUpgradedFlockAsync(stop);
+                var list = await file.ResolveAsync(client, keyPath: null, stop);
+                // Before the preview, so that a change between the two makes the id stale, and not the plan.
+                var planId = client.Run.IsJson
+                    ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, stop)).FirstOrDefault())
+                    : null;
+                return Show(
+                    client,
+                    await client.Calls.PreviewAsync(new() { List = list }, client.Options(stop)),
+                    planId
+                );
+            }));
         return command;
     }
 
     public static Command CreateWhatIf(Terminal terminal, GlobalOptions options)
     {
-        var key = UnsetVariable.Refuse(new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" });
-        var value = UnsetVariable.Refuse(new Argument<string>("VALUE") { Description = "The nodes with this value are lost" });
+        var key = UnsetVariable.Refuse(
+            new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" }
+        );
+        var value = UnsetVariable.Refuse(
+            new Argument<string>("VALUE") { Description = "The nodes with this value are lost" }
+        );
         (string, string)[] examples =
         [
             ("crux whatif lose rack r7", "exit code 1 if an instance would have no node"),
             ("crux whatif lose node n2", "one machine"),
         ];
-        var lose = new TaughtCommand("lose", "Shows where instances would go if some nodes were lost.",
-            Traits.OnlyReads)
-        { Arguments = { key, value }, Examples = examples };
-        lose.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
-            ShowAsync(client, new PreviewRequest { LostKey = client.Run.Parsed.GetValue(key)!, LostValue = client.Run.Parsed.GetValue(value)! }, stop)));
-        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.",
-            Traits.InHorde)
-        { Subcommands = { lose }, Examples = examples };
+        var lose = new TaughtCommand(
+            "lose",
+            "Shows where instances would go if some nodes were lost.",
+            Traits.OnlyReads
+        )
+        {
+            Arguments = { key, value },
+            Examples = examples,
+        };
+        lose.SetAction(
+            PlacementClient.Action(terminal, options, (client, stop) =>
+                ShowAsync(
+                    client,
+                    new PreviewRequest
+                    {
+                        LostKey = client.Run.Parsed.GetValue(key)!,
+                        LostValue = client.Run.Parsed.GetValue(value)!,
+                    },
+                    stop
+                )
+            )
+        );
+        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
+        {
+            Subcommands = { lose },
+            Examples = examples,
+        };
     }
 
-    private static async Task<int> ShowAsync(PlacementClient client, PreviewRequest request, CancellationToken cancellationToken)
+    private static async Task<int> ShowAsync(
+        PlacementClient client,
+        PreviewRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
         reply.Admission = request.List is null ? null : reply.Admission;
@@ -67,14 +110,17 @@ internal static class PreviewCommands
     {
         var objections = ChangeFlags.FindStanding(client.Run, reply);
         client.Run.Answer(
-            () => new PlanJson(
-                [.. reply.LostNodes],
-                [.. reply.Services.Select(ServiceChangeJson.Of)],
-                VerdictJson.Of(reply.Admission),
-                reply.Stops.Count > 0,
-                objections.ConvertAll(ObjectionJson.Of),
-                planId),
-            terminal => Write(terminal, reply));
+            () =>
+                new PlanJson(
+                    [.. reply.LostNodes],
+                    [.. reply.Services.Select(ServiceChangeJson.Of)],
+                    VerdictJson.Of(reply.Admission),
+                    reply.Stops.Count > 0,
+                    objections.ConvertAll(ObjectionJson.Of),
+                    planId
+                ),
+            terminal => Write(terminal, reply)
+        );
         foreach (var warning in reply.Warnings)
             client.Run.Warn(warning);
         foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
@@ -91,7 +137,11 @@ internal static class PreviewCommands
     public static void Write(Terminal terminal, PreviewReply reply)
     {
         if (reply.LostNodes.Count > 0)
-            terminal.Out.WriteLine(new Cell($"Without {string.Join(", ", reply.LostNodes)}: {PlacementText.Count(reply.Nodes, "node")} left.").Text + "\n");
+            terminal.Out.WriteLine(
+                new Cell(
+                    $"Without {string.Join(", ", reply.LostNodes)}: {PlacementText.Count(reply.Nodes, "node")} left."
+                ).Text + "\n"
+            );
         foreach (var service in reply.Services)
         {
             terminal.Out.WriteLine(new Cell(service.Name, Tone.Strong).For(terminal));
@@ -103,17 +153,22 @@ internal static class PreviewCommands
                 terminal.Out.WriteLine("  Its names change without a restart.");
             foreach (var step in service.Steps)
             {
-                var place = step.Action == "move" ? $"from {step.From} to {step.To}" : $"on {(step.To.Length > 0 ? step.To : step.From)}";
-                terminal.Out.WriteLine($"  {step.Action,-8}" + new Cell($"{service.Name}.{step.Index} {place}").Text);
+                var place =
+                    step.Action == "move"
+                        ? $"from {step.From} to {step.To}"
+                        : $"on {(step.To.Length > 0 ? step.To : step.From)}";
+                terminal.Out.WriteLine($"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}").Text);
             }
             if (service.Totals.Values.Sum() - service.Steps.Count is > 0 and var more)
                 terminal.Out.WriteLine($"  and {more} more");
             terminal.Out.WriteLine();
         }
         var actions = Total("run") > 0 ? Actions.Append("run") : Actions;
-        terminal.Out.WriteLine(reply.Services.Count == 0
-            ? "Nothing would change."
-            : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}.");
+        terminal.Out.WriteLine(
+            reply.Services.Count == 0
+                ? "Nothing would change."
+                : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}."
+        );
         if (VerdictJson.Of(reply.Admission) is not { } verdict)
             return;
         verdict.Write(terminal, isChange: true);
@@ -123,6 +178,11 @@ internal static class PreviewCommands
     }
 
     // A 'uses' with an address has a colon, and needs a new process.
-    private static bool ChangesNames(ServiceChange service) => service.Before.Except(service.After).Concat(service.After.Except(service.Before))
-        .Any(line => line.TrimStart().StartsWith("uses ", StringComparison.OrdinalIgnoreCase) && !line.Contains(':'));
+    private static bool ChangesNames(ServiceChange service) =>
+        service
+            .Before.Except(service.After)
+            .Concat(service.After.Except(service.Before))
+            .Any(line =>
+                line.TrimStart().StartsWith("uses ", StringComparison.OrdinalIgnoreCase) && !line.Contains(':')
+            );
 }

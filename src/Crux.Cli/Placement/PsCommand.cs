@@ -8,16 +8,26 @@ internal static class PsCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var service = new Argument<string?>("SERVICE") { Description = "Only this service or instance", Arity = ArgumentArity.ZeroOrOne };
+        var service = new Argument<string?>("SERVICE")
+        {
+            Description = "Only this service or instance",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NODE" };
         var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
         var instances = new Option<bool>("--instances", "-i")
         {
             Description = $"A line for each instance, even if there are more than {SummaryText.MaxInstances}",
         };
-        var watch = new Option<bool>("--watch", "-w") { Description = "Show it again whenever it changes, until Ctrl-C" };
-        var command = new TaughtCommand("ps", "Lists the instances that Crux runs, with node, state and ports.",
-            Traits.InHorde | Traits.OnlyReads)
+        var watch = new Option<bool>("--watch", "-w")
+        {
+            Description = "Show it again whenever it changes, until Ctrl-C",
+        };
+        var command = new TaughtCommand(
+            "ps",
+            "Lists the instances that Crux runs, with node, state and ports.",
+            Traits.InHorde | Traits.OnlyReads
+        )
         {
             Arguments = { service },
             Options = { node, all, instances, watch },
@@ -29,26 +39,37 @@ internal static class PsCommand
             ],
         };
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-        {
-            var (run, parsed) = (client.Run, client.Run.Parsed);
-            var (name, index) = LogsCommand.Split(parsed.GetValue(service) ?? "");
-            var request = new StateRequest { Service = name, Node = parsed.GetValue(node) ?? "", IncludeStopped = parsed.GetValue(all) };
-            if (index is not null)
-                request.Index = index.Value;
-            await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], stop);
-            if (parsed.GetValue(watch))
-                return await run.FollowAsync(end => new AnswerWatch(run, options).RunAsync(AnswerAsync, end), stop);
-            await AnswerAsync(run, stop);
-            return ExitCode.Ok;
+            {
+                var (run, parsed) = (client.Run, client.Run.Parsed);
+                var (name, index) = LogsCommand.Split(parsed.GetValue(service) ?? "");
+                var request = new StateRequest
+                {
+                    Service = name,
+                    Node = parsed.GetValue(node) ?? "",
+                    IncludeStopped = parsed.GetValue(all),
+                };
+                if (index is not null)
+                    request.Index = index.Value;
+                await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], stop);
+                if (parsed.GetValue(watch))
+                    return await run.FollowAsync(end => new AnswerWatch(run, options).RunAsync(AnswerAsync, end), stop);
+                await AnswerAsync(run, stop);
+                return ExitCode.Ok;
 
-            Task AnswerAsync(CommandRun to, CancellationToken end) => to.IsJson
-                ? PsJsonStream.WriteAsync(to.Terminal.Out, client.ReadStateAsync(request, end))
-                : ShowAsync(new PlacementClient(to, client.Node), request, parsed.GetValue(instances), end);
-        }));
+                Task AnswerAsync(CommandRun to, CancellationToken end) =>
+                    to.IsJson
+                        ? PsJsonStream.WriteAsync(to.Terminal.Out, client.ReadStateAsync(request, end))
+                        : ShowAsync(new PlacementClient(to, client.Node), request, parsed.GetValue(instances), end);
+            }));
         return command;
     }
 
-    private static async Task ShowAsync(PlacementClient client, StateRequest request, bool showsEach, CancellationToken cancellationToken)
+    private static async Task ShowAsync(
+        PlacementClient client,
+        StateRequest request,
+        bool showsEach,
+        CancellationToken cancellationToken
+    )
     {
         var run = client.Run;
         var isWholeFlock = request.Service.Length + request.Node.Length == 0;
@@ -67,7 +88,10 @@ internal static class PsCommand
         warnings.Add(state);
         foreach (var warning in warnings.List(isBounded: !showsEach))
             run.Warn(warning);
-        if (request.Service.Length > 0 && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 })
+        if (
+            request.Service.Length > 0
+            && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 }
+        )
             run.Warn($"No applied list runs '{request.Service}'. 'crux lists' shows what they run.");
         if (isSummary)
             run.Terminal.Out.WriteLine($"'crux ps --instances' lists all {state.Total.Instances} instances.");

@@ -45,7 +45,12 @@ internal sealed class PsJsonStream(TextWriter output)
         Write(PlacementText.InOrder(unordered));
 
         var rest = CruxJson.Text(
-            new PsJson([], Complete: head is { Unavailable: "", Holding: "", Unplanned: 0 }, warnings.List(isBounded: false)));
+            new PsJson(
+                [],
+                Complete: head is { Unavailable: "", Holding: "", Unplanned: 0 },
+                warnings.List(isBounded: false)
+            )
+        );
         output.WriteLine(_hasBegun ? rest[Opening.Length..] : rest);
     }
 

@@ -19,7 +19,9 @@ internal sealed class PsWarnings
         // A summary may lack the instances, but its tallies count them.
         var strays = _head.Total is null
             ? part.Instances.Where(it => it.OutOfPlace.Length > 0).CountBy(it => it.Name)
-            : part.ServiceTallies.Where(it => it.OutOfPlace > 0).Select(it => KeyValuePair.Create(it.Name, it.OutOfPlace));
+            : part
+                .ServiceTallies.Where(it => it.OutOfPlace > 0)
+                .Select(it => KeyValuePair.Create(it.Name, it.OutOfPlace));
         foreach (var (name, count) in strays)
             _outOfPlace[name] = _outOfPlace.GetValueOrDefault(name) + count;
         _ofServices.AddRange(part.Services.SelectMany(Of));
@@ -29,8 +31,11 @@ internal sealed class PsWarnings
     {
         var head = _head ?? new PlacementState();
         var ofServices = _outOfPlace
-            .Select(it => $"{it.Key} has {PlacementText.Count(it.Value, "instance")} out of place. See 'crux why {it.Key}'.")
-            .Concat(_ofServices).ToList();
+            .Select(it =>
+                $"{it.Key} has {PlacementText.Count(it.Value, "instance")} out of place. See 'crux why {it.Key}'."
+            )
+            .Concat(_ofServices)
+            .ToList();
         var shown = isBounded ? MaxOfServices : int.MaxValue;
         List<string> warnings =
         [
@@ -40,7 +45,9 @@ internal sealed class PsWarnings
             .. ofServices.Take(shown),
         ];
         if (ofServices.Count > shown)
-            warnings.Add($"{PlacementText.Count(ofServices.Count - shown, "more warning")} about services. Add --instances to see all.");
+            warnings.Add(
+                $"{PlacementText.Count(ofServices.Count - shown, "more warning")} about services. Add --instances to see all."
+            );
         var drained = head.Drains.Select(drain => drain.Node).ToList();
         var names = isBounded ? PlacementText.Names(drained) : string.Join(", ", drained);
         if (drained.Count > 0)

@@ -6,9 +6,12 @@ namespace Crux.Cli.Placement;
 internal static class RevertedBuilds
 {
     /// <summary>The instance that stays in place of <paramref name="newest"/>; null if that was not reverted.</summary>
-    public static string? FindSubstitute(ListState list, string newest) => list.Reverted.Contains(newest)
-        ? list.Instances.FirstOrDefault(instance => instance != newest && InstanceName.Parse(instance).Api == InstanceName.Parse(newest).Api)
-        : null;
+    public static string? FindSubstitute(ListState list, string newest) =>
+        list.Reverted.Contains(newest)
+            ? list.Instances.FirstOrDefault(instance =>
+                instance != newest && InstanceName.Parse(instance).Api == InstanceName.Parse(newest).Api
+            )
+            : null;
 
     public static string Explain(string reverted, string running) =>
         $"{reverted} was reverted, so {running} stays. "

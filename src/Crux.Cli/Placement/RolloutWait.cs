@@ -20,51 +20,83 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         _numbers.TryAdd(service.Name, rollout.Summary.Number);
         if (WaitsForCount(service))
         {
-            var problem = $"The update of {service.Name} has not ended, because its count is 0. It goes on after 'crux scale'.";
+            var problem =
+                $"The update of {service.Name} has not ended, because its count is 0. It goes on after 'crux scale'.";
             return new WaitVerdict(false, "") { Problem = problem, ShowsInstances = false };
         }
 
         // A first start or a revert has no way back, so its instances are judged here.
-        var verdict = Judge(state) ?? (IsUnderWay(service) || service.Ready < service.Wanted || WaitVerdict.FindEndedServer(state) is not null
-            ? WaitVerdict.OfServices(state, 1) with { IsDone = false }
-            : new WaitVerdict(true, $"{service.Ready} of {service.Wanted} serve {service.Instance}"));
+        var verdict = Judge(state)
+            ?? (
+                IsUnderWay(service) || service.Ready < service.Wanted || WaitVerdict.FindEndedServer(state) is not null
+                    ? WaitVerdict.OfServices(state, 1) with
+                    {
+                        IsDone = false,
+                    }
+                    : new WaitVerdict(true, $"{service.Ready} of {service.Wanted} serve {service.Instance}")
+            );
         return verdict with { Rollouts = [service], ShowsInstances = false };
     }
 
     /// <summary>For all services of a list.</summary>
     public WaitVerdict OfList(PlacementState state, int expected)
     {
-        foreach (var service in state.Services.Where(it => it.Rollout?.Summary is { From.Length: > 0, Phase: not RolloutPhase.Done }))
+        foreach (
+            var service in state.Services.Where(it =>
+                it.Rollout?.Summary is { From.Length: > 0, Phase: not RolloutPhase.Done }
+            )
+        )
             _numbers.TryAdd(service.Name, service.Rollout.Summary.Number);
         return (Judge(state) ?? WaitVerdict.OfServices(state, expected)) with { Rollouts = Awaited(state) };
     }
 
-    private static bool IsUnderWay(ServiceState service) => service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
+    private static bool IsUnderWay(ServiceState service) =>
+        service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
 
     private static bool WaitsForCount(ServiceState service) => service.Rollout.WaitsFor == RolloutStates.WaitsForCount;
 
-    private List<ServiceState> Awaited(PlacementState state) => [.. state.Services.Where(it => it.Rollout is not null && _numbers.ContainsKey(it.Name)).OrderByDescending(IsUnderWay)];
+    private List<ServiceState> Awaited(PlacementState state) =>
+        [
+            .. state
+                .Services.Where(it => it.Rollout is not null && _numbers.ContainsKey(it.Name))
+                .OrderByDescending(IsUnderWay),
+        ];
 
     // Null once no rollout is left to wait for.
     private WaitVerdict? Judge(PlacementState state)
     {
-        var moving = Awaited(state).FindAll(service => IsUnderWay(service) && service.Rollout.Summary.From.Length > 0 && !WaitsForCount(service));
-        var problem = state.Services.Select(RolloutText.Refusal).Concat(Awaited(state).Select(FindProblem)).FirstOrDefault(text => text is not null);
+        var moving = Awaited(state)
+            .FindAll(service =>
+                IsUnderWay(service) && service.Rollout.Summary.From.Length > 0 && !WaitsForCount(service)
+            );
+        var problem = state
+            .Services.Select(RolloutText.Refusal)
+            .Concat(Awaited(state).Select(FindProblem))
+            .FirstOrDefault(text => text is not null);
         if (problem is null && moving.Count > 0 && WaitVerdict.FindStray(state) is { } stray)
             return new WaitVerdict(false, "") { MayPass = true, Problem = stray };
-        return problem is null && moving.Count == 0 ? null : new WaitVerdict(false, string.Join("; ", moving.Select(RolloutText.Brief))) { Problem = problem, HasOwnDeadline = true };
+        return problem is null && moving.Count == 0
+            ? null
+            : new WaitVerdict(false, string.Join("; ", moving.Select(RolloutText.Brief)))
+            {
+                Problem = problem,
+                HasOwnDeadline = true,
+            };
     }
 
-    private string? FindProblem(ServiceState service) => service.Rollout switch
-    {
-        { Summary: var later } when later.Number != _numbers[service.Name] || later.To != (wanted ?? later.To) => $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
-        { State: RolloutStates.Stalled } rollout => $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
-        { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted =>
-            $"The update {(summary.From == summary.To ? $"of {service.Name}" : $"to {summary.To}")} was reverted: {summary.Reason}. "
-            + $"Correct the cause, and deploy again; 'crux logs {service.Name} --all' has the output.",
-        { UnknownNodes: [_, ..] nodes } when !IsUnderWay(service) =>
-            $"All reachable nodes run {service.Instance}, but it is unknown what runs on {PlacementText.Names(nodes)}. "
-            + "A node that returns is brought up to date; see 'crux members'.",
-        _ => null,
-    };
+    private string? FindProblem(ServiceState service) =>
+        service.Rollout switch
+        {
+            { Summary: var later } when later.Number != _numbers[service.Name] || later.To != (wanted ?? later.To) =>
+                $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
+            { State: RolloutStates.Stalled } rollout =>
+                $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
+            { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted =>
+                $"The update {(summary.From == summary.To ? $"of {service.Name}" : $"to {summary.To}")} was reverted: {summary.Reason}. "
+                    + $"Correct the cause, and deploy again; 'crux logs {service.Name} --all' has the output.",
+            { UnknownNodes: [_, ..] nodes } when !IsUnderWay(service) =>
+                $"All reachable nodes run {service.Instance}, but it is unknown what runs on {PlacementText.Names(nodes)}. "
+                    + "A node that returns is brought up to date; see 'crux members'.",
+            _ => null,
+        };
 }

@@ -5,5 +5,6 @@ namespace Crux.Cli.Placement;
 /// <summary>A placement rule, and how many nodes it removed.</summary>
 internal sealed record RuleEffectJson(string Rule, int Removed)
 {
-    public static List<RuleEffectJson> Of(IEnumerable<RuleEffect> rules) => [.. rules.Select(rule => new RuleEffectJson(rule.Rule, rule.Removed))];
+    public static List<RuleEffectJson> Of(IEnumerable<RuleEffect> rules) =>
+        [.. rules.Select(rule => new RuleEffectJson(rule.Rule, rule.Removed))];
 }

@@ -17,16 +17,28 @@ internal static class SignedCall
     /// <param name="isInputAlwaysRead">The input then can't block the relaying node's other calls, and needs no connection of its own.</param>
     /// <param name="terminal">Takes the place of <paramref name="input"/>.</param>
     public static async Task<int> RunAsync(
-        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show,
-        CancellationToken cancellationToken, bool isInputAlwaysRead = false,
-        IExecTerminal? terminal = null)
+        PlacementClient client,
+        string keyPath,
+        NodeCommand command,
+        Stream input,
+        Action<ExecOutput> show,
+        CancellationToken cancellationToken,
+        bool isInputAlwaysRead = false,
+        IExecTerminal? terminal = null
+    )
     {
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
-        using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
+        using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(
+            cancellationToken: cancellationToken
+        );
         var withInput = terminal is not null || (input != Stream.Null && !isInputAlwaysRead);
         // A write fails when the node has ended the call. The reason is in the replies.
-        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = withInput }, cancellationToken)
+        await call
+            .RequestStream.WriteAsync(
+                new CommandRequest { NodeId = command.NodeId, WithInput = withInput },
+                cancellationToken
+            )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
@@ -39,22 +51,42 @@ internal static class SignedCall
                 return reply.Output.ExitCode;
             show(reply.Output ?? new());
         }
-        throw new Failure(ExitCode.Refused,
-            "The node ended the call before the command had ended. See 'crux ps' for whether the instance still runs.");
+        throw new Failure(
+            ExitCode.Refused,
+            "The node ended the call before the command had ended. See 'crux ps' for whether the instance still runs."
+        );
 
         async Task SendAsync(ByteString challenge)
         {
             var (next, buffer) = (new NodeCommand(command) { Challenge = challenge }, new byte[ChunkBytes]);
             while (true)
             {
-                var document = SignedDocument.Sign(key.Signer, CommandFormat.Kind, $"{flock.Bloc}/{flock.Flock}", next.ToByteArray());
-                await call.RequestStream.WriteAsync(new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) }, cancellationToken);
+                var document = SignedDocument.Sign(
+                    key.Signer,
+                    CommandFormat.Kind,
+                    $"{flock.Bloc}/{flock.Flock}",
+                    next.ToByteArray()
+                );
+                await call.RequestStream.WriteAsync(
+                    new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) },
+                    cancellationToken
+                );
                 if (!next.HasExec && next is { Input.IsEmpty: true, Terminal: null })
                     return;
                 var read = terminal is null
-                    ? new TerminalInput { Keys = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)) }
+                    ? new TerminalInput
+                    {
+                        Keys = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)),
+                    }
                     : await terminal.ReadAsync(cancellationToken);
-                next = new NodeCommand { NodeId = command.NodeId, Challenge = challenge, Sequence = next.Sequence + 1, Input = read.Keys, Terminal = read.Resize };
+                next = new NodeCommand
+                {
+                    NodeId = command.NodeId,
+                    Challenge = challenge,
+                    Sequence = next.Sequence + 1,
+                    Input = read.Keys,
+                    Terminal = read.Resize,
+                };
             }
         }
     }

@@ -14,7 +14,8 @@ namespace Crux.Cli.Placement;
 internal sealed class StopGuard(CommandRun run, NodeConnection node)
 {
     /// <summary>A dean reads its node's attributes every two seconds.</summary>
-    private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10), LookPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10),
+        LookPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly PlacementClient _client = new(run, node);
     private List<UnreplacedStop> _stops = [];
@@ -55,8 +56,10 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     {
         if (_obstacle is not null && run.AllowsStop)
         {
-            run.Warn($"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
-                + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop.");
+            run.Warn(
+                $"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
+                    + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop."
+            );
         }
         if (_query.OwnNode)
             await AwaitReportAsync(cancellationToken);
@@ -82,7 +85,9 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         var request = new AllowStopRequest { Services = { stops.Select(stop => stop.Service) }, OnlyMoves = onlyMoves };
         // For a manifest the order must cover the whole service, because proctor checks the change again.
         if (_query.Manifest.IsEmpty)
-            request.NodeIds.AddRange(stops.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
+            request.NodeIds.AddRange(
+                stops.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct()
+            );
         await _client.Calls.AllowStopAsync(request, _client.Options(cancellationToken));
     }
 
@@ -92,7 +97,8 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         {
             return await _client.Calls.CheckStopsAsync(_query, MusterLookup.Within(node, cancellationToken));
         }
-        catch (RpcException problem) when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        catch (RpcException problem)
+            when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
         {
             // The node places no lists, or will refuse the change itself.
             return new StopReply();

@@ -21,7 +21,10 @@ internal static class SummaryText
         terminal.Out.WriteLine();
         var total = state.Total;
         terminal.Out.WriteLine($"{total.Instances} instances: {total.Serving} serving, {total.Troubled} in trouble.");
-        var troubled = PlacementText.InOrder(state.Instances.Where(it => InstanceStates.IsTroubled(it.State))).Take(MaxTroubled).ToList();
+        var troubled = PlacementText
+            .InOrder(state.Instances.Where(it => InstanceStates.IsTroubled(it.State)))
+            .Take(MaxTroubled)
+            .ToList();
         if (troubled.Count == 0)
             return;
         terminal.Out.WriteLine();
@@ -49,19 +52,21 @@ internal static class SummaryText
                 $"{tally.Starting}",
                 new Cell($"{tally.Troubled}", tally.Troubled > 0 ? Tone.Bad : Tone.Plain),
                 $"{tally.Outdated}",
-                Note(service, tally));
+                Note(service, tally)
+            );
         }
         table.Write(terminal);
     }
 
-    private static string Note(ServiceState? service, InstanceTally tally) => service switch
-    {
-        { Unplaced: > 0 } => $"{service.Unplaced} without a node",
-        _ when tally.OutOfPlace > 0 => $"{tally.OutOfPlace} out of place",
-        _ when tally.Limited > 0 => $"{tally.Limited} at a kernel limit",
-        { RefusedChange.Length: > 0 } => "change refused",
-        { Job: not null } => "job",
-        { Rollout.State: not ("" or "done") } => service.Rollout.State,
-        _ => "",
-    };
+    private static string Note(ServiceState? service, InstanceTally tally) =>
+        service switch
+        {
+            { Unplaced: > 0 } => $"{service.Unplaced} without a node",
+            _ when tally.OutOfPlace > 0 => $"{tally.OutOfPlace} out of place",
+            _ when tally.Limited > 0 => $"{tally.Limited} at a kernel limit",
+            { RefusedChange.Length: > 0 } => "change refused",
+            { Job: not null } => "job",
+            { Rollout.State: not ("" or "done") } => service.Rollout.State,
+            _ => "",
+        };
 }

@@ -18,16 +18,28 @@ internal static class TroubleWarnings
         limit.CancelAfter(Limit);
         try
         {
-            var request = new StateRequest { OnlySummary = true, OnlyRefusal = true, IncludeTroubles = true };
-            return Of(await client.GetStateAsync(request, limit.Token), client.Run.IsJson ? int.MaxValue : MaxExplained);
+            var request = new StateRequest
+            {
+                OnlySummary = true,
+                OnlyRefusal = true,
+                IncludeTroubles = true,
+            };
+            return Of(
+                await client.GetStateAsync(request, limit.Token),
+                client.Run.IsJson ? int.MaxValue : MaxExplained
+            );
         }
         catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
         {
             return [];
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            var cause = problem is RpcException refused && !limit.IsCancellationRequested ? refused.Status.Detail : "Proctor did not answer.";
+            var cause =
+                problem is RpcException refused && !limit.IsCancellationRequested
+                    ? refused.Status.Detail
+                    : "Proctor did not answer.";
             return Of(new PlacementState { Unavailable = cause }, MaxExplained);
         }
     }

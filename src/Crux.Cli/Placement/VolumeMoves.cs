@@ -15,7 +15,9 @@ internal static class VolumeMoves
 
     /// <summary>From the decision to stop the instance until it served again; null if it did not stop, or the move has not ended.</summary>
     public static long? GapMsOf(VolumeMove move) =>
-        move is { StoppedUnixMs: > 0, Phase: MovePhase.Done } ? Math.Max(0, move.EndedUnixMs - move.StoppedUnixMs) : null;
+        move is { StoppedUnixMs: > 0, Phase: MovePhase.Done }
+            ? Math.Max(0, move.EndedUnixMs - move.StoppedUnixMs)
+            : null;
 
     /// <summary>A phrase that can follow the volume's name.</summary>
     public static string Describe(MoveState state)
@@ -27,11 +29,14 @@ internal static class VolumeMoves
             MovePhase.Requested => "is about to move",
             MovePhase.Copying =>
                 $"is being copied to {move.To}: {copied}{(move.Bytes > state.CopiedBytes ? $" of {DiskText.Size(move.Bytes)}" : "")}",
-            MovePhase.Cutover when IsInLastPass(move) => $"is stopped, and its last changes go to {move.To}: {copied} in all",
+            MovePhase.Cutover when IsInLastPass(move) =>
+                $"is stopped, and its last changes go to {move.To}: {copied} in all",
             MovePhase.Cutover => $"is copied to {move.To}: {copied}",
             MovePhase.Starting => $"is on {move.To}, where its instance does not serve yet",
-            MovePhase.Done when GapMsOf(move) is { } gap =>
-                string.Create(CultureInfo.InvariantCulture, $"has moved from {move.From} to {move.To}, with a gap of {gap / 1000.0:0.0} s"),
+            MovePhase.Done when GapMsOf(move) is { } gap => string.Create(
+                CultureInfo.InvariantCulture,
+                $"has moved from {move.From} to {move.To}, with a gap of {gap / 1000.0:0.0} s"
+            ),
             MovePhase.Done => $"has moved from {move.From} to {move.To}",
             _ => $"stays where it is. {move.Problem.TrimEnd('.')}",
         };
@@ -42,25 +47,47 @@ internal static class VolumeMoves
     public static WaitVerdict Judge(PlacementState state, string id, bool isCancelled)
     {
         if (Find(state, id) is not { } move)
-            return new WaitVerdict(false, "") { Problem = $"{id} has no move any more. See 'crux volume ls'.", MayPass = true };
+            return new WaitVerdict(false, "")
+            {
+                Problem = $"{id} has no move any more. See 'crux volume ls'.",
+                MayPass = true,
+            };
         var verdict = Judge(state, id, move);
-        return isCancelled && move.Record.Phase == MovePhase.Undone ? verdict with { IsDone = true, Problem = null } : verdict;
+        return isCancelled && move.Record.Phase == MovePhase.Undone
+            ? verdict with
+            {
+                IsDone = true,
+                Problem = null,
+            }
+            : verdict;
     }
 
     /// <summary>Done when the node's instances have exited, and those with volumes serve elsewhere.</summary>
     /// <param name="seen">The volumes that were on the node at an earlier look. It gets those that are there now.</param>
     public static WaitVerdict JudgeDrain(PlacementState state, NodeId node, ISet<string> seen)
     {
-        var leaving = state.Volumes
-            .Where(it => it.Move is { Record: { FromId.Length: NodeId.SizeBytes } move } && NodeId.Read(move.FromId.Span) == node)
-            .Where(it => it.Move.Record.IsUnderWay() || it.Move.Record is { Phase: MovePhase.Undone, ForDrain: true } || seen.Contains(it.Id))
+        var leaving = state
+            .Volumes.Where(it =>
+                it.Move is { Record: { FromId.Length: NodeId.SizeBytes } move } && NodeId.Read(move.FromId.Span) == node
+            )
+            .Where(it =>
+                it.Move.Record.IsUnderWay()
+                || it.Move.Record is { Phase: MovePhase.Undone, ForDrain: true }
+                || seen.Contains(it.Id)
+            )
             .ToList();
         seen.UnionWith(leaving.Select(it => it.Id));
         // All volumes of an instance have one move.
-        var moves = leaving.DistinctBy(it => OwnerOf(it.Id)).Select(it => (it.Move.Record, Verdict: Judge(state, it.Id, it.Move))).ToList();
+        var moves = leaving
+            .DistinctBy(it => OwnerOf(it.Id))
+            .Select(it => (it.Move.Record, Verdict: Judge(state, it.Id, it.Move)))
+            .ToList();
         var ended = moves.Where(it => it.Verdict.IsDone).Select(it => it.Verdict.Progress).ToList();
-        var open = moves.Where(it => it.Record.IsUnderWay()).OrderBy(it => it.Record.Phase == MovePhase.Requested)
-            .Select(it => it.Verdict).ToList();
+        var open = moves
+            .Where(it => it.Record.IsUnderWay())
+            .OrderBy(it => it.Record.Phase == MovePhase.Requested)
+            .Select(it => it.Verdict)
+            .ToList();
         if (open is [var first, ..])
         {
             return (open.Find(it => it.Problem is not null) ?? first) with
@@ -89,13 +116,19 @@ internal static class VolumeMoves
         };
         if (record.Phase == MovePhase.Undone)
             return verdict with { Problem = $"{verdict.Progress}." };
-        var crashed = state.Instances.FirstOrDefault(it => $"{it.Name}.{it.Status.Index}" == OwnerOf(id) && it.NodeId == record.ToId
-            && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 });
-        return record.Phase != MovePhase.Starting || crashed is null ? verdict : verdict with
-        {
-            Crashed = crashed,
-            Problem = $"{OwnerOf(id)} does not stay up on {record.To}: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'. "
-                + $"To go back, run 'crux volume move {id} --to {record.From}'.",
-        };
+        var crashed = state.Instances.FirstOrDefault(it =>
+            $"{it.Name}.{it.Status.Index}" == OwnerOf(id)
+            && it.NodeId == record.ToId
+            && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }
+        );
+        return record.Phase != MovePhase.Starting || crashed is null
+            ? verdict
+            : verdict with
+            {
+                Crashed = crashed,
+                Problem =
+                    $"{OwnerOf(id)} does not stay up on {record.To}: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'. "
+                    + $"To go back, run 'crux volume move {id} --to {record.From}'.",
+            };
     }
 }

@@ -13,23 +13,48 @@ internal sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost
         var named = copies.FindAll(it => it.Node == (Node ?? it.Node));
         // A reinstalled node has its old name and a new id. Only the new id reports data.
         if (named.Count > 1 && named.TrueForAll(it => it.Node == named[0].Node))
-            named = named.FindAll(it => IsLost ? it.Path.Length == 0 : it.Path.Length > 0) is [var meant] ? [meant] : named;
+            named = named.FindAll(it => IsLost ? it.Path.Length == 0 : it.Path.Length > 0) is [var meant]
+                ? [meant]
+                : named;
         var volume = named switch
         {
-            [] => throw new Failure(ExitCode.No, $"There is no volume '{Id}'{(Node is null ? "" : $" on {Node}")}. 'crux volume ls' lists them."),
-            [{ State: VolumeStates.InUse, Move.Record: { } move }] when move.IsUnderWay() =>
-                throw new Failure(ExitCode.Refused, $"{Id} is moving. Wait for that, or run 'crux volume move {Id} --cancel'."),
-            [{ State: VolumeStates.InUse }] => throw new Failure(ExitCode.Refused, $"An instance uses {Id}. Stop it first, by changing or deleting its list."),
-            [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(ExitCode.Refused, $"{Id} is on {away.Node}, which is away. If that node is gone for good, add --lost."),
-            [{ Path.Length: > 0 } present] when IsLost => throw new Failure(ExitCode.Refused, $"{Id} is not lost: {present.Node} has it. To delete its data, leave out --lost."),
+            [] => throw new Failure(
+                ExitCode.No,
+                $"There is no volume '{Id}'{(Node is null ? "" : $" on {Node}")}. 'crux volume ls' lists them."
+            ),
+            [{ State: VolumeStates.InUse, Move.Record: { } move }] when move.IsUnderWay() => throw new Failure(
+                ExitCode.Refused,
+                $"{Id} is moving. Wait for that, or run 'crux volume move {Id} --cancel'."
+            ),
+            [{ State: VolumeStates.InUse }] => throw new Failure(
+                ExitCode.Refused,
+                $"An instance uses {Id}. Stop it first, by changing or deleting its list."
+            ),
+            [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(
+                ExitCode.Refused,
+                $"{Id} is on {away.Node}, which is away. If that node is gone for good, add --lost."
+            ),
+            [{ Path.Length: > 0 } present] when IsLost => throw new Failure(
+                ExitCode.Refused,
+                $"{Id} is not lost: {present.Node} has it. To delete its data, leave out --lost."
+            ),
             [var one] => one,
-            _ => throw new Failure(ExitCode.Usage, $"{Id} is on {string.Join(" and ", named.Select(it => it.Node))}. Choose one with --node."),
+            _ => throw new Failure(
+                ExitCode.Usage,
+                $"{Id} is on {string.Join(" and ", named.Select(it => it.Node))}. Choose one with --node."
+            ),
         };
         // Proctor binds any reported copy of a volume that has no binding.
-        if (volume.State != VolumeStates.Orphaned && !UsesOrphan && copies.Find(it => it.State == VolumeStates.Orphaned) is { } orphan)
+        if (
+            volume.State != VolumeStates.Orphaned
+            && !UsesOrphan
+            && copies.Find(it => it.State == VolumeStates.Orphaned) is { } orphan
+        )
         {
-            throw new Failure(ExitCode.Refused,
-                $"{orphan.Node} has an orphaned copy of {Id}, which its instance would then use. To allow that, add --use-orphan. Otherwise delete the copy first: crux volume rm {Id} --node {orphan.Node}");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{orphan.Node} has an orphaned copy of {Id}, which its instance would then use. To allow that, add --use-orphan. Otherwise delete the copy first: crux volume rm {Id} --node {orphan.Node}"
+            );
         }
         return volume;
     }

@@ -9,33 +9,58 @@ namespace Crux.Cli.Placement;
 [AnswerOf("volume ls", "volume rm")]
 internal sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
 {
-    public const string Moving = "moving", Moved = "moved";
+    public const string Moving = "moving",
+        Moved = "moved";
 
-    internal sealed record Volume(string Id, string Node, string State, string Path, long? Bytes, string? ExpiresAt, Move? Move)
+    internal sealed record Volume(
+        string Id,
+        string Node,
+        string State,
+        string Path,
+        long? Bytes,
+        string? ExpiresAt,
+        Move? Move
+    )
     {
-        public static Volume Of(VolumeState it) => new(
-            it.Id,
-            it.Node,
-            StateOf(it),
-            it.Mount.Length > 0 ? it.Mount : it.Path,
-            it.HasBytes ? it.Bytes : null,
-            it.ExpiresUnixMs > 0 ? Words.At(it.ExpiresUnixMs) : null,
-            it.Move is null ? null : Move.Of(it.Move));
+        public static Volume Of(VolumeState it) =>
+            new(
+                it.Id,
+                it.Node,
+                StateOf(it),
+                it.Mount.Length > 0 ? it.Mount : it.Path,
+                it.HasBytes ? it.Bytes : null,
+                it.ExpiresUnixMs > 0 ? Words.At(it.ExpiresUnixMs) : null,
+                it.Move is null ? null : Move.Of(it.Move)
+            );
 
         // Proctor keeps to the words that an earlier crux acts on.
         private static string StateOf(VolumeState it) =>
-            it.IsOldCopy ? Moved : it.State == VolumeStates.InUse && it.Move?.Record.IsUnderWay() == true ? Moving : it.State;
+            it.IsOldCopy ? Moved
+            : it.State == VolumeStates.InUse && it.Move?.Record.IsUnderWay() == true ? Moving
+            : it.State;
     }
 
-    internal sealed record Move(string Phase, string From, string To, long CopiedBytes, long? GapMs, string WaitsFor, string Problem)
+    internal sealed record Move(
+        string Phase,
+        string From,
+        string To,
+        long CopiedBytes,
+        long? GapMs,
+        string WaitsFor,
+        string Problem
+    )
     {
-        public static Move Of(MoveState state) => new(
-            state.Record.Phase.ToString().ToLowerInvariant(),
-            state.Record.From,
-            state.Record.To,
-            state.Record.Phase is MovePhase.Starting or MovePhase.Done ? state.Record.CopiedBytes : state.CopiedBytes,
-            VolumeMoves.GapMsOf(state.Record),
-            state.WaitsFor,
-            state.Record.Problem);
+        public static Move Of(MoveState state) =>
+            new(
+                state.Record.Phase.ToString().ToLowerInvariant(),
+                state.Record.From,
+                state.Record.To,
+                state.Record.Phase is MovePhase.Starting or MovePhase.Done
+                    ? state.Record.CopiedBytes
+                    : state.CopiedBytes,
+                VolumeMoves.GapMsOf(state.Record),
+                state.WaitsFor,
+                state.Record.Problem
+            );
     }
 }

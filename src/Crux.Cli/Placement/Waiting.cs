@@ -22,13 +22,17 @@ internal sealed class Waiting(string until, bool mayForce = false)
     /// <summary>How long a problem that may pass by itself is given to do so.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
 
-    private readonly Option<bool> _wait = new("--wait") { Description = $"Wait until {until}; exit with 1 and the reason if that fails" };
+    private readonly Option<bool> _wait = new("--wait")
+    {
+        Description = $"Wait until {until}; exit with 1 and the reason if that fails",
+    };
 
     private readonly Option<bool> _force = new("--force") { Description = "Don't wait for the approval of envoys" };
 
     private readonly Option<TimeSpan?> _limit = new("--wait-timeout")
     {
-        Description = "Stop waiting after this long without progress; implies --wait. Default: 2m, or an update's deadline",
+        Description =
+            "Stop waiting after this long without progress; implies --wait. Default: 2m, or an update's deadline",
         HelpName = "TIME",
         CustomParser = result =>
         {
@@ -52,13 +56,25 @@ internal sealed class Waiting(string until, bool mayForce = false)
     public TimeSpan? LimitOf(CommandRun run) => IsAsked(run) ? run.Parsed.GetValue(_limit) ?? DefaultLimit : null;
 
     /// <summary>Gives proctor a moment to look at a change, and ends the command if it refuses it.</summary>
-    public static async Task DemandTakenAsync(PlacementClient client, IntentReply reply, StateRequest watched, CancellationToken cancellationToken)
+    public static async Task DemandTakenAsync(
+        PlacementClient client,
+        IntentReply reply,
+        StateRequest watched,
+        CancellationToken cancellationToken
+    )
     {
         var request = new StateRequest(watched) { OnlyRefusal = true, IncludeAbsent = false };
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < Tolerance; await Task.Delay(LookPace.Shortest / 3, cancellationToken))
+        for (
+            var watch = Stopwatch.StartNew();
+            watch.Elapsed < Tolerance;
+            await Task.Delay(LookPace.Shortest / 3, cancellationToken)
+        )
         {
             var state = await LookAsync(client, request, cancellationToken);
-            if (state.Revision >= reply.Revision && state.Services.Select(RolloutText.Refusal).FirstOrDefault(text => text is not null) is { } refusal)
+            if (
+                state.Revision >= reply.Revision
+                && state.Services.Select(RolloutText.Refusal).FirstOrDefault(text => text is not null) is { } refusal
+            )
                 throw new Failure(ExitCode.No, refusal);
             if (state.Revision >= reply.Revision || (state.Unavailable + state.Holding + state.StoreProblem).Length > 0)
                 return;
@@ -70,13 +86,23 @@ internal sealed class Waiting(string until, bool mayForce = false)
     /// <param name="watched">The part of proctor's state that <paramref name="judge"/> needs.</param>
     /// <param name="confirm">Waits for what proctor does not know, once its own part is done.</param>
     public async Task<int> FinishAsync(
-        PlacementClient client, IntentReply reply, string done, bool waits, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken,
-        Func<WaitVerdict, Task<WaitVerdict>>? confirm = null)
+        PlacementClient client,
+        IntentReply reply,
+        string done,
+        bool waits,
+        StateRequest watched,
+        Func<PlacementState, WaitVerdict> judge,
+        CancellationToken cancellationToken,
+        Func<WaitVerdict, Task<WaitVerdict>>? confirm = null
+    )
     {
         var run = client.Run;
         if (run.Parsed.GetValue(_force))
             await client.Calls.ForceAsync(watched, client.Options(cancellationToken));
-        run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, Done: false, []), terminal => terminal.Out.WriteLine(new Cell(done).Text));
+        run.Answer(
+            () => new ChangeJson(reply.Changed, reply.Revision, Done: false, []),
+            terminal => terminal.Out.WriteLine(new Cell(done).Text)
+        );
         foreach (var warning in reply.Warnings)
             run.Warn(warning);
         if (!waits)
@@ -90,21 +116,27 @@ internal sealed class Waiting(string until, bool mayForce = false)
             var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
             if (verdict.IsDone && confirm is not null)
                 verdict = await confirm(verdict);
-            var rollouts = verdict.Rollouts.Zip(await ReadLastOutputsAsync(client, verdict.Rollouts, cancellationToken)).ToList();
-            var instances = run.IsJson && SummaryText.IsAbridged(state)
-                ? await ReadAllAsync(client, watched, cancellationToken)
-                : state.Instances;
-            ChangeJson JsonOf() => new(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(instances))
-            {
-                Updates = rollouts.ConvertAll(it => UpdateJson.Of(it.First, it.Second)),
-            };
+            var rollouts = verdict
+                .Rollouts.Zip(await ReadLastOutputsAsync(client, verdict.Rollouts, cancellationToken))
+                .ToList();
+            var instances =
+                run.IsJson && SummaryText.IsAbridged(state)
+                    ? await ReadAllAsync(client, watched, cancellationToken)
+                    : state.Instances;
+            ChangeJson JsonOf() =>
+                new(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(instances))
+                {
+                    Updates = rollouts.ConvertAll(it => UpdateJson.Of(it.First, it.Second)),
+                };
             run.Answer(JsonOf, terminal =>
             {
                 var failedFirst = rollouts.OrderBy(it => it.First.Rollout.Summary.Reason.Length == 0);
                 foreach (var (service, output) in failedFirst.Take(MaxServicesShown))
                     RolloutText.Write(terminal, service, output);
                 if (rollouts.Count > MaxServicesShown)
-                    terminal.Out.WriteLine($"'crux update status' shows the other {rollouts.Count - MaxServicesShown} updates.");
+                    terminal.Out.WriteLine(
+                        $"'crux update status' shows the other {rollouts.Count - MaxServicesShown} updates."
+                    );
                 if (verdict.ShowsInstances)
                     WriteInstances(terminal, state);
                 if (verdict.Crashed is { } crashed)
@@ -121,11 +153,20 @@ internal sealed class Waiting(string until, bool mayForce = false)
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the change stands. Follow it with 'crux ps' or 'crux update status'.");
+            throw new Failure(
+                ExitCode.Interrupted,
+                "Only the waiting was interrupted; the change stands. Follow it with 'crux ps' or 'crux update status'."
+            );
         }
     }
 
-    private async Task<(PlacementState, WaitVerdict)> WaitAsync(PlacementClient client, long revision, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
+    private async Task<(PlacementState, WaitVerdict)> WaitAsync(
+        PlacementClient client,
+        long revision,
+        StateRequest watched,
+        Func<PlacementState, WaitVerdict> judge,
+        CancellationToken cancellationToken
+    )
     {
         using var progress = new ProgressLine(client.Run.Terminal);
         using var ladders = new LiveLines(client.Run.Terminal);
@@ -142,8 +183,13 @@ internal sealed class Waiting(string until, bool mayForce = false)
             var state = await LookAsync(client, request, cancellationToken);
             pause = LookPace.PauseAfter(waited.Elapsed, look.Elapsed, state);
             var obstacle = state.Unavailable + state.Holding;
-            var hindrance = state.Hold is { } hold ? $"Proctor is on hold. {hold.Reason} See 'crux hold'." : state.StoreProblem;
-            var verdict = obstacle.Length > 0 || state.Revision < revision ? new WaitVerdict(false, "waiting for proctor") : judge(state);
+            var hindrance = state.Hold is { } hold
+                ? $"Proctor is on hold. {hold.Reason} See 'crux hold'."
+                : state.StoreProblem;
+            var verdict =
+                obstacle.Length > 0 || state.Revision < revision
+                    ? new WaitVerdict(false, "waiting for proctor")
+                    : judge(state);
             // Only an operator ends this hold, so to wait on would hide what has to be done.
             if (!verdict.IsDone && state.Hold is { UntilUnixMs: 0 } && WaitVerdict.IsHeld(state))
                 verdict = verdict with { MayPass = true, Problem = hindrance };
@@ -151,20 +197,32 @@ internal sealed class Waiting(string until, bool mayForce = false)
                 sinceProblem.Reset();
             else
                 sinceProblem.Start();
-            if (verdict.IsDone || (verdict.Problem is not null && (!verdict.MayPass || sinceProblem.Elapsed > Tolerance)))
+            if (
+                verdict.IsDone
+                || (verdict.Problem is not null && (!verdict.MayPass || sinceProblem.Elapsed > Tolerance))
+            )
                 return (state, verdict);
             if (seen.Add(verdict.Progress) || (verdict.HasOwnDeadline && client.Run.Parsed.GetValue(_limit) is null))
                 sinceProgress.Restart();
             if (sinceProgress.Elapsed > limit)
             {
-                var cause = verdict.Problem ?? ((obstacle + hindrance).Length > 0 ? obstacle + hindrance : WaitVerdict.Stall(state));
+                var cause = verdict.Problem
+                    ?? ((obstacle + hindrance).Length > 0 ? obstacle + hindrance : WaitVerdict.Stall(state));
                 var problem = $"No progress for {SpanText.Brief(limit)}: {Shorten(verdict.Progress)}. {cause}";
                 return (state, verdict with { Problem = problem });
             }
             var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline && verdict.Rollouts.Count > 0;
             ladders.Show(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
             if (!showsLadders)
-                progress.Show(string.Join("; ", verdict.Rollouts.Select(service => service.Rollout.WaitsFor).Where(text => text.Length > 0).Prepend(verdict.Progress)));
+                progress.Show(
+                    string.Join(
+                        "; ",
+                        verdict
+                            .Rollouts.Select(service => service.Rollout.WaitsFor)
+                            .Where(text => text.Length > 0)
+                            .Prepend(verdict.Progress)
+                    )
+                );
         }
     }
 
@@ -173,7 +231,9 @@ internal sealed class Waiting(string until, bool mayForce = false)
         var empty = state.Services.Where(service => service is { Wanted: 0, Job: null }).ToList();
         var shown = run.IsJson ? empty.Count : MaxServicesShown;
         foreach (var service in empty.Take(shown))
-            run.Warn($"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'.");
+            run.Warn(
+                $"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'."
+            );
         if (empty.Count > shown)
             run.Warn($"The same holds for {PlacementText.Count(empty.Count - shown, "more service")}. See 'crux ps'.");
     }
@@ -183,17 +243,27 @@ internal sealed class Waiting(string until, bool mayForce = false)
         var names = state.Services.Where(service => service.CanSpread).Select(service => service.Name).ToList();
         if (names.Count == 0 || state.Rebalancing)
             return;
-        var advice = client.Node.Horde.Length == 0 ? "'crux rebalance' spreads them." : "An operator of the flock can spread them with 'crux rebalance'.";
-        client.Run.Warn($"Instances of {PlacementText.Names(names)} share a node, while another node has none. {advice}");
+        var advice =
+            client.Node.Horde.Length == 0
+                ? "'crux rebalance' spreads them."
+                : "An operator of the flock can spread them with 'crux rebalance'.";
+        client.Run.Warn(
+            $"Instances of {PlacementText.Names(names)} share a node, while another node has none. {advice}"
+        );
     }
 
     // A few at a time, because each may need a connection to another node.
     private static async Task<List<string>> ReadLastOutputsAsync(
-        PlacementClient client, IEnumerable<ServiceState> services, CancellationToken cancellationToken)
+        PlacementClient client,
+        IEnumerable<ServiceState> services,
+        CancellationToken cancellationToken
+    )
     {
         List<string> outputs = [];
         foreach (var batch in services.Chunk(MaxServicesShown))
-            outputs.AddRange(await Task.WhenAll(batch.Select(it => RolloutText.ReadLastOutputAsync(client, it, cancellationToken))));
+            outputs.AddRange(
+                await Task.WhenAll(batch.Select(it => RolloutText.ReadLastOutputAsync(client, it, cancellationToken)))
+            );
         return outputs;
     }
 
@@ -218,7 +288,10 @@ internal sealed class Waiting(string until, bool mayForce = false)
 
     // The verdict stands, whatever this later look finds.
     private static async Task<IList<InstanceState>> ReadAllAsync(
-        PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
+        PlacementClient client,
+        StateRequest watched,
+        CancellationToken cancellationToken
+    )
     {
         var state = await LookAsync(client, watched, cancellationToken);
         if (state.Unavailable + state.Holding is { Length: > 0 } obstacle)
@@ -226,15 +299,23 @@ internal sealed class Waiting(string until, bool mayForce = false)
         return state.Instances;
     }
 
-    public static async Task<PlacementState> LookAsync(PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
+    public static async Task<PlacementState> LookAsync(
+        PlacementClient client,
+        StateRequest watched,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             return await client.GetStateAsync(watched, cancellationToken);
         }
-        catch (RpcException lost) when (!OperatorOrders.IsRefusal(lost.StatusCode) && !cancellationToken.IsCancellationRequested)
+        catch (RpcException lost)
+            when (!OperatorOrders.IsRefusal(lost.StatusCode) && !cancellationToken.IsCancellationRequested)
         {
-            return new PlacementState { Unavailable = lost.StatusCode == StatusCode.Aborted ? lost.Status.Detail : NodeIsGone };
+            return new PlacementState
+            {
+                Unavailable = lost.StatusCode == StatusCode.Aborted ? lost.Status.Detail : NodeIsGone,
+            };
         }
     }
 }

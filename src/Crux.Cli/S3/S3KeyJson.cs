@@ -9,7 +9,13 @@ namespace Crux.Cli.S3;
 /// <param name="Publishes">The apis that it may publish without approval.</param>
 /// <param name="Nodes">The endpoints that accept it.</param>
 [AnswerOf("s3 key new", "s3 key share")]
-internal sealed record S3KeyJson(string Name, string AccessKey, bool ReadOnly, IReadOnlyList<string> Publishes, IReadOnlyList<string> Nodes)
+internal sealed record S3KeyJson(
+    string Name,
+    string AccessKey,
+    bool ReadOnly,
+    IReadOnlyList<string> Publishes,
+    IReadOnlyList<string> Nodes
+)
 {
     /// <summary>Only when the key is made.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -19,9 +25,16 @@ internal sealed record S3KeyJson(string Name, string AccessKey, bool ReadOnly, I
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Endpoint { get; init; }
 
-    public static S3KeyJson Of(KeyRecord key) => new(
-        key.Name, key.AccessKey, key.ReadOnly, MusterRules.TryReadDelegation(new MusterRecord { Delegation = key.Delegation }, out _, out var delegation) ? delegation.Apis : [],
-        [.. key.ForEndpoints.Keys.Order(NaturalOrder.Instance)]);
+    public static S3KeyJson Of(KeyRecord key) =>
+        new(
+            key.Name,
+            key.AccessKey,
+            key.ReadOnly,
+            MusterRules.TryReadDelegation(new MusterRecord { Delegation = key.Delegation }, out _, out var delegation)
+                ? delegation.Apis
+                : [],
+            [.. key.ForEndpoints.Keys.Order(NaturalOrder.Instance)]
+        );
 
     [AnswerOf("s3 key ls")]
     public sealed record Listing(IReadOnlyList<S3KeyJson> Keys);

@@ -17,20 +17,31 @@ internal sealed class ConfigurationLayers(IConfigurationBuilder builder, IConfig
         return [.. layers.OfType<string>().Reverse().Distinct()];
     }
 
-    private static string? NameIfSet(IConfigurationProvider provider, string key) => !provider.TryGet(key, out _) ? null : provider switch
-    {
-        ManifestProvider => "manifest",
-        CommandLineConfigurationProvider => "command line",
-        EnvironmentVariablesConfigurationProvider => "environment",
-        FileConfigurationProvider file => $"file {file.Source.Path}",
-        MemoryConfigurationProvider => "code",
-        _ => provider.GetType().Name,
-    };
+    private static string? NameIfSet(IConfigurationProvider provider, string key) =>
+        !provider.TryGet(key, out _)
+            ? null
+            : provider switch
+            {
+                ManifestProvider => "manifest",
+                CommandLineConfigurationProvider => "command line",
+                EnvironmentVariablesConfigurationProvider => "environment",
+                FileConfigurationProvider file => $"file {file.Source.Path}",
+                MemoryConfigurationProvider => "code",
+                _ => provider.GetType().Name,
+            };
 
     // A plain builder does not keep its providers, so the sources that can safely be read twice are read again.
     private string? Reread(IConfigurationSource source, string key)
     {
-        if (source is not (CommandLineConfigurationSource or EnvironmentVariablesConfigurationSource or MemoryConfigurationSource or FileConfigurationSource))
+        if (
+            source
+            is not (
+                CommandLineConfigurationSource
+                or EnvironmentVariablesConfigurationSource
+                or MemoryConfigurationSource
+                or FileConfigurationSource
+            )
+        )
             return null;
         var provider = source.Build(builder);
         using (provider as IDisposable)

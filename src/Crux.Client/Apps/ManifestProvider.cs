@@ -5,7 +5,9 @@ using Microsoft.Extensions.Configuration;
 namespace Crux.Client.Apps;
 
 /// <summary>Follows an application's manifest at the local node. Only a whole newer manifest replaces its values.</summary>
-internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options, ConfigurationLayers layers) : ConfigurationProvider, IDisposable
+internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options, ConfigurationLayers layers)
+    : ConfigurationProvider,
+        IDisposable
 {
     /// <summary>A node's restart is routine, so a problem is reported only if it lasts this long.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(5);
@@ -25,7 +27,9 @@ internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options
         if (_values is not null || options.Optional)
             return;
         Dispose();
-        throw new InvalidOperationException($"The manifest of {link.Name} can't be read. {_problem ?? $"The node at {link.Socket} did not answer."}");
+        throw new InvalidOperationException(
+            $"The manifest of {link.Name} can't be read. {_problem ?? $"The node at {link.Socket} did not answer."}"
+        );
     }
 
     public void Dispose() => _stop.Cancel();
@@ -52,13 +56,23 @@ internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options
     {
         using var call = client.Follow(cancellationToken: stop);
         // If the write fails, the read below says why.
-        await call.RequestStream.WriteAsync(new FollowRequest { Name = link.Name }, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call
+            .RequestStream.WriteAsync(new FollowRequest { Name = link.Name }, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
         {
             if (reply.Values is { } values)
                 Take(values);
             else if (reply.Question is { } question)
-                await call.RequestStream.WriteAsync(new FollowRequest { Question = question.Id, Version = _values?.Version ?? 0, Layers = { layers.Find(question.Key, this) } }, stop);
+                await call.RequestStream.WriteAsync(
+                    new FollowRequest
+                    {
+                        Question = question.Id,
+                        Version = _values?.Version ?? 0,
+                        Layers = { layers.Find(question.Key, this) },
+                    },
+                    stop
+                );
             else if (reply.HasProblem)
                 Note(reply.Problem, stop);
         }
@@ -68,7 +82,11 @@ internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options
     {
         var isNew = !values.Values.Equals(_values?.Values);
         if (isNew)
-            Data = values.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, StringComparer.OrdinalIgnoreCase);
+            Data = values.Values.ToDictionary(
+                pair => pair.Key,
+                string? (pair) => pair.Value,
+                StringComparer.OrdinalIgnoreCase
+            );
         (_values, _problem) = (values, null);
         try
         {
@@ -78,7 +96,9 @@ internal sealed class ManifestProvider(AppLink link, CruxManifestOptions options
         catch (AggregateException problem)
         {
             // Only the type: the message of a failed conversion repeats the value, which may be a secret.
-            options.OnProblem($"The application rejected version {values.Version} with {problem.Flatten().InnerException?.GetType().Name}.");
+            options.OnProblem(
+                $"The application rejected version {values.Version} with {problem.Flatten().InnerException?.GetType().Name}."
+            );
         }
         _started.TrySetResult();
     }

@@ -30,7 +30,10 @@ internal sealed class RetryBudget(TimeProvider time)
         lock (_lock)
         {
             var now = time.GetTimestamp();
-            var grown = Math.Min(MaxRetries, _left + (time.GetElapsedTime(_countedAt, now).TotalSeconds * RetriesPerSecond));
+            var grown = Math.Min(
+                MaxRetries,
+                _left + (time.GetElapsedTime(_countedAt, now).TotalSeconds * RetriesPerSecond)
+            );
             (_left, _countedAt) = (Math.Clamp(grown - retries, 0, MaxRetries), now);
             return _left;
         }

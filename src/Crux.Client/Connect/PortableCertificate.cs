@@ -28,5 +28,6 @@ internal static class PortableCertificate
     }
 
     /// <summary>The statement of a portable certificate; null for any other.</summary>
-    public static byte[]? StatementOf(X509Certificate2 certificate) => certificate.Extensions.FirstOrDefault(extension => extension.Oid?.Value == StatementOid)?.RawData;
+    public static byte[]? StatementOf(X509Certificate2 certificate) =>
+        certificate.Extensions.FirstOrDefault(extension => extension.Oid?.Value == StatementOid)?.RawData;
 }

@@ -14,16 +14,28 @@ internal sealed class CallOutcomes
     /// <summary>Only the calls that begin this soon after the first one count as open, so that a service with slow calls also gets to zero.</summary>
     private const long FirstCallsMs = 1_000;
 
-    private long _finished, _failed, _open, _firstCallMs;
+    private long _finished,
+        _failed,
+        _open,
+        _firstCallMs;
 
     /// <summary>Whether an update is judging this process. A call then counts when it is aborted, even if its handler never returns.</summary>
     public bool IsWatched { get; set; }
 
-    public ServedCalls Totals => new() { Failed = Volatile.Read(ref _failed), Finished = Volatile.Read(ref _finished), Open = Volatile.Read(ref _open) };
+    public ServedCalls Totals =>
+        new()
+        {
+            Failed = Volatile.Read(ref _failed),
+            Finished = Volatile.Read(ref _finished),
+            Open = Volatile.Read(ref _open),
+        };
 
     public async Task CountAsync(RequestDelegate next, HttpContext context)
     {
-        var (isUnary, hasReturned) = (context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type == MethodType.Unary, false);
+        var (isUnary, hasReturned) = (
+            context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type == MethodType.Unary,
+            false
+        );
         var open = isUnary && IsAmongFirst() ? 1 : 0;
         Interlocked.Add(ref _open, open);
         await using var abort = isUnary && IsWatched ? CountOnAbort(context) : default;
@@ -40,7 +52,8 @@ internal sealed class CallOutcomes
         }
     }
 
-    private CancellationTokenRegistration CountOnAbort(HttpContext context) => context.RequestAborted.Register(() => Count(IsServerError(context, isUnary: true, hasReturned: false)));
+    private CancellationTokenRegistration CountOnAbort(HttpContext context) =>
+        context.RequestAborted.Register(() => Count(IsServerError(context, isUnary: true, hasReturned: false)));
 
     private bool IsAmongFirst()
     {
@@ -65,8 +78,17 @@ internal sealed class CallOutcomes
         if (context.RequestAborted.IsCancellationRequested || call?.Status.StatusCode == StatusCode.DeadlineExceeded)
             return isUnary && call?.Deadline < DateTime.UtcNow + DeadlineSlack;
         // gRPC answers a method that doesn't exist without making a call context.
-        return !hasReturned || (call is null
-            ? context.Response.StatusCode >= StatusCodes.Status500InternalServerError || context.Response.Headers.GrpcStatus == "12"
-            : call.Status.StatusCode is StatusCode.Unknown or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss);
+        return !hasReturned
+            || (
+                call is null
+                    ? context.Response.StatusCode >= StatusCodes.Status500InternalServerError
+                        || context.Response.Headers.GrpcStatus == "12"
+                    : call.Status.StatusCode
+                        is StatusCode.Unknown
+                            or StatusCode.Unimplemented
+                            or StatusCode.Internal
+                            or StatusCode.Unavailable
+                            or StatusCode.DataLoss
+            );
     }
 }

@@ -13,26 +13,50 @@ namespace Crux.Client.Hosting;
 /// Completes gRPC's own <c>grpc.health.v1</c>: every served service and instance is known by name, and a service that drains or
 /// reports itself unhealthy is NOT_SERVING at once.
 /// </summary>
-internal sealed class HealthInterceptor(ServingState state, EndpointDataSource endpoints, IOptions<GrpcHealthChecksOptions> options) : Interceptor
+internal sealed class HealthInterceptor(
+    ServingState state,
+    EndpointDataSource endpoints,
+    IOptions<GrpcHealthChecksOptions> options
+) : Interceptor
 {
-    private static readonly HealthCheckResponse NotServing = new() { Status = HealthCheckResponse.Types.ServingStatus.NotServing };
+    private static readonly HealthCheckResponse NotServing = new()
+    {
+        Status = HealthCheckResponse.Types.ServingStatus.NotServing,
+    };
 
-    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
-        request is HealthCheckRequest asked && continuation is UnaryServerMethod<HealthCheckRequest, HealthCheckResponse> check
+    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request,
+        ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> continuation
+    ) =>
+        request is HealthCheckRequest asked
+        && continuation is UnaryServerMethod<HealthCheckRequest, HealthCheckResponse> check
             ? (Task<TResponse>)(object)CheckAsync(asked, context, check)
             : continuation(request, context);
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context, ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
-        request is HealthCheckRequest asked && continuation is ServerStreamingServerMethod<HealthCheckRequest, HealthCheckResponse> watch
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation
+    ) =>
+        request is HealthCheckRequest asked
+        && continuation is ServerStreamingServerMethod<HealthCheckRequest, HealthCheckResponse> watch
             ? WatchAsync(asked, (IServerStreamWriter<HealthCheckResponse>)responseStream, context, watch)
             : continuation(request, responseStream, context);
 
-    private async Task<HealthCheckResponse> CheckAsync(HealthCheckRequest request, ServerCallContext context, UnaryServerMethod<HealthCheckRequest, HealthCheckResponse> check) =>
-        Correct(await check(Resolve(request), context));
+    private async Task<HealthCheckResponse> CheckAsync(
+        HealthCheckRequest request,
+        ServerCallContext context,
+        UnaryServerMethod<HealthCheckRequest, HealthCheckResponse> check
+    ) => Correct(await check(Resolve(request), context));
 
     private async Task WatchAsync(
-        HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responses, ServerCallContext context, ServerStreamingServerMethod<HealthCheckRequest, HealthCheckResponse> watch)
+        HealthCheckRequest request,
+        IServerStreamWriter<HealthCheckResponse> responses,
+        ServerCallContext context,
+        ServerStreamingServerMethod<HealthCheckRequest, HealthCheckResponse> watch
+    )
     {
         var latest = new LatestResponse();
         state.Changed += latest.Wake;
@@ -66,14 +90,26 @@ internal sealed class HealthInterceptor(ServingState state, EndpointDataSource e
     }
 
     private HealthCheckResponse Correct(HealthCheckResponse response) =>
-        state.IsDown && response.Status != HealthCheckResponse.Types.ServingStatus.ServiceUnknown ? NotServing : response;
+        state.IsDown && response.Status != HealthCheckResponse.Types.ServingStatus.ServiceUnknown
+            ? NotServing
+            : response;
 
     // A served name has the health of the whole process, unless the application mapped checks to it.
     private HealthCheckRequest Resolve(HealthCheckRequest request) =>
-        request.Service.Length > 0 && !options.Value.Services.Any(mapping => mapping.Name == request.Service) && IsServed(request.Service) ? new() : request;
+        request.Service.Length > 0
+        && !options.Value.Services.Any(mapping => mapping.Name == request.Service)
+        && IsServed(request.Service)
+            ? new()
+            : request;
 
-    private bool IsServed(string name) => endpoints.Endpoints.Any(endpoint =>
-        endpoint.Metadata.GetMetadata<InstanceName>() is { } instance && (instance.ToString() == name || endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.ServiceName == name));
+    private bool IsServed(string name) =>
+        endpoints.Endpoints.Any(endpoint =>
+            endpoint.Metadata.GetMetadata<InstanceName>() is { } instance
+            && (
+                instance.ToString() == name
+                || endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.ServiceName == name
+            )
+        );
 
     /// <summary>Keeps the newest response of the inner watch, and yields it again on every wake.</summary>
     private sealed class LatestResponse : IServerStreamWriter<HealthCheckResponse>
@@ -96,6 +132,7 @@ internal sealed class HealthInterceptor(ServingState state, EndpointDataSource e
 
         public void Complete() => _wakes.Writer.TryComplete();
 
-        public IAsyncEnumerable<HealthCheckResponse> ReadAllAsync() => _wakes.Reader.ReadAllAsync().Select(_ => _response).OfType<HealthCheckResponse>();
+        public IAsyncEnumerable<HealthCheckResponse> ReadAllAsync() =>
+            _wakes.Reader.ReadAllAsync().Select(_ => _response).OfType<HealthCheckResponse>();
     }
 }

@@ -48,7 +48,10 @@ internal sealed class ServingState : IDisposable
     /// <summary>The time from the start of a stop until open streams end. The host resets them at its own timeout, so they must end before that.</summary>
     public static TimeSpan StreamLimit(TimeSpan drainGrace, TimeSpan streamGrace, TimeSpan hostTimeout)
     {
-        var limit = hostTimeout == Timeout.InfiniteTimeSpan || streamGrace < hostTimeout - HostReserve ? streamGrace : hostTimeout - HostReserve;
+        var limit =
+            hostTimeout == Timeout.InfiniteTimeSpan || streamGrace < hostTimeout - HostReserve
+                ? streamGrace
+                : hostTimeout - HostReserve;
         return limit > drainGrace ? limit : drainGrace;
     }
 
@@ -61,14 +64,20 @@ internal sealed class ServingState : IDisposable
         while (rest > TimeSpan.Zero && Volatile.Read(ref _streams) > 0 && !cancellationToken.IsCancellationRequested)
         {
             var start = TimeProvider.System.GetTimestamp();
-            await Task.Delay(rest < Linger ? rest : Linger, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(rest < Linger ? rest : Linger, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rest -= TimeProvider.System.GetElapsedTime(start);
         }
         // For a stream that begins before the listener closes.
         if (rest > TimeSpan.Zero)
         {
             lock (_lock)
-                _end ??= TimeProvider.System.CreateTimer(_ => Cancel(_ending), null, rest < LongestRest ? rest : LongestRest, Timeout.InfiniteTimeSpan);
+                _end ??= TimeProvider.System.CreateTimer(
+                    _ => Cancel(_ending),
+                    null,
+                    rest < LongestRest ? rest : LongestRest,
+                    Timeout.InfiniteTimeSpan
+                );
             return;
         }
         var hasStreams = Volatile.Read(ref _streams) > 0;

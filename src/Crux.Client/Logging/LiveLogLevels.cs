@@ -10,7 +10,9 @@ using Microsoft.Extensions.Primitives;
 namespace Crux.Client.Logging;
 
 /// <summary>Puts the levels of <c>crux log set --service</c> above the configured ones. While none is set, the application's filters are left as they are.</summary>
-internal sealed class LiveLogLevels : IPostConfigureOptions<LoggerFilterOptions>, IOptionsChangeTokenSource<LoggerFilterOptions>
+internal sealed class LiveLogLevels
+    : IPostConfigureOptions<LoggerFilterOptions>,
+        IOptionsChangeTokenSource<LoggerFilterOptions>
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
@@ -23,7 +25,10 @@ internal sealed class LiveLogLevels : IPostConfigureOptions<LoggerFilterOptions>
     public string Name => Options.DefaultName;
 
     public void AddTo(IServiceCollection services) =>
-        services.AddSingleton(this).AddSingleton<IPostConfigureOptions<LoggerFilterOptions>>(this).AddSingleton<IOptionsChangeTokenSource<LoggerFilterOptions>>(this);
+        services
+            .AddSingleton(this)
+            .AddSingleton<IPostConfigureOptions<LoggerFilterOptions>>(this)
+            .AddSingleton<IOptionsChangeTokenSource<LoggerFilterOptions>>(this);
 
     public IChangeToken GetChangeToken() => _changed;
 
@@ -35,17 +40,31 @@ internal sealed class LiveLogLevels : IPostConfigureOptions<LoggerFilterOptions>
         options.Rules.Clear();
         foreach (var rule in configured)
         {
-            options.Rules.Add(new(rule.ProviderName, rule.CategoryName, null, (provider, category, level) => Find(category ?? "") is { } wanted
-                ? level >= wanted
-                : level >= (rule.LogLevel ?? LogLevel.Trace) && rule.Filter?.Invoke(provider, category, level) != false));
+            options.Rules.Add(
+                new(rule.ProviderName, rule.CategoryName, null, (provider, category, level) =>
+                    Find(category ?? "") is { } wanted
+                        ? level >= wanted
+                        : level >= (rule.LogLevel ?? LogLevel.Trace)
+                            && rule.Filter?.Invoke(provider, category, level) != false
+                )
+            );
         }
     }
 
     public void Apply(IEnumerable<LogLevelOverride> overrides)
     {
         var before = _overrides.Length;
-        _overrides = [.. overrides.Where(it => Enum.TryParse<LogLevel>(it.Level, out _)).OrderByDescending(it => it.Category.Length).Select(it =>
-            new Override(it.Category, Enum.Parse<LogLevel>(it.Level), Environment.TickCount64 + (long)(it.ExpiresIn?.ToTimeSpan().TotalMilliseconds ?? 0)))];
+        _overrides =
+        [
+            .. overrides
+                .Where(it => Enum.TryParse<LogLevel>(it.Level, out _))
+                .OrderByDescending(it => it.Category.Length)
+                .Select(it => new Override(
+                    it.Category,
+                    Enum.Parse<LogLevel>(it.Level),
+                    Environment.TickCount64 + (long)(it.ExpiresIn?.ToTimeSpan().TotalMilliseconds ?? 0)
+                )),
+        ];
         if (before + _overrides.Length > 0)
             Interlocked.Exchange(ref _changed, new()).OnReload();
     }
@@ -59,11 +78,15 @@ internal sealed class LiveLogLevels : IPostConfigureOptions<LoggerFilterOptions>
             try
             {
                 using var channel = new AppLink(socket, names[0]).Open();
-                using var call = new LogLevels.LogLevelsClient(channel).Watch(new() { Names = { names } }, cancellationToken: stop);
+                using var call = new LogLevels.LogLevelsClient(channel).Watch(
+                    new() { Names = { names } },
+                    cancellationToken: stop
+                );
                 await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
                     Apply(reply.Overrides);
             }
-            catch (Exception problem) when (problem is RpcException or OperationCanceledException or IOException or InvalidOperationException)
+            catch (Exception problem)
+                when (problem is RpcException or OperationCanceledException or IOException or InvalidOperationException)
             {
                 delay = problem is RpcException refusal && AppLink.IsFinal(refusal) ? RefusalDelay : RetryDelay;
             }
@@ -76,7 +99,9 @@ internal sealed class LiveLogLevels : IPostConfigureOptions<LoggerFilterOptions>
     {
         foreach (var (above, level, untilMs) in _overrides)
         {
-            var covers = category.StartsWith(above, StringComparison.OrdinalIgnoreCase) && (above.Length == 0 || category.Length == above.Length || category[above.Length] == '.');
+            var covers =
+                category.StartsWith(above, StringComparison.OrdinalIgnoreCase)
+                && (above.Length == 0 || category.Length == above.Length || category[above.Length] == '.');
             if (covers && Environment.TickCount64 < untilMs)
                 return level;
         }

@@ -21,7 +21,11 @@ internal sealed class LogLevelDriver(IServiceProvider provider, string? clientOp
     {
         var levels = provider.GetRequiredService<LiveLogLevels>();
         if (provider.GetServices<ServicePoint>().Select(point => point.Instance.ToString()).ToList() is [_, ..] served)
-            return levels.FollowAsync(provider.GetRequiredService<IOptions<CruxServiceOptions>>().Value.Socket, served, stoppingToken);
+            return levels.FollowAsync(
+                provider.GetRequiredService<IOptions<CruxServiceOptions>>().Value.Socket,
+                served,
+                stoppingToken
+            );
         var client = provider.GetRequiredService<IOptionsMonitor<CruxClientOptions>>().Get(clientOptions);
         return levels.FollowAsync(client.Socket, [client.ClientName ?? ProgramName.Current], stoppingToken);
     }

@@ -21,12 +21,19 @@ internal sealed class OnceContent : HttpContent
     /// <summary>Whether a connection has begun to send it.</summary>
     public bool IsStarted => Volatile.Read(ref _isStarted) != 0;
 
-    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+        SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
+    protected override Task SerializeToStreamAsync(
+        Stream stream,
+        TransportContext? context,
+        CancellationToken cancellationToken
+    ) =>
         Interlocked.Exchange(ref _isStarted, 1) == 0
             ? _inner.CopyToAsync(stream, context, cancellationToken)
-            : Task.FromException(new IOException("the instance closed it, and a stream of requests can't be sent again"));
+            : Task.FromException(
+                new IOException("the instance closed it, and a stream of requests can't be sent again")
+            );
 
     protected override bool TryComputeLength(out long length)
     {

@@ -13,7 +13,11 @@ internal sealed class TrialSplit
     /// <summary>The keys of the offers to connect to. If more than <paramref name="max"/> are on trial, the chosen ones get the share of all.</summary>
     public List<string> Choose(IEnumerable<Candidate> candidates, Dictionary<string, Offering> offered, int max)
     {
-        var trials = candidates.Where(candidate => offered[candidate.Key].Share > 0).OrderByDescending(candidate => candidate.Score).Select(candidate => candidate.Key).ToList();
+        var trials = candidates
+            .Where(candidate => offered[candidate.Key].Share > 0)
+            .OrderByDescending(candidate => candidate.Score)
+            .Select(candidate => candidate.Key)
+            .ToList();
         _chosen = [.. trials.Take(max)];
         _shareOfEach = trials.Sum(key => offered[key].Share) / Math.Max(1, _chosen.Count);
         return _chosen;
@@ -27,7 +31,10 @@ internal sealed class TrialSplit
     }
 
     /// <summary>An instance on trial, with a place taken; null if the call is not for one. A retry never is.</summary>
-    public Endpoint? TryPick(CallNote note) => _split is { Share: > 0 } split && note.Failed.Count == 0 && Random.Shared.NextDouble() < split.Share ? Pick.Of(split.Ready, note) : null;
+    public Endpoint? TryPick(CallNote note) =>
+        _split is { Share: > 0 } split && note.Failed.Count == 0 && Random.Shared.NextDouble() < split.Share
+            ? Pick.Of(split.Ready, note)
+            : null;
 
     private sealed record Split(Endpoint[] Ready, double Share);
 }

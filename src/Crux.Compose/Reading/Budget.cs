@@ -3,9 +3,15 @@ namespace Crux.Compose.Reading;
 /// <summary>Limits what one project may grow to. A few lines of aliases, variables or includes can describe gigabytes.</summary>
 internal sealed class Budget
 {
-    public const int MaxFileBytes = 1 << 20, MaxDepth = 32, MaxValues = 200_000, MaxCharacters = 16 << 20, MaxFiles = 1_000;
+    public const int MaxFileBytes = 1 << 20,
+        MaxDepth = 32,
+        MaxValues = 200_000,
+        MaxCharacters = 16 << 20,
+        MaxFiles = 1_000;
 
-    private long _values, _characters, _files;
+    private long _values,
+        _characters,
+        _files;
 
     public void SpendFile(Place place)
     {

@@ -13,7 +13,8 @@ internal sealed class EnvReader(string text, string file, Func<string, Node?> ou
     private readonly string _text = text.TrimStart('\uFEFF')
         .Replace(text.Contains('\n', StringComparison.Ordinal) ? "\r\n" : "\r", "\n", StringComparison.Ordinal);
     private readonly Dictionary<string, Node> _own = [];
-    private int _at, _line = 1;
+    private int _at,
+        _line = 1;
 
     /// <summary>For settings: only '=' ends a key, nothing is inherited, and what release 0.2.0 read or exported keeps its meaning.</summary>
     public bool IsSettings { get; init; }
@@ -35,40 +36,50 @@ internal sealed class EnvReader(string text, string file, Func<string, Node?> ou
         return entries;
     }
 
-    private string Unescaped(Match escape) => escape.Groups[1].Value switch
-    {
-        "n" => "\n",
-        "r" => "\r",
-        "t" => "\t",
-        "a" => "\a",
-        "b" => "\b",
-        "f" => "\f",
-        "v" => "\v",
-        "$" => "$$",
-        "\"" or "\\" => escape.Groups[1].Value,
-        "`" or "'" when IsSettings => escape.Groups[1].Value,
-        ['u', _, ..] code when IsSettings => $"{(char)Convert.ToInt32(code[1..], 16)}",
-        { Length: 4 } octal => $"{(char)Convert.ToInt32(octal, 8)}",
-        _ => escape.Value,
-    };
+    private string Unescaped(Match escape) =>
+        escape.Groups[1].Value switch
+        {
+            "n" => "\n",
+            "r" => "\r",
+            "t" => "\t",
+            "a" => "\a",
+            "b" => "\b",
+            "f" => "\f",
+            "v" => "\v",
+            "$" => "$$",
+            "\"" or "\\" => escape.Groups[1].Value,
+            "`" or "'" when IsSettings => escape.Groups[1].Value,
+            ['u', _, ..] code when IsSettings => $"{(char)Convert.ToInt32(code[1..], 16)}",
+            { Length: 4 } octal => $"{(char)Convert.ToInt32(octal, 8)}",
+            _ => escape.Value,
+        };
 
     private void Assignment(List<(string Key, Node Value)> entries)
     {
         var place = new Place(file, _line);
         budget.Spend(place, 1, 0);
-        var length = _text.AsSpan(_at).IndexOfAny(IsSettings ? "=\n" : "=:\n") is >= 0 and var found ? found : _text.Length - _at;
+        var length = _text.AsSpan(_at).IndexOfAny(IsSettings ? "=\n" : "=:\n") is >= 0 and var found
+            ? found
+            : _text.Length - _at;
         var words = Take(length).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         var hasValue = _at < _text.Length && _text[_at] != '\n';
-        var isExported = words is [var first, _] && (first == "export" || (IsSettings && first.ToLowerInvariant() is "export" or "set"));
+        var isExported =
+            words is [var first, _]
+            && (first == "export" || (IsSettings && first.ToLowerInvariant() is "export" or "set"));
         if ((isExported ? words[1..] : words) is not [var key] || !key.All(IsOfKey) || (IsSettings && !hasValue))
             throw new ComposeException(place, "invalid .env", "Write KEY=VALUE, or start a comment with #.");
         if ((hasValue ? Value(key, place) : outer(key)) is not { } value)
             return;
-        _own[key] = value = value with { Place = place, Secret = value.Secret ?? (SecretWords.IsSecret(key, value.Text!) ? key : null) };
+        _own[key] = value = value with
+        {
+            Place = place,
+            Secret = value.Secret ?? (SecretWords.IsSecret(key, value.Text!) ? key : null),
+        };
         entries.Add((key, value));
     }
 
-    private bool IsOfKey(char c) => IsSettings ? c is not ('#' or '\'' or '"') : char.IsLetterOrDigit(c) || c is '_' or '.' or '-' or '[' or ']';
+    private bool IsOfKey(char c) =>
+        IsSettings ? c is not ('#' or '\'' or '"') : char.IsLetterOrDigit(c) || c is '_' or '.' or '-' or '[' or ']';
 
     private Node Value(string key, Place place)
     {
@@ -82,7 +93,10 @@ internal sealed class EnvReader(string text, string file, Func<string, Node?> ou
             return new(place) { Text = "" };
         if (quote == '\'')
             return new(place) { Text = Quoted(key, place).Replace("\\'", "'", StringComparison.Ordinal) };
-        var written = quote == '"' ? Escape.Replace(Quoted(key, place), Unescaped) : Take(LineLength()).Split(IsSettings ? [" #", "\t#"] : (string[])[" #"], default)[0].TrimEnd();
+        var written =
+            quote == '"'
+                ? Escape.Replace(Quoted(key, place), Unescaped)
+                : Take(LineLength()).Split(IsSettings ? [" #", "\t#"] : (string[])[" #"], default)[0].TrimEnd();
         var source = new Node(place) { Text = written, Secret = SecretWords.IsSecret(key, written) ? key : null };
         return new Interpolator(source, name => outer(name) ?? _own.GetValueOrDefault(name), log, budget).Fill();
     }
@@ -95,7 +109,11 @@ internal sealed class EnvReader(string text, string file, Func<string, Node?> ou
             end += _text[end] == '\\' ? 2 : 1;
         return end < _text.Length
             ? Take(end + 1 - _at)[1..^1]
-            : throw new ComposeException(place, "invalid .env", $"The value of '{key}' has an unmatched quote. Close it.");
+            : throw new ComposeException(
+                place,
+                "invalid .env",
+                $"The value of '{key}' has an unmatched quote. Close it."
+            );
     }
 
     private int LineLength() => (_text.IndexOf('\n', _at) is >= 0 and var end ? end : _text.Length) - _at;

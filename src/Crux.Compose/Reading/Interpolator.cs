@@ -11,7 +11,8 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     private bool _isFromOutside;
 
     /// <summary>The first variable that is not set and has no default or a secret's name, and the first other one.</summary>
-    private string? _unset, _defaulted;
+    private string? _unset,
+        _defaulted;
 
     /// <summary>A copy of a tree with all its values filled in. Keys stay as they are.</summary>
     public static Node FillAll(Node node, Func<string, Node?> find, MessageLog log, Budget budget)
@@ -29,7 +30,8 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     public Node Fill()
     {
         var text = Expand(source.Text!, depth: 0);
-        var mayStartWithSecret = _secret is not null && source.Text!.Split('=', 2)[0].Contains('$', StringComparison.Ordinal);
+        var mayStartWithSecret =
+            _secret is not null && source.Text!.Split('=', 2)[0].Contains('$', StringComparison.Ordinal);
         return source with
         {
             Text = text,
@@ -46,7 +48,14 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     private static int NameLength(ReadOnlySpan<char> text)
     {
         var length = 0;
-        while (length < text.Length && (char.IsAsciiLetter(text[length]) || text[length] == '_' || (length > 0 && char.IsAsciiDigit(text[length]))))
+        while (
+            length < text.Length
+            && (
+                char.IsAsciiLetter(text[length])
+                || text[length] == '_'
+                || (length > 0 && char.IsAsciiDigit(text[length]))
+            )
+        )
             length++;
         return length;
     }
@@ -57,7 +66,10 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         var (depth, last) = (0, -1);
         for (var at = open; at < text.Length && text[at] != '\n'; at++)
         {
-            depth += text[at] == '{' ? 1 : text[at] == '}' ? -1 : 0;
+            depth +=
+                text[at] == '{' ? 1
+                : text[at] == '}' ? -1
+                : 0;
             last = text[at] == '}' ? at : last;
             if (depth == 0)
                 break;
@@ -68,7 +80,11 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     private string Expand(string text, int depth)
     {
         if (depth > Budget.MaxDepth)
-            throw new ComposeException(source.Place, "too large", $"Variables nest more than {Budget.MaxDepth} deep. Use fewer levels.");
+            throw new ComposeException(
+                source.Place,
+                "too large",
+                $"Variables nest more than {Budget.MaxDepth} deep. Use fewer levels."
+            );
         var result = new StringBuilder();
         for (var at = 0; at < text.Length; at++)
         {
@@ -101,7 +117,10 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         if (name.Length > 0 && rest.Length == 0)
             return Plain(name);
         var needsText = rest.StartsWith(':');
-        if (name.Length == 0 || (needsText ? rest[1..] : rest) is not [('-' or '+' or '?') and var sign, .. var argument])
+        if (
+            name.Length == 0
+            || (needsText ? rest[1..] : rest) is not [('-' or '+' or '?') and var sign, .. var argument]
+        )
             throw Malformed();
         var value = find(name) is { } found && !(needsText && found is { Text: "", IsMissing: false }) ? found : null;
         if (sign == '-' && find(name) is null && SecretWords.IsSecretName(name))
@@ -125,7 +144,13 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
 
         // In the value of a secret, what follows a $ may be the rest of the password.
         var shown = source.Secret is null ? $"The variable {name}" : $"A variable in the value of {source.Secret}";
-        log.Add(MessageKind.Note, source.Place, "", "unset variable", $"{shown} is not set, so it is empty. Set it, or write $$ for a literal $.");
+        log.Add(
+            MessageKind.Note,
+            source.Place,
+            "",
+            "unset variable",
+            $"{shown} is not set, so it is empty. Set it, or write $$ for a literal $."
+        );
         return "";
     }
 
@@ -144,7 +169,11 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         if (!SecretWords.IsSecretName(name))
         {
             var why = reason.Length > 0 ? $" ({reason})" : "";
-            throw new ComposeException(source.Place, "required variable", $"The variable {name} needs a value{why}. Set it in .env or in the environment.");
+            throw new ComposeException(
+                source.Place,
+                "required variable",
+                $"The variable {name} needs a value{why}. Set it in .env or in the environment."
+            );
         }
         _secret = name;
         _isMissing = true;
@@ -152,5 +181,9 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     }
 
     private ComposeException Malformed() =>
-        new(source.Place, "invalid variable", "A variable here is malformed. Write ${NAME} or ${NAME:-default}, or $$ for a literal $.");
+        new(
+            source.Place,
+            "invalid variable",
+            "A variable here is malformed. Write ${NAME} or ${NAME:-default}, or $$ for a literal $."
+        );
 }

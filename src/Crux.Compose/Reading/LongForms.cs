@@ -28,24 +28,53 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
     public static Node ListOf(Node value) => value.Text is null ? value : value.List([value]);
 
     // A list of KEY=VALUE becomes a map.
-    private static Node Pairs(Node value, string key) => value.Fields is not null ? value : value.Map(value.AsList(key).Select(item =>
-    {
-        var parts = item.AsText(key).Split('=', 2);
-        // The secret may be what was taken for the key.
-        return item.MayStartWithSecret
-            ? throw item.Wrong(key, "a list of KEY=VALUE, with secrets only in the values")
-            : (parts[0], (Node?)(parts.Length == 2 ? item.With(parts[1]) : new Node(item.Place)));
-    }));
+    private static Node Pairs(Node value, string key) =>
+        value.Fields is not null
+            ? value
+            : value.Map(
+                value
+                    .AsList(key)
+                    .Select(item =>
+                    {
+                        var parts = item.AsText(key).Split('=', 2);
+                        // The secret may be what was taken for the key.
+                        return item.MayStartWithSecret
+                            ? throw item.Wrong(key, "a list of KEY=VALUE, with secrets only in the values")
+                            : (parts[0], (Node?)(parts.Length == 2 ? item.With(parts[1]) : new Node(item.Place)));
+                    })
+            );
 
-    private static Node Names(Node value, string key, Func<Node, Node> settings) => value.Fields is not null
-        ? value
-        : value.Map(value.AsList(key).Select(item => (item.Secret is null ? item.AsText(key) : throw item.Wrong(key, "a list of names"), (Node?)settings(item))));
+    private static Node Names(Node value, string key, Func<Node, Node> settings) =>
+        value.Fields is not null
+            ? value
+            : value.Map(
+                value
+                    .AsList(key)
+                    .Select(item =>
+                        (
+                            item.Secret is null ? item.AsText(key) : throw item.Wrong(key, "a list of names"),
+                            (Node?)settings(item)
+                        )
+                    )
+            );
 
-    private static Node Hosts(Node value, string key) => value.List(value.Fields is { } fields
-        ? fields.SelectMany(host => ListOf(host.Value).AsList(key).Select(address => address.With($"{host.Key}={address.Text?.Trim('[', ']')}")))
-        : value.AsList(key).Select(item => item.AsText(key).Split(item.Text!.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2) is [var host, var address]
-            ? item.With($"{host}={address.Trim('[', ']')}")
-            : throw item.Wrong(key, "a list of NAME=ADDRESS")));
+    private static Node Hosts(Node value, string key) =>
+        value.List(
+            value.Fields is { } fields
+                ? fields.SelectMany(host =>
+                    ListOf(host.Value)
+                        .AsList(key)
+                        .Select(address => address.With($"{host.Key}={address.Text?.Trim('[', ']')}"))
+                )
+                : value
+                    .AsList(key)
+                    .Select(item =>
+                        item.AsText(key).Split(item.Text!.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2)
+                            is [var host, var address]
+                            ? item.With($"{host}={address.Trim('[', ']')}")
+                            : throw item.Wrong(key, "a list of NAME=ADDRESS")
+                    )
+        );
 
     private static Node Device(Node device)
     {
@@ -53,7 +82,11 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
             return device;
         var target = parts is [_, ['/', ..] given, ..] ? given : parts[0];
         var permissions = parts is [_, .., [not '/', ..] last] ? last : "rwm";
-        return device.Map(("source", device.With(parts[0])), ("target", device.With(target)), ("permissions", device.With(permissions)));
+        return device.Map(
+            ("source", device.With(parts[0])),
+            ("target", device.With(target)),
+            ("permissions", device.With(permissions))
+        );
     }
 
     private static Node Grant(Node grant, string key)
@@ -73,28 +106,34 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
         }
     }
 
-    private Node Service(string key, Node value) => key switch
-    {
-        "environment" or "labels" or "annotations" or "sysctls" => Pairs(value, key),
-        "command" or "entrypoint" => Command(value, key),
-        "dns" or "dns_search" or "tmpfs" => ListOf(value),
-        "env_file" => Each(ListOf(value), key, file => Within(file.Text is null ? file : file.Map(("path", file)), "path", Absolute)),
-        "label_file" => Each(ListOf(value), key, file => Absolute(file, key)),
-        "depends_on" => Names(value, key, item => item.Map(("condition", item.With("service_started")))),
-        "networks" => Names(value, key, item => new Node(item.Place)),
-        "extra_hosts" => Hosts(value, key),
-        "ports" => value.List(value.AsList(key).SelectMany(port => PortForms.Expand(port, budget))),
-        "volumes" => Each(value, key, Volume),
-        "devices" => Each(value, key, Device),
-        "secrets" or "configs" => Each(value, key, grant => Grant(grant, key)),
-        "healthcheck" => Within(value, "test", (test, _) => test.Text is null ? test : test.List([new(test.Place) { Text = "CMD-SHELL" }, test])),
-        "deploy" => Within(value, "labels", Pairs),
-        "build" => Build(value.Text is null ? value : value.Map(("context", value))),
-        "extends" => Within(value.Text is null ? value : value.Map(("service", value)), "file", Absolute),
-        _ => value,
-    };
+    private Node Service(string key, Node value) =>
+        key switch
+        {
+            "environment" or "labels" or "annotations" or "sysctls" => Pairs(value, key),
+            "command" or "entrypoint" => Command(value, key),
+            "dns" or "dns_search" or "tmpfs" => ListOf(value),
+            "env_file" => Each(ListOf(value), key, file =>
+                Within(file.Text is null ? file : file.Map(("path", file)), "path", Absolute)
+            ),
+            "label_file" => Each(ListOf(value), key, file => Absolute(file, key)),
+            "depends_on" => Names(value, key, item => item.Map(("condition", item.With("service_started")))),
+            "networks" => Names(value, key, item => new Node(item.Place)),
+            "extra_hosts" => Hosts(value, key),
+            "ports" => value.List(value.AsList(key).SelectMany(port => PortForms.Expand(port, budget))),
+            "volumes" => Each(value, key, Volume),
+            "devices" => Each(value, key, Device),
+            "secrets" or "configs" => Each(value, key, grant => Grant(grant, key)),
+            "healthcheck" => Within(value, "test", (test, _) =>
+                test.Text is null ? test : test.List([new(test.Place) { Text = "CMD-SHELL" }, test])
+            ),
+            "deploy" => Within(value, "labels", Pairs),
+            "build" => Build(value.Text is null ? value : value.Map(("context", value))),
+            "extends" => Within(value.Text is null ? value : value.Map(("service", value)), "file", Absolute),
+            _ => value,
+        };
 
-    private static Node Each(Node list, string key, Func<Node, Node> rewrite) => list.List(list.AsList(key).Select(rewrite));
+    private static Node Each(Node list, string key, Func<Node, Node> rewrite) =>
+        list.List(list.AsList(key).Select(rewrite));
 
     private static Node Within(Node map, string key, Func<Node, string, Node> rewrite)
     {
@@ -105,7 +144,9 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
 
     private Node Build(Node build)
     {
-        var isRemote = build["context"]?.Text is { } text && (text.Contains("://", StringComparison.Ordinal) || text.StartsWith("git@", StringComparison.Ordinal));
+        var isRemote =
+            build["context"]?.Text is { } text
+            && (text.Contains("://", StringComparison.Ordinal) || text.StartsWith("git@", StringComparison.Ordinal));
         return Within(Within(isRemote ? build : Within(build, "context", Absolute), "args", Pairs), "labels", Pairs);
     }
 
@@ -115,7 +156,13 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
             return value;
         var (words, stop) = ShellWords.Split(value);
         if (stop is not null)
-            log.Add(MessageKind.Note, value.Place, "", key, $"No shell reads '{key}', so it ends at '{stop}', as with Compose. For a shell, write: sh -c \"…\"");
+            log.Add(
+                MessageKind.Note,
+                value.Place,
+                "",
+                key,
+                $"No shell reads '{key}', so it ends at '{stop}', as with Compose. For a shell, write: sh -c \"…\""
+            );
         return value.List(words.Select(value.With));
     }
 
@@ -138,10 +185,16 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
         var propagation = options.FirstOrDefault(option => option.TrimStart('r') is "shared" or "slave" or "private");
         return volume.Map(
             ("type", volume.With(isBind ? "bind" : "volume")),
-            ("source", parts.Length == 1 ? null : isBind ? Absolute(volume.With(parts[0]), "volumes") : volume.With(parts[0])),
+            (
+                "source",
+                parts.Length == 1 ? null
+                : isBind ? Absolute(volume.With(parts[0]), "volumes")
+                : volume.With(parts[0])
+            ),
             ("target", volume.With(target)),
             ("read_only", options.LastOrDefault(option => option is "ro" or "rw") == "ro" ? volume.With("true") : null),
             ("bind", isBind && propagation is not null ? volume.Map(("propagation", volume.With(propagation))) : null),
-            ("volume", options.Contains("nocopy") ? volume.Map(("nocopy", volume.With("true"))) : null));
+            ("volume", options.Contains("nocopy") ? volume.Map(("nocopy", volume.With("true"))) : null)
+        );
     }
 }

@@ -9,8 +9,17 @@ internal static class Merger
     {
         if (later.Tag == "!reset")
             return null;
-        var isReplaced = later.Tag == "!override" || path is "/services/*/command" or "/services/*/entrypoint" or "/services/*/healthcheck/test";
-        if (isReplaced || (path == "/services/*/logging" && later["driver"] is { } driver && driver.Text != (earlier?["driver"] ?? driver).Text))
+        var isReplaced =
+            later.Tag == "!override"
+            || path is "/services/*/command" or "/services/*/entrypoint" or "/services/*/healthcheck/test";
+        if (
+            isReplaced
+            || (
+                path == "/services/*/logging"
+                && later["driver"] is { } driver
+                && driver.Text != (earlier?["driver"] ?? driver).Text
+            )
+        )
             earlier = null;
         if (later.IsNull)
             return path.StartsWith("/services/*/environment/", StringComparison.Ordinal) ? later : earlier ?? later;
@@ -18,10 +27,17 @@ internal static class Merger
             return later with { Items = Unique((earlier?.Items ?? []).Concat(later.Items), path) };
         if (later.Fields is null)
             return later;
-        var merged = (earlier?.Fields is null ? later : earlier) with { Fields = new(earlier?.Fields ?? []), Tag = later.Tag };
+        var merged = (earlier?.Fields is null ? later : earlier) with
+        {
+            Fields = new(earlier?.Fields ?? []),
+            Tag = later.Tag,
+        };
         foreach (var (key, value) in later.Fields)
         {
-            if (Merge(merged.Fields.GetValueOrDefault(key), value, $"{path}/{(path == "/services" ? "*" : key)}") is { } result)
+            if (
+                Merge(merged.Fields.GetValueOrDefault(key), value, $"{path}/{(path == "/services" ? "*" : key)}") is
+                { } result
+            )
                 merged.Fields[key] = result;
             else
                 merged.Fields.Remove(key);
@@ -38,13 +54,27 @@ internal static class Merger
         return [.. unique.Values];
     }
 
-    private static string? IdentityOf(Node item, string path) => path.Split('/') switch
-    {
-        ["", "services", _, "volumes" or "devices" or "secrets" or "configs"] => item["target"]?.Text,
-        ["", "services", _, "ports"] => $"{item["host_ip"]?.Text} {item["published"]?.Text} {item["target"]?.Text} {item["protocol"]?.Text}",
-        ["", "services", _, "env_file"] => item["path"]?.Text,
-        ["", "services", _, "cap_add" or "cap_drop" or "dns" or "dns_opt" or "dns_search" or "expose" or "extra_hosts"] => item.Text,
-        ["", "services", _, "links" or "profiles" or "tmpfs"] or ["", "services", _, "networks", _, "aliases"] => item.Text,
-        _ => null,
-    };
+    private static string? IdentityOf(Node item, string path) =>
+        path.Split('/') switch
+        {
+            ["", "services", _, "volumes" or "devices" or "secrets" or "configs"] => item["target"]?.Text,
+            ["", "services", _, "ports"] =>
+                $"{item["host_ip"]?.Text} {item["published"]?.Text} {item["target"]?.Text} {item["protocol"]?.Text}",
+            ["", "services", _, "env_file"] => item["path"]?.Text,
+            [
+                "",
+                "services",
+                _,
+                "cap_add"
+                or "cap_drop"
+                or "dns"
+                or "dns_opt"
+                or "dns_search"
+                or "expose"
+                or "extra_hosts",
+            ] => item.Text,
+            ["", "services", _, "links" or "profiles" or "tmpfs"] or ["", "services", _, "networks", _, "aliases"] =>
+                item.Text,
+            _ => null,
+        };
 }

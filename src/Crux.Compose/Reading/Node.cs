@@ -60,7 +60,15 @@ internal sealed record Node(Place Place)
 
     /// <summary>Text that was derived from this node's, and is as secret as that.</summary>
     public Node With(string text) =>
-        new(Place) { Text = text, Secret = Secret, IsMissing = IsMissing, IsFromOutside = IsFromOutside, UnsetVariable = UnsetVariable, Unfilled = Unfilled };
+        new(Place)
+        {
+            Text = text,
+            Secret = Secret,
+            IsMissing = IsMissing,
+            IsFromOutside = IsFromOutside,
+            UnsetVariable = UnsetVariable,
+            Unfilled = Unfilled,
+        };
 
     /// <summary>The same as the indexer, and notes that the key is dealt with.</summary>
     public Node? Take(string key)
@@ -77,42 +85,55 @@ internal sealed record Node(Place Place)
         return this[key];
     }
 
-    public IEnumerable<Node> Descend() => (Items ?? Fields?.Values.AsEnumerable() ?? []).SelectMany(inner => inner.Descend()).Prepend(this);
+    public IEnumerable<Node> Descend() =>
+        (Items ?? Fields?.Values.AsEnumerable() ?? []).SelectMany(inner => inner.Descend()).Prepend(this);
 
-    public Node Copy() => this with
-    {
-        Items = Items?.ConvertAll(item => item.Copy()),
-        Fields = Fields is null ? null : new(Fields.Select(field => KeyValuePair.Create(field.Key, field.Value.Copy()))),
-    };
+    public Node Copy() =>
+        this with
+        {
+            Items = Items?.ConvertAll(item => item.Copy()),
+            Fields = Fields is null
+                ? null
+                : new(Fields.Select(field => KeyValuePair.Create(field.Key, field.Value.Copy()))),
+        };
 
     public string AsText(string key) => Text ?? throw Wrong(key, "a single value");
 
     /// <summary>Text that may stand in a list or a message.</summary>
     /// <exception cref="ComposeException">It holds a secret.</exception>
-    public string AsPlain(string key) => Secret is null ? AsText(key) : throw new ComposeException(
-        Place,
-        "secret outside environment",
-        $"'{key}' has the value of {Secret}, which looks like a secret, and the role 'view' could read it in the list. "
-        + "Pass it in 'environment' or 'secrets'. If it is no secret, rename the variable.");
+    public string AsPlain(string key) =>
+        Secret is null
+            ? AsText(key)
+            : throw new ComposeException(
+                Place,
+                "secret outside environment",
+                $"'{key}' has the value of {Secret}, which looks like a secret, and the role 'view' could read it in the list. "
+                    + "Pass it in 'environment' or 'secrets'. If it is no secret, rename the variable."
+            );
 
     /// <summary>The same as a string of khan.</summary>
     public string AsString(string key) => Khan.KhanText.Quote(AsPlain(key));
 
-    public List<Node> AsList(string key) => Items ?? (IsNull ? [] : throw Wrong(key, "a list, with '- ' before each item"));
+    public List<Node> AsList(string key) =>
+        Items ?? (IsNull ? [] : throw Wrong(key, "a list, with '- ' before each item"));
 
-    public OrderedDictionary<string, Node> AsMap(string key) => Fields ?? (IsNull ? [] : throw Wrong(key, "a map of 'key: value' lines"));
+    public OrderedDictionary<string, Node> AsMap(string key) =>
+        Fields ?? (IsNull ? [] : throw Wrong(key, "a map of 'key: value' lines"));
 
-    public bool AsFlag(string key) => AsText(key).ToLowerInvariant() switch
-    {
-        "true" or "yes" or "y" or "on" => true,
-        "false" or "no" or "n" or "off" => false,
-        _ => throw Wrong(key, "true or false"),
-    };
+    public bool AsFlag(string key) =>
+        AsText(key).ToLowerInvariant() switch
+        {
+            "true" or "yes" or "y" or "on" => true,
+            "false" or "no" or "n" or "off" => false,
+            _ => throw Wrong(key, "true or false"),
+        };
 
-    public ComposeException Wrong(string key, string expected) => new(Place, "invalid value", $"'{key}' must be {expected}.");
+    public ComposeException Wrong(string key, string expected) =>
+        new(Place, "invalid value", $"'{key}' must be {expected}.");
 
     public JsonNode? ToJson() =>
         Items is not null ? new JsonArray([.. Items.Select(item => item.ToJson())])
-        : Fields is not null ? new JsonObject(Fields.Select(field => KeyValuePair.Create(field.Key, field.Value.ToJson())))
+        : Fields is not null
+            ? new JsonObject(Fields.Select(field => KeyValuePair.Create(field.Key, field.Value.ToJson())))
         : JsonValue.Create(Text);
 }

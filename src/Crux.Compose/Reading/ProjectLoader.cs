@@ -34,8 +34,18 @@ internal sealed class ProjectLoader
             var scope = WithVariables(outer, _options.EnvFiles, _start);
             var paths = FindPaths();
             _name = FindName(paths, scope);
-            root = ReadProject(paths, _start, scope with { Find = name => name == NameVariable ? new Node(_start) { Text = _name } : scope.Find(name) });
-            KeepEnabled(root, _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []);
+            root = ReadProject(
+                paths,
+                _start,
+                scope with
+                {
+                    Find = name => name == NameVariable ? new Node(_start) { Text = _name } : scope.Find(name),
+                }
+            );
+            KeepEnabled(
+                root,
+                _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []
+            );
             var resolver = new Resolver(_sources, scope, _log);
             resolver.Resolve(root);
             missingFiles = resolver.MissingFiles;
@@ -50,18 +60,38 @@ internal sealed class ProjectLoader
     }
 
     private static string Normal(string name) =>
-        string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')).TrimStart('-', '_');
+        string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
+            .TrimStart('-', '_');
 
-    private Node? FindInShell(string name) => _options.Variable(name) is { } text ? new Node(_start) { Text = text, IsFromOutside = true } : null;
+    private Node? FindInShell(string name) =>
+        _options.Variable(name) is { } text ? new Node(_start) { Text = text, IsFromOutside = true } : null;
 
     private List<string> FindPaths()
     {
-        if (_options is not { AddsOverride: true, Files: [var only] } || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only)))
+        if (
+            _options is not { AddsOverride: true, Files: [var only] }
+            || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only))
+        )
             return [.. _options.Files];
-        string[] names = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
-        if (names.Select(name => Path.Join(Path.GetDirectoryName(only), name)).FirstOrDefault(_sources.Exists) is not { } found)
+        string[] names =
+        [
+            "compose.override.yml",
+            "compose.override.yaml",
+            "docker-compose.override.yml",
+            "docker-compose.override.yaml",
+        ];
+        if (
+            names.Select(name => Path.Join(Path.GetDirectoryName(only), name)).FirstOrDefault(_sources.Exists)
+            is not { } found
+        )
             return [only];
-        _log.Add(MessageKind.Note, new(found, 1), "", "override", $"This file is read too. To leave it out, write: -f {Path.GetFileName(only)}");
+        _log.Add(
+            MessageKind.Note,
+            new(found, 1),
+            "",
+            "override",
+            $"This file is read too. To leave it out, write: -f {Path.GetFileName(only)}"
+        );
         return [only, found];
     }
 
@@ -75,27 +105,43 @@ internal sealed class ProjectLoader
 
     private string FindName(List<string> paths, Scope scope)
     {
-        var written = paths.SelectMany(path => _sources.ReadYaml(path, _start)).Select(document => document["name"]).LastOrDefault(it => it is not null);
+        var written = paths
+            .SelectMany(path => _sources.ReadYaml(path, _start))
+            .Select(document => document["name"])
+            .LastOrDefault(it => it is not null);
         string?[] choices =
         [
-            _options.ProjectName, scope.Find(NameVariable)?.Text,
-            written is null ? null : Interpolator.FillAll(written, scope.Find, _log, _budget).Text, Path.GetFileName(scope.Folder),
+            _options.ProjectName,
+            scope.Find(NameVariable)?.Text,
+            written is null ? null : Interpolator.FillAll(written, scope.Find, _log, _budget).Text,
+            Path.GetFileName(scope.Folder),
         ];
         return Normal(choices.FirstOrDefault(choice => !string.IsNullOrEmpty(choice)) ?? "") is { Length: > 0 } name
             ? name
-            : throw new ComposeException(_start, "name", "A project's name needs letters of a-z, or digits. Write 'name: shop', or use --project-name.");
+            : throw new ComposeException(
+                _start,
+                "name",
+                "A project's name needs letters of a-z, or digits. Write 'name: shop', or use --project-name."
+            );
     }
 
     private void KeepEnabled(Node root, IReadOnlyList<string> enabled)
     {
         foreach (var (name, service) in root["services"]?.Fields!.ToList() ?? [])
         {
-            var profiles = service["profiles"]?.AsList("profiles").ConvertAll(profile => profile.AsText("profiles")) ?? [];
+            var profiles = service["profiles"]?.AsList("profiles").ConvertAll(profile => profile.AsText("profiles"))
+                ?? [];
             if (profiles.Count == 0 || enabled.Any(profile => profile == "*" || profiles.Contains(profile.Trim())))
                 continue;
             root["services"]!.Fields!.Remove(name);
             _leftOut[name] = service;
-            _log.Add(MessageKind.Note, service.Place, name, "profiles", $"It is left out. To run it, add: --profile {profiles[0]}");
+            _log.Add(
+                MessageKind.Note,
+                service.Place,
+                name,
+                "profiles",
+                $"It is left out. To run it, add: --profile {profiles[0]}"
+            );
         }
     }
 
@@ -120,21 +166,38 @@ internal sealed class ProjectLoader
         return root;
     }
 
-    private List<Node> ReadFile(string path, Place at, Scope scope) => _sources.ReadYaml(path, at).FindAll(it => !it.IsNull).ConvertAll(written =>
-    {
-        if (written.Fields is null)
-            throw new ComposeException(written.Place, "not a Compose file", "This is not a Compose file, which has a line 'services:'.");
-        var document = Interpolator.FillAll(written, name => _variables.Note(name, scope.Find(name), written.Place), _log, _budget);
-        FormsOf(scope).Rewrite(document);
-        return document;
-    });
+    private List<Node> ReadFile(string path, Place at, Scope scope) =>
+        _sources
+            .ReadYaml(path, at)
+            .FindAll(it => !it.IsNull)
+            .ConvertAll(written =>
+            {
+                if (written.Fields is null)
+                    throw new ComposeException(
+                        written.Place,
+                        "not a Compose file",
+                        "This is not a Compose file, which has a line 'services:'."
+                    );
+                var document = Interpolator.FillAll(
+                    written,
+                    name => _variables.Note(name, scope.Find(name), written.Place),
+                    _log,
+                    _budget
+                );
+                FormsOf(scope).Rewrite(document);
+                return document;
+            });
 
     private LongForms FormsOf(Scope scope) => new(scope.Folder, _options.Variable("HOME") ?? "/", _log, _budget);
 
     private Node Extend(Node document, string name, string path, Place at, Scope scope)
     {
         var service = document["services"]?.Fields!.GetValueOrDefault(name)
-            ?? throw new ComposeException(at, "extends", $"{Path.GetFileName(path)} has no service '{name}'. Correct 'extends'.");
+            ?? throw new ComposeException(
+                at,
+                "extends",
+                $"{Path.GetFileName(path)} has no service '{name}'. Correct 'extends'."
+            );
         if (service["extends"] is not { } extends)
             return service;
         var inner = scope.Enter($"{path}#{name}", extends.Place, "extends");
@@ -146,7 +209,10 @@ internal sealed class ProjectLoader
             path = file;
         }
         var basis = _budget.Copy(Extend(document, baseName, path, extends.Place, inner), extends.Place);
-        var merged = (Merger.Merge(basis, service.Copy(), "/services/*") ?? service.Map()) with { Place = service.Place };
+        var merged = (Merger.Merge(basis, service.Copy(), "/services/*") ?? service.Map()) with
+        {
+            Place = service.Place,
+        };
         merged.Fields!.Remove("extends");
         return merged;
     }
@@ -164,10 +230,13 @@ internal sealed class ProjectLoader
         foreach (var kind in Kinds.Where(kind => included[kind] is not null))
         {
             // What the including file says about the same name overrides it.
-            document.Fields![kind] = Merger.Merge(included[kind], document[kind] ?? entry.Map(), $"/{kind}") ?? entry.Map();
+            document.Fields![kind] = Merger.Merge(included[kind], document[kind] ?? entry.Map(), $"/{kind}")
+                ?? entry.Map();
         }
 
         List<string> PathsOf(Node? value) =>
-            value is null ? [] : LongForms.ListOf(value).AsList("include").ConvertAll(path => forms.Absolute(path, "include").Text!);
+            value is null
+                ? []
+                : LongForms.ListOf(value).AsList("include").ConvertAll(path => forms.Absolute(path, "include").Text!);
     }
 }

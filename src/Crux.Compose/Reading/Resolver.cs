@@ -9,7 +9,9 @@ internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
     public void Resolve(Node root)
     {
         Inherit(root);
-        foreach (var (name, service) in root["services"]?.Fields?.Where(service => service.Value.Fields is not null) ?? [])
+        foreach (
+            var (name, service) in root["services"]?.Fields?.Where(service => service.Value.Fields is not null) ?? []
+        )
         {
             log.Try(name, () => AddFiles(name, service, "env_file", "environment"));
             log.Try(name, () => AddFiles(name, service, "label_file", "labels"));
@@ -26,16 +28,30 @@ internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
             if (service["build"] is { Fields: not null } build && build["context"] is null)
                 build.Fields["context"] = build.With(scope.Folder);
         }
-        foreach (var item in new[] { "secrets", "configs" }.SelectMany(kind => root[kind]?.Fields?.Values.AsEnumerable() ?? []))
+        foreach (
+            var item in new[] { "secrets", "configs" }.SelectMany(kind =>
+                root[kind]?.Fields?.Values.AsEnumerable() ?? []
+            )
+        )
         {
             if (item["environment"] is { Text: { } name } variable && item["content"] is null)
-                item.Fields!["content"] = ValueOf(name, variable) ?? variable.With("") with { Secret = name, IsMissing = true };
+                item.Fields!["content"] = ValueOf(name, variable)
+                    ?? variable.With("") with
+                    {
+                        Secret = name,
+                        IsMissing = true,
+                    };
         }
     }
 
-    private Node? ValueOf(string name, Node at) => scope.Find(name) is { } value
-        ? value with { Place = at.Place, Secret = value.Secret is not null || SecretWords.IsSecret(name, value.Text!) ? name : null }
-        : null;
+    private Node? ValueOf(string name, Node at) =>
+        scope.Find(name) is { } value
+            ? value with
+            {
+                Place = at.Place,
+                Secret = value.Secret is not null || SecretWords.IsSecret(name, value.Text!) ? name : null,
+            }
+            : null;
 
     private void InheritValues(Node? variables)
     {
@@ -53,7 +69,13 @@ internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
         {
             var path = (file["path"] ?? file).AsText(key);
             if (sources.Exists(path) || file["required"]?.AsFlag("required") is not false)
-                sources.ReadVariables(path, file.Place, name => scope.Find(name) ?? own?[name], values, isRaw: file["format"]?.Text == "raw");
+                sources.ReadVariables(
+                    path,
+                    file.Place,
+                    name => scope.Find(name) ?? own?[name],
+                    values,
+                    isRaw: file["format"]?.Text == "raw"
+                );
             else if (key == "env_file")
                 MissingFiles.TryAdd(serviceName, file["path"] ?? file);
         }

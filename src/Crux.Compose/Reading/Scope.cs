@@ -7,7 +7,15 @@ internal sealed record Scope(string Folder, Func<string, Node?> Find, IReadOnlyL
 {
     /// <summary>The scope one step further in.</summary>
     /// <param name="name">Identifies that step.</param>
-    public Scope Enter(string name, Place at, string key) => Open.Contains(name) || Open.Count == Budget.MaxDepth
-        ? throw new ComposeException(at, key, $"'{key}' leads back to itself, or through more than {Budget.MaxDepth} steps. Remove the cycle.")
-        : this with { Open = [.. Open, name] };
+    public Scope Enter(string name, Place at, string key) =>
+        Open.Contains(name) || Open.Count == Budget.MaxDepth
+            ? throw new ComposeException(
+                at,
+                key,
+                $"'{key}' leads back to itself, or through more than {Budget.MaxDepth} steps. Remove the cycle."
+            )
+            : this with
+            {
+                Open = [.. Open, name],
+            };
 }

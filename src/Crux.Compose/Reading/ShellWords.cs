@@ -10,7 +10,8 @@ internal static class ShellWords
     {
         var (text, words) = (command.Text!, new List<string>());
         StringBuilder? word = null;
-        char? quote = null, stop = null;
+        char? quote = null,
+            stop = null;
         var isInSubstitution = false;
         for (var at = 0; at < text.Length && stop is null; at++)
         {
@@ -18,7 +19,14 @@ internal static class ShellWords
             if (c == '\\' && quote != '\'')
             {
                 var escaped = ++at < text.Length ? text[at] : throw Unfinished(command);
-                (word ??= new()).Append(escaped switch { 'n' => '\n', 't' => '\t', _ => escaped });
+                (word ??= new()).Append(
+                    escaped switch
+                    {
+                        'n' => '\n',
+                        't' => '\t',
+                        _ => escaped,
+                    }
+                );
             }
             else if (c == quote || (quote is null && !isInSubstitution && c is '"' or '\''))
             {
@@ -37,7 +45,9 @@ internal static class ShellWords
             }
             else
             {
-                isInSubstitution ^= quote is null && (c == '`' || (isInSubstitution ? c == ')' : c == '(' && at > 0 && text[at - 1] == '$'));
+                isInSubstitution ^=
+                    quote is null
+                    && (c == '`' || (isInSubstitution ? c == ')' : c == '(' && at > 0 && text[at - 1] == '$'));
                 (word ??= new()).Append(c);
             }
         }
@@ -53,5 +63,9 @@ internal static class ShellWords
     }
 
     private static ComposeException Unfinished(Node command) =>
-        new(command.Place, "invalid value", "This command has an unmatched quote, or ends with a backslash. Correct it, or write it as a list.");
+        new(
+            command.Place,
+            "invalid value",
+            "This command has an unmatched quote, or ends with a backslash. Correct it, or write it as a list."
+        );
 }

@@ -27,7 +27,11 @@ internal sealed class YamlReader(string text, string file, Budget budget)
         {
             var line = problem is YamlException yaml ? (int)yaml.Start.Line : _line;
             var reason = problem is YamlException ? $" {problem.Message.TrimEnd('.')}." : "";
-            throw new ComposeException(new(file, line), "invalid YAML", $"This is not valid YAML.{reason} Check the indentation and the quotes.");
+            throw new ComposeException(
+                new(file, line),
+                "invalid YAML",
+                $"This is not valid YAML.{reason} Check the indentation and the quotes."
+            );
         }
         return documents;
     }
@@ -47,14 +51,23 @@ internal sealed class YamlReader(string text, string file, Budget budget)
         if (next is AnchorAlias alias)
         {
             if (!_anchors.TryGetValue(alias.Value.Value, out var anchored))
-                throw new ComposeException(place, "invalid YAML", "This alias names no earlier anchor. If it is text that starts with *, put it in quotes.");
-            return depth + anchored.Height > Budget.MaxDepth ? throw TooDeep(place) : budget.Copy(anchored.Value, place);
+                throw new ComposeException(
+                    place,
+                    "invalid YAML",
+                    "This alias names no earlier anchor. If it is text that starts with *, put it in quotes."
+                );
+            return depth + anchored.Height > Budget.MaxDepth
+                ? throw TooDeep(place)
+                : budget.Copy(anchored.Value, place);
         }
         budget.Spend(place, 1, 0);
         var start = (NodeEvent)next;
         var node = start switch
         {
-            Scalar { Style: ScalarStyle.Plain } plain when start.Tag != "tag:yaml.org,2002:str" => PlainScalars.Read(plain.Value, place),
+            Scalar { Style: ScalarStyle.Plain } plain when start.Tag != "tag:yaml.org,2002:str" => PlainScalars.Read(
+                plain.Value,
+                place
+            ),
             Scalar scalar => new Node(place) { Text = scalar.Value },
             SequenceStart => List(place, depth),
             _ => Map(place, depth),
@@ -83,7 +96,9 @@ internal sealed class YamlReader(string text, string file, Budget budget)
             var isMerge = _parser.Current is Scalar { Style: ScalarStyle.Plain, Value: "<<" };
             var key = Value(depth + 1);
             var value = Value(depth + 1) with { Place = key.Place };
-            var name = key.Written ?? key.Text ?? throw new ComposeException(key.Place, "invalid YAML", "A key must be text. Put it in quotes.");
+            var name = key.Written
+                ?? key.Text
+                ?? throw new ComposeException(key.Place, "invalid YAML", "A key must be text. Put it in quotes.");
             if (isMerge)
             {
                 // Of several maps the first wins, and the map's own keys win over all.
@@ -92,7 +107,11 @@ internal sealed class YamlReader(string text, string file, Budget budget)
                 continue;
             }
             if (!own.TryAdd(name, key.Place.Line))
-                throw new ComposeException(key.Place, "invalid YAML", $"Line {own[name]} already has the key '{name}'. Remove one of them.");
+                throw new ComposeException(
+                    key.Place,
+                    "invalid YAML",
+                    $"Line {own[name]} already has the key '{name}'. Remove one of them."
+                );
             map.Fields[name] = value;
         }
         return map;

@@ -13,15 +13,19 @@ internal static class BuiltImages
     public static string? FindBuilder(string image, string project, IEnumerable<KeyValuePair<string, Node>> services)
     {
         var wanted = Normalize(image);
-        return services.FirstOrDefault(it => IsBuilt(it.Value) && TagsOf(it.Value, project, it.Key).Select(Normalize).Contains(wanted)).Key;
+        return services
+            .FirstOrDefault(it =>
+                IsBuilt(it.Value) && TagsOf(it.Value, project, it.Key).Select(Normalize).Contains(wanted)
+            )
+            .Key;
     }
 
     /// <summary>The names that Compose gives a service's build.</summary>
     public static IEnumerable<string> TagsOf(Node service, string project, string name) =>
-    [
-        service["image"]?.Text is { Length: > 0 } image ? image : $"{project}-{name}".ToLowerInvariant(),
-        .. (service["build"]?["tags"]?.Items ?? []).Select(tag => tag.Text).OfType<string>(),
-    ];
+        [
+            service["image"]?.Text is { Length: > 0 } image ? image : $"{project}-{name}".ToLowerInvariant(),
+            .. (service["build"]?["tags"]?.Items ?? []).Select(tag => tag.Text).OfType<string>(),
+        ];
 
     // As Docker compares names: nginx is docker.io/library/nginx:latest.
     private static string Normalize(string image)

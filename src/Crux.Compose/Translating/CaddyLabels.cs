@@ -15,7 +15,10 @@ internal static class CaddyLabels
 
     public static bool Has(string key) => key.Split('.', '_')[0] == "caddy" && !OfTheProxy.Contains(key);
 
-    public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
+    public static List<(Node At, string Address, int? Port)> Read(
+        Statement statement,
+        OrderedDictionary<string, Node> labels
+    )
     {
         var routes = new List<(Node, string, int?)>();
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
@@ -25,23 +28,37 @@ internal static class CaddyLabels
             {
                 statement.Note(value, "Caddy label", $"The label {key} is ignored.");
             }
-            else if (parts[2].Value == "reverse_proxy" && Upstreams.Match(value.Text ?? "") is { Success: true } upstreams
-                && labels.GetValueOrDefault(parts[1].Value) is { } site)
+            else if (
+                parts[2].Value == "reverse_proxy"
+                && Upstreams.Match(value.Text ?? "") is { Success: true } upstreams
+                && labels.GetValueOrDefault(parts[1].Value) is { } site
+            )
             {
-                var port = upstreams.Groups[1].Success ? int.Parse(upstreams.Groups[1].Value, CultureInfo.InvariantCulture) : 80;
+                var port = upstreams.Groups[1].Success
+                    ? int.Parse(upstreams.Groups[1].Value, CultureInfo.InvariantCulture)
+                    : 80;
                 var hosts = site.AsPlain("labels").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
-                routes.AddRange(hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port)));
+                routes.AddRange(
+                    hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port))
+                );
             }
             else if (!parts[1].Success || parts[2].Success)
             {
-                statement.Refuse(value, "Caddy label", $"{key} has no counterpart: a route only passes a host's requests on, as "
-                    + "'reverse_proxy: {{upstreams PORT}}' does. Remove it, or keep a proxy in front of the service.");
+                statement.Refuse(
+                    value,
+                    "Caddy label",
+                    $"{key} has no counterpart: a route only passes a host's requests on, as "
+                        + "'reverse_proxy: {{upstreams PORT}}' does. Remove it, or keep a proxy in front of the service."
+                );
             }
         }
         return routes;
     }
 
     // The other settings of 'tls' say who may connect, and 'header' tells browsers what to forbid.
-    private static bool IsHarmless(string directive) => directive.Split('.')
-        is ["encode" or "log" or "email", ..] or ["tls"] or ["tls", "dns" or "resolvers" or "issuer" or "ca" or "key_type", ..];
+    private static bool IsHarmless(string directive) =>
+        directive.Split('.')
+            is ["encode" or "log" or "email", ..]
+                or ["tls"]
+                or ["tls", "dns" or "resolvers" or "issuer" or "ca" or "key_type", ..];
 }

@@ -7,9 +7,11 @@ namespace Crux.Compose.Translating;
 internal static class CommandText
 {
     /// <summary>One word for a shell.</summary>
-    public static string Quote(string word) => word.Length > 0 && word.All(c => char.IsAsciiLetterOrDigit(c) || "-_./=:,@".Contains(c, StringComparison.Ordinal))
-        ? word
-        : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    public static string Quote(string word) =>
+        word.Length > 0
+        && word.All(c => char.IsAsciiLetterOrDigit(c) || "-_./=:,@".Contains(c, StringComparison.Ordinal))
+            ? word
+            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     /// <summary>The words as strings of khan. A shell's script with a secret in it travels in the environment.</summary>
     /// <param name="variable">The name for that script, and the start of the keys of secret words.</param>
@@ -17,10 +19,18 @@ internal static class CommandText
     public static string Of(Statement statement, List<Node> words, string key, string variable, bool hasProgram)
     {
         var texts = words.Select(word => word.AsText(key)).ToList();
-        var isScript = texts is [var shell, .. var options, _] && IsShell(shell) && options.Count > 0 && options.TrueForAll(IsOption);
+        var isScript =
+            texts is [var shell, .. var options, _]
+            && IsShell(shell)
+            && options.Count > 0
+            && options.TrueForAll(IsOption);
         if (isScript && MayBeSecret(words[^1]))
         {
-            statement.Add(words[^1], $"env {variable} = {Hide(words[^1], variable)}", $"the script of '{key}' holds a secret");
+            statement.Add(
+                words[^1],
+                $"env {variable} = {Hide(words[^1], variable)}",
+                $"the script of '{key}' holds a secret"
+            );
             return string.Join(' ', texts.SkipLast(1).Append($"eval \"${variable}\"").Select(KhanText.Quote));
         }
         return string.Join(' ', words.Select(Word));
@@ -39,5 +49,6 @@ internal static class CommandText
 
     private static bool IsShell(string program) => Path.GetFileName(program) is "sh" or "bash" or "ash" or "dash";
 
-    private static bool IsOption(string word) => word is ['-', _, ..] && word.Length <= 5 && word[1..].All("celux".Contains);
+    private static bool IsOption(string word) =>
+        word is ['-', _, ..] && word.Length <= 5 && word[1..].All("celux".Contains);
 }

@@ -13,15 +13,26 @@ internal static class ContainerTranslator
     public static void Translate(Statement statement)
     {
         TmpfsTranslator.Translate(statement);
-        statement.With("ulimits", limits => limits.AsMap("ulimits").Keys.ToList().ForEach(name => statement.Try(() => Ulimit(statement, name, limits))));
+        statement.With("ulimits", limits =>
+            limits.AsMap("ulimits").Keys.ToList().ForEach(name => statement.Try(() => Ulimit(statement, name, limits)))
+        );
         statement.Try(() => Processes(statement));
         statement.Try(() => CpuQuota(statement));
         statement.WithEach("devices", device =>
         {
             var permissions = device.Take("permissions")?.AsPlain("devices") ?? "rw";
-            var source = device.Take("source") ?? throw device.Wrong("devices", "a list of paths, or of maps with 'source'");
-            var isRestricted = !permissions.Contains('r', StringComparison.Ordinal) || !permissions.Contains('w', StringComparison.Ordinal);
-            Device(statement, device, source.AsPlain("devices"), (device.Take("target") ?? source).AsPlain("devices"), isRestricted);
+            var source = device.Take("source")
+                ?? throw device.Wrong("devices", "a list of paths, or of maps with 'source'");
+            var isRestricted =
+                !permissions.Contains('r', StringComparison.Ordinal)
+                || !permissions.Contains('w', StringComparison.Ordinal);
+            Device(
+                statement,
+                device,
+                source.AsPlain("devices"),
+                (device.Take("target") ?? source).AsPlain("devices"),
+                isRestricted
+            );
         });
         RightsTranslator.Translate(statement);
         // As with Compose the program has pid 1, which images with an init of their own need.
@@ -42,11 +53,18 @@ internal static class ContainerTranslator
     public static void Device(Statement statement, Node at, string source, string target, bool isRestricted)
     {
         if (!source.StartsWith("/dev/", StringComparison.Ordinal))
-            throw new ComposeException(at.Place, "devices", $"'{source}' is not below /dev. Name the device's files there.");
+            throw new ComposeException(
+                at.Place,
+                "devices",
+                $"'{source}' is not below /dev. Name the device's files there."
+            );
         if (isRestricted)
         {
             throw new ComposeException(
-                at.Place, "devices", $"Crux gives a device only for both reading and writing. Remove {source}, or allow both.");
+                at.Place,
+                "devices",
+                $"Crux gives a device only for both reading and writing. Remove {source}, or allow both."
+            );
         }
         var grant = $"device {KhanText.Quote(source)}";
         AskConsent(statement, at, grant);
@@ -64,7 +82,11 @@ internal static class ContainerTranslator
             return;
         var count = Units.Whole(limit, "pids_limit");
         if (count > ProgramSettings.MostProcesses)
-            statement.Note(limit, "pids_limit", $"An instance has at most {ProgramSettings.MostProcesses} processes and threads.");
+            statement.Note(
+                limit,
+                "pids_limit",
+                $"An instance has at most {ProgramSettings.MostProcesses} processes and threads."
+            );
         else
             statement.Add(limit, $"processes {count}");
     }
@@ -75,10 +97,20 @@ internal static class ContainerTranslator
         if (statement.Service.Take("cpu_quota") is not { Text: not ("0" or "-1") } quota)
             return;
         if ((statement.Service["cpus"] ?? statement.Service["deploy"]?["resources"]?["limits"]?["cpus"]) is not null)
-            throw new ComposeException(quota.Place, "cpu_quota", "'cpu_quota' can't go with 'cpus'. Remove one of them.");
-        var microseconds = period is null or { Text: "0" } ? DefaultPeriodMicroseconds : Units.Whole(period, "cpu_period");
+            throw new ComposeException(
+                quota.Place,
+                "cpu_quota",
+                "'cpu_quota' can't go with 'cpus'. Remove one of them."
+            );
+        var microseconds = period is null or { Text: "0" }
+            ? DefaultPeriodMicroseconds
+            : Units.Whole(period, "cpu_period");
         var cores = (double)Units.Whole(quota, "cpu_quota") / microseconds;
-        statement.Add(quota, string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}"), "a limit, and also reserved");
+        statement.Add(
+            quota,
+            string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}"),
+            "a limit, and also reserved"
+        );
     }
 
     private static void Ulimit(Statement statement, string name, Node limits)
@@ -92,19 +124,40 @@ internal static class ContainerTranslator
             statement.Note(limit, "ulimits", $"The limit '{name}' keeps its default.");
             return;
         }
-        if (name is not ("nofile" or "nproc" or "locks" or "sigpending" or "as" or "core" or "data" or "fsize" or "memlock" or "msgqueue" or "stack" or "cpu"))
-            throw new ComposeException(limit.Place, "ulimits", $"There is no limit '{name}'. Correct it, or remove it.");
+        if (
+            name
+            is not (
+                "nofile"
+                or "nproc"
+                or "locks"
+                or "sigpending"
+                or "as"
+                or "core"
+                or "data"
+                or "fsize"
+                or "memlock"
+                or "msgqueue"
+                or "stack"
+                or "cpu"
+            )
+        )
+            throw new ComposeException(
+                limit.Place,
+                "ulimits",
+                $"There is no limit '{name}'. Correct it, or remove it."
+            );
         var (soft, hard) = (Value(limit["soft"] ?? limit), Value(limit["hard"] ?? limit));
         statement.Add(limit, soft == hard ? $"ulimit {name} {soft}" : $"ulimit {name} {soft} hard {hard}");
 
-        string Value(Node value) => (long.TryParse(value.AsPlain(name), CultureInfo.InvariantCulture, out var number), number, name) switch
-        {
-            (false, _, _) => throw value.Wrong(name, "a number"),
-            (_, < 0, "nofile") => "1048576",
-            (_, < 0, _) => "unlimited",
-            (_, 0, _) or (_, _, "nofile" or "nproc" or "locks" or "sigpending") => $"{number}",
-            (_, _, "cpu") => $"{number}s",
-            _ => Units.SizeText(number),
-        };
+        string Value(Node value) =>
+            (long.TryParse(value.AsPlain(name), CultureInfo.InvariantCulture, out var number), number, name) switch
+            {
+                (false, _, _) => throw value.Wrong(name, "a number"),
+                (_, < 0, "nofile") => "1048576",
+                (_, < 0, _) => "unlimited",
+                (_, 0, _) or (_, _, "nofile" or "nproc" or "locks" or "sigpending") => $"{number}",
+                (_, _, "cpu") => $"{number}s",
+                _ => Units.SizeText(number),
+            };
     }
 }

@@ -8,7 +8,10 @@ namespace Crux.Compose.Translating;
 /// <summary>Translates <c>deploy</c>, and the older keys for the same things.</summary>
 internal static class DeployTranslator
 {
-    private static readonly Regex Constraint = new(@"^\s*([A-Za-z0-9_.-]+)\s*(==|!=)\s*(.*?)\s*\z", RegexOptions.NonBacktracking);
+    private static readonly Regex Constraint = new(
+        @"^\s*([A-Za-z0-9_.-]+)\s*(==|!=)\s*(.*?)\s*\z",
+        RegexOptions.NonBacktracking
+    );
 
     public static void ReadCount(Statement statement)
     {
@@ -32,7 +35,11 @@ internal static class DeployTranslator
         statement.Try(() =>
         {
             if ((limits?.Take("cpus") ?? cpus) is { } cores && Units.Number(cores, "cpus") is > 0 and var number)
-                statement.Add(cores, string.Create(CultureInfo.InvariantCulture, $"cpu {number:0.###}"), "a limit, and also reserved");
+                statement.Add(
+                    cores,
+                    string.Create(CultureInfo.InvariantCulture, $"cpu {number:0.###}"),
+                    "a limit, and also reserved"
+                );
         });
         statement.Try(() =>
         {
@@ -53,7 +60,11 @@ internal static class DeployTranslator
         if (Units.Whole(most, "max_replicas_per_node") == 1)
             statement.Clauses.Add("apart node");
         else
-            statement.Note(most, "max_replicas_per_node", "'max_replicas_per_node' is ignored. A new instance goes to the node that has the fewest.");
+            statement.Note(
+                most,
+                "max_replicas_per_node",
+                "'max_replicas_per_node' is ignored. A new instance goes to the node that has the fewest."
+            );
     }
 
     private static void Condition(Statement statement, Node constraint)
@@ -62,7 +73,11 @@ internal static class DeployTranslator
         var (key, value) = (parts[1].Value, parts[3].Value);
         if (key is "node.role" or "node.platform.os")
         {
-            statement.Note(constraint, "constraints", $"'{constraint.Text}' is ignored: all nodes run Linux, and have the same role.");
+            statement.Note(
+                constraint,
+                "constraints",
+                $"'{constraint.Text}' is ignored: all nodes run Linux, and have the same role."
+            );
             return;
         }
         var attribute = key.Split('.', 3) switch
@@ -70,7 +85,10 @@ internal static class DeployTranslator
             ["node", "hostname"] => "name",
             ["node", "platform", "arch"] => "arch",
             ["node" or "engine", "labels", [var first, ..] label] when char.IsAsciiLetter(first) => label,
-            _ => throw constraint.Wrong("constraints", "a comparison with == or != of node.hostname, node.labels.KEY or node.platform.arch"),
+            _ => throw constraint.Wrong(
+                "constraints",
+                "a comparison with == or != of node.hostname, node.labels.KEY or node.platform.arch"
+            ),
         };
         var wanted = attribute == "arch" ? ImageTranslator.FindArch(value) ?? value : value;
         statement.Conditions.Add($"{attribute} {parts[2].Value} {KhanText.Quote(wanted)}");
@@ -86,11 +104,17 @@ internal static class DeployTranslator
         }
         var count = update.Take("parallelism") is { } given ? Units.Whole(given, "parallelism") : 1;
         var delay = update.Take("delay") is { } time ? Units.Milliseconds(time, "delay") : 0;
-        statement.Add(update, $"update {(count == 0 ? "all" : $"{count}")}{(delay > 0 ? $" for {Units.DurationText(delay)}" : "")}");
+        statement.Add(
+            update,
+            $"update {(count == 0 ? "all" : $"{count}")}{(delay > 0 ? $" for {Units.DurationText(delay)}" : "")}"
+        );
         if (update.Take("monitor") is { } monitor)
             statement.Add(monitor, $"watch {Units.DurationText(Units.Milliseconds(monitor, "monitor"))}");
         if (update.Take("order") is { Text: not "start-first" } order)
-            statement.Add(order, order.Text == "stop-first" ? "stop-first" : throw order.Wrong("order", "start-first or stop-first"));
+            statement.Add(
+                order,
+                order.Text == "stop-first" ? "stop-first" : throw order.Wrong("order", "start-first or stop-first")
+            );
         if (update.Take("failure_action") is { Text: not "rollback" } action)
             statement.Note(action, "update_config", "An update that fails is always reverted.");
     }

@@ -8,26 +8,48 @@ internal static class EnvironmentTranslator
 {
     public static void Translate(Statement statement)
     {
-        foreach (var (name, value) in statement.Service.TakeAll("environment")?.AsMap("environment").Where(it => !it.Value.IsNull) ?? [])
+        foreach (
+            var (name, value) in statement
+                .Service.TakeAll("environment")
+                ?.AsMap("environment")
+                .Where(it => !it.Value.IsNull)
+                ?? []
+        )
             statement.Try(() => Variable(statement, name, value));
     }
 
     private static void Variable(Statement statement, string name, Node value)
     {
         var text = value.AsText(name);
-        if (name is not [var first, ..] || !(char.IsAsciiLetter(first) || first == '_') || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-'))
+        if (
+            name is not [var first, ..]
+            || !(char.IsAsciiLetter(first) || first == '_')
+            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-')
+        )
         {
             const string Advice = "Use letters, digits, '_', '.' and '-', with a letter or '_' first.";
-            throw new ComposeException(value.Place, "variable name", $"'{name}' can't be the name of a variable. {Advice}");
+            throw new ComposeException(
+                value.Place,
+                "variable name",
+                $"'{name}' can't be the name of a variable. {Advice}"
+            );
         }
         if (text.Contains('\0', StringComparison.Ordinal))
             throw value.Wrong(name, "text without a NUL character");
-        var isSecret = value.Secret is not null || (value.IsFromOutside && text.Length > 0) || SecretWords.IsSecret(name, text);
+        var isSecret =
+            value.Secret is not null || (value.IsFromOutside && text.Length > 0) || SecretWords.IsSecret(name, text);
         if (value.Written is { } written && written != text)
         {
             var reading = isSecret ? "a number" : text;
-            statement.Note(value, "unquoted number", $"Compose reads the value of {name} as {reading}, and so does Crux. To keep it as written, put it in quotes.");
+            statement.Note(
+                value,
+                "unquoted number",
+                $"Compose reads the value of {name} as {reading}, and so does Crux. To keep it as written, put it in quotes."
+            );
         }
-        statement.Add(value, $"env {name} = {(isSecret ? statement.AddSecret(value, name, value.IsMissing ? null : text) : KhanText.Quote(text))}");
+        statement.Add(
+            value,
+            $"env {name} = {(isSecret ? statement.AddSecret(value, name, value.IsMissing ? null : text) : KhanText.Quote(text))}"
+        );
     }
 }

@@ -16,12 +16,18 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
 
     private void Grant(Statement statement, Node grant, string kind)
     {
-        var access = Permissions.ModeText(grant.Take("mode"), Permissions.MaxFileMode) + Permissions.OwnerText(grant.Take("uid"), grant.Take("gid"));
+        var access =
+            Permissions.ModeText(grant.Take("mode"), Permissions.MaxFileMode)
+            + Permissions.OwnerText(grant.Take("uid"), grant.Take("gid"));
         var name = grant.Take("source")!.AsPlain(kind);
         var written = (grant.Take("target") ?? grant["source"]!).AsPlain(kind);
         var target = written.StartsWith('/') ? written : $"{(kind == "secrets" ? "/run/secrets" : "")}/{written}";
-        var declared = project.Root[kind]?.Fields?.GetValueOrDefault(name) ?? throw new ComposeException(
-            grant.Place, $"unknown {kind}", $"The project declares no '{name}'. Add it below the top-level '{kind}:'.");
+        var declared = project.Root[kind]?.Fields?.GetValueOrDefault(name)
+            ?? throw new ComposeException(
+                grant.Place,
+                $"unknown {kind}",
+                $"The project declares no '{name}'. Add it below the top-level '{kind}:'."
+            );
         if ((declared["driver"] ?? declared["template_driver"]) is { } driver)
             throw new ComposeException(driver.Place, "driver", $"Crux has no drivers for {kind}. Give it a 'file'.");
         var path = declared["file"] is { } file ? file.AsPlain("file") : null;
@@ -30,13 +36,30 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
             if (kind == "configs" && path is not null)
             {
                 if (_shipped.ShipFile(statement, grant, path, target, access) is { } problem)
-                    throw new ComposeException(declared.Place, "configs", $"{path} {problem}. Put it into the image, or into 'volumes'.");
+                    throw new ComposeException(
+                        declared.Place,
+                        "configs",
+                        $"{path} {problem}. Put it into the image, or into 'volumes'."
+                    );
                 return;
             }
-            var content = declared["content"] ?? (path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null);
+            var content = declared["content"]
+                ?? (
+                    path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null
+                );
             var text = content is { IsMissing: false } ? content.AsText("content") : null;
-            var isPlain = text == "" || (kind == "configs" && text is not null && content is { Secret: null, IsFromOutside: false } && !_shipped.HoldsSecret("", text));
-            statement.Add(grant, $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}{access}");
+            var isPlain =
+                text == ""
+                || (
+                    kind == "configs"
+                    && text is not null
+                    && content is { Secret: null, IsFromOutside: false }
+                    && !_shipped.HoldsSecret("", text)
+                );
+            statement.Add(
+                grant,
+                $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}{access}"
+            );
         }
         catch (IOException problem)
         {
@@ -44,6 +67,11 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
         }
     }
 
-    private string ReadSecret(string path, Node at) => ShippedFiles.TextOf(files.Read(path, Statement.MaxSecretBytes + 1))
-        ?? throw new ComposeException(at.Place, "secrets", $"{path} is not text, which a secret must be. Encode it in base64, or mount it from the node.");
+    private string ReadSecret(string path, Node at) =>
+        ShippedFiles.TextOf(files.Read(path, Statement.MaxSecretBytes + 1))
+        ?? throw new ComposeException(
+            at.Place,
+            "secrets",
+            $"{path} is not text, which a secret must be. Encode it in base64, or mount it from the node."
+        );
 }

@@ -5,8 +5,13 @@ namespace Crux.Compose.Translating;
 /// <summary>Translates <c>healthcheck</c>, <c>restart</c> and how a service is stopped.</summary>
 internal static class HealthTranslator
 {
-    private const long DefaultMs = 30_000, MinIntervalMs = 100, MinTimeoutMs = 1_000, MaxTimeoutMs = 60_000, HourMs = 3_600_000;
-    private const int DefaultRetries = 3, MaxRetries = 1_000;
+    private const long DefaultMs = 30_000,
+        MinIntervalMs = 100,
+        MinTimeoutMs = 1_000,
+        MaxTimeoutMs = 60_000,
+        HourMs = 3_600_000;
+    private const int DefaultRetries = 3,
+        MaxRetries = 1_000;
 
     public static void Translate(Statement statement)
     {
@@ -28,7 +33,9 @@ internal static class HealthTranslator
             statement.Add(check, "check none", isOff ? "" : "a job has no health check");
             return;
         }
-        var interval = check.Take("interval") is { } given ? Time(statement, given, "interval", MinIntervalMs, HourMs) : null;
+        var interval = check.Take("interval") is { } given
+            ? Time(statement, given, "interval", MinIntervalMs, HourMs)
+            : null;
         if (test.Count == 0)
         {
             statement.Add(check, interval is null ? "check image" : $"check image every {interval}");
@@ -37,19 +44,34 @@ internal static class HealthTranslator
             check.Take("retries");
             return;
         }
-        var timeout = check.Take("timeout") is { } limit ? Time(statement, limit, "timeout", MinTimeoutMs, MaxTimeoutMs) : null;
-        var retries = check.Take("retries") is { } count && Units.Whole(count, "retries") is > 0 and var number ? number : DefaultRetries;
+        var timeout = check.Take("timeout") is { } limit
+            ? Time(statement, limit, "timeout", MinTimeoutMs, MaxTimeoutMs)
+            : null;
+        var retries =
+            check.Take("retries") is { } count && Units.Whole(count, "retries") is > 0 and var number
+                ? number
+                : DefaultRetries;
         var usual = Units.DurationText(DefaultMs);
-        var command = CommandText.Of(statement, CommandOf(check, test), "healthcheck", "COMPOSE_CHECK", hasProgram: true);
-        statement.Add(check, $"check exec {command} every {interval ?? usual} timeout {timeout ?? usual} failures {Math.Min(retries, MaxRetries)}");
+        var command = CommandText.Of(
+            statement,
+            CommandOf(check, test),
+            "healthcheck",
+            "COMPOSE_CHECK",
+            hasProgram: true
+        );
+        statement.Add(
+            check,
+            $"check exec {command} every {interval ?? usual} timeout {timeout ?? usual} failures {Math.Min(retries, MaxRetries)}"
+        );
     }
 
-    private static List<Node> CommandOf(Node check, List<Node> test) => test switch
-    {
-        [{ Text: "CMD-SHELL" }, var script, ..] => [check.With("/bin/sh"), check.With("-c"), script],
-        [{ Text: "CMD" }, _, ..] => test[1..],
-        _ => throw check.Wrong("test", "a string, or a list that starts with CMD, CMD-SHELL or NONE"),
-    };
+    private static List<Node> CommandOf(Node check, List<Node> test) =>
+        test switch
+        {
+            [{ Text: "CMD-SHELL" }, var script, ..] => [check.With("/bin/sh"), check.With("-c"), script],
+            [{ Text: "CMD" }, _, ..] => test[1..],
+            _ => throw check.Wrong("test", "a string, or a list that starts with CMD, CMD-SHELL or NONE"),
+        };
 
     // Null for 0, which stands for the default.
     private static string? Time(Statement statement, Node value, string key, long minMs, long maxMs)
@@ -80,7 +102,10 @@ internal static class HealthTranslator
         {
             statement.Add(at, "rerun on change");
             if (parts[0] != "" && setting != "never")
-                statement.Add(at, $"retry {(attempts is null ? MaxRetries : Math.Min(Units.Whole(attempts, "restart"), MaxRetries))}");
+                statement.Add(
+                    at,
+                    $"retry {(attempts is null ? MaxRetries : Math.Min(Units.Whole(attempts, "restart"), MaxRetries))}"
+                );
             return;
         }
         var retries = attempts is null ? 0 : Math.Min(Units.Whole(attempts, "restart"), MaxRetries - 1);
@@ -91,22 +116,36 @@ internal static class HealthTranslator
         else if (setting != "always")
             statement.Add(at, $"restart {setting}");
         else if (attempts is not null)
-            statement.Note(attempts, "restart attempts", "The number of restarts has no limit. Crux waits longer after each crash.");
+            statement.Note(
+                attempts,
+                "restart attempts",
+                "The number of restarts has no limit. Crux waits longer after each crash."
+            );
     }
 
     private static void Stop(Statement statement)
     {
         var (signal, grace) = (statement.Service.Take("stop_signal"), statement.Service.Take("stop_grace_period"));
-        var name = signal is null ? null : signal.AsPlain("stop_signal").ToUpperInvariant() switch
-        {
-            "1" => "HUP",
-            "2" => "INT",
-            "3" => "QUIT",
-            "15" => "TERM",
-            "9" or "KILL" or "SIGKILL" => "KILL",
-            var word when word.Length > 0 && word.All(char.IsAsciiLetterOrDigit) => word.StartsWith("SIG", StringComparison.Ordinal) ? word[3..] : word,
-            _ => throw signal.Wrong("stop_signal", "one of SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH and SIGKILL"),
-        };
+        var name = signal is null
+            ? null
+            : signal.AsPlain("stop_signal").ToUpperInvariant() switch
+            {
+                "1" => "HUP",
+                "2" => "INT",
+                "3" => "QUIT",
+                "15" => "TERM",
+                "9" or "KILL" or "SIGKILL" => "KILL",
+                var word when word.Length > 0 && word.All(char.IsAsciiLetterOrDigit) => word.StartsWith(
+                    "SIG",
+                    StringComparison.Ordinal
+                )
+                    ? word[3..]
+                    : word,
+                _ => throw signal.Wrong(
+                    "stop_signal",
+                    "one of SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH and SIGKILL"
+                ),
+            };
         var within = grace is null ? "" : $" within {Time(statement, grace, "stop_grace_period", 1, HourMs) ?? "1ms"}";
         if (name == "KILL")
             statement.Add(signal!, "stop within 1ms");

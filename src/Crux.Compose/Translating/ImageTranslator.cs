@@ -11,23 +11,30 @@ internal static class ImageTranslator
     {
         var service = statement.Service;
         var (image, build) = (service.Take("image"), service.Take("build"));
-        statement.With("platform", platform => (statement.Main ?? statement).Conditions.Add($"arch == {KhanText.Quote(ArchOf(platform))}"));
+        statement.With("platform", platform =>
+            (statement.Main ?? statement).Conditions.Add($"arch == {KhanText.Quote(ArchOf(platform))}")
+        );
         if (BuiltImages.IsBuilt(service))
             return [Build(statement, build!, project)];
         service.TakeAll("build");
         if (image?.Text is null or "" or ['.' or '/', ..])
-            throw new ComposeException((image ?? service).Place, "no image", "It needs an 'image' of a registry, or 'build'. Add one, and set its variables.");
+            throw new ComposeException(
+                (image ?? service).Place,
+                "no image",
+                "It needs an 'image' of a registry, or 'build'. Add one, and set its variables."
+            );
         statement.Add(image, $"image {KhanText.Quote(FindSource(image, service, project))}");
         return [];
     }
 
     /// <summary>The node attribute for an architecture as Docker or the kernel names it.</summary>
-    public static string? FindArch(string name) => name switch
-    {
-        "amd64" or "x86_64" or "x86-64" => "x64",
-        "arm64" or "aarch64" => "arm64",
-        _ => null,
-    };
+    public static string? FindArch(string name) =>
+        name switch
+        {
+            "amd64" or "x86_64" or "x86-64" => "x64",
+            "arm64" or "aarch64" => "arm64",
+            _ => null,
+        };
 
     private static string FindSource(Node image, Node service, ComposeProject project)
     {
@@ -36,11 +43,19 @@ internal static class ImageTranslator
             return ArchiveOf(Names.OfService(project.Name, builder));
 
         if (BuiltImages.FindBuilder(name, project.Name, project.LeftOut) is { } absent)
-            throw new ComposeException(image.Place, "image is built", $"'{absent}' builds {name}, and its profile is off. Turn that on, or add 'build' here.");
+            throw new ComposeException(
+                image.Place,
+                "image is built",
+                $"'{absent}' builds {name}, and its profile is off. Turn that on, or add 'build' here."
+            );
         if (service["pull_policy"]?.Text is "never" or "build")
         {
             var advice = "Add 'build', or push it to a registry and remove 'pull_policy'.";
-            throw new ComposeException(image.Place, "local image", $"'pull_policy' forbids pulling {name}, and no service builds it. {advice}");
+            throw new ComposeException(
+                image.Place,
+                "local image",
+                $"'pull_policy' forbids pulling {name}, and no service builds it. {advice}"
+            );
         }
         return name;
     }
@@ -56,21 +71,33 @@ internal static class ImageTranslator
         return depth;
     }
 
-    private static string ArchOf(Node platform) => platform.AsPlain("platform").Split('/').Select(FindArch).FirstOrDefault(arch => arch is not null)
+    private static string ArchOf(Node platform) =>
+        platform.AsPlain("platform").Split('/').Select(FindArch).FirstOrDefault(arch => arch is not null)
         ?? throw platform.Wrong("platform", "linux/amd64 or linux/arm64");
 
     private static ImageBuild Build(Statement statement, Node build, ComposeProject project)
     {
-        var context = (build.Take("context") ?? throw build.Wrong("build", "a path, or a map with 'context'")).AsPlain("context");
+        var context = (build.Take("context") ?? throw build.Wrong("build", "a path, or a map with 'context'")).AsPlain(
+            "context"
+        );
         var tag = $"localhost/{statement.Api.ToLowerInvariant()}";
         var archive = ArchiveOf(statement.Api);
         var given = (build.TakeAll("args")?.AsMap("args") ?? []).Where(it => it.Value.Text is not null).ToList();
-        var variables = given.Where(it => it.Value.Secret is not null || it.Value.IsFromOutside || SecretWords.IsSecret(it.Key, it.Value.Text!))
+        var variables = given
+            .Where(it =>
+                it.Value.Secret is not null || it.Value.IsFromOutside || SecretWords.IsSecret(it.Key, it.Value.Text!)
+            )
             .ToDictionary(it => it.Key, it => it.Value.Text!);
         var inline = build.Take("dockerfile_inline")?.AsText("dockerfile_inline");
-        List<string> arguments = [$"--tag={tag}", .. given.Select(it => $"--build-arg={it.Key}{(variables.ContainsKey(it.Key) ? "" : $"={it.Value.Text}")}")];
+        List<string> arguments =
+        [
+            $"--tag={tag}",
+            .. given.Select(it => $"--build-arg={it.Key}{(variables.ContainsKey(it.Key) ? "" : $"={it.Value.Text}")}"),
+        ];
         if (build.Take("dockerfile") is { } file)
-            arguments.Add($"--file={(context[0] == '/' ? Path.Combine(context, file.AsPlain("dockerfile")) : file.AsPlain("dockerfile"))}");
+            arguments.Add(
+                $"--file={(context[0] == '/' ? Path.Combine(context, file.AsPlain("dockerfile")) : file.AsPlain("dockerfile"))}"
+            );
         else if (inline is not null)
             arguments.Add("--file=-");
         foreach (var (map, key) in new[] { (build, "target"), (build, "network"), (statement.Service, "platform") })
@@ -81,14 +108,27 @@ internal static class ImageTranslator
             arguments.Add($"--{flag.Replace('_', '-')}");
         // Under these names another Dockerfile of the project finds the image here, and not in a registry.
         build.TakeAll("tags");
-        var tags = BuiltImages.TagsOf(statement.Service, project.Name, statement.Name).Where(it => !it.Contains('@', StringComparison.Ordinal));
+        var tags = BuiltImages
+            .TagsOf(statement.Service, project.Name, statement.Name)
+            .Where(it => !it.Contains('@', StringComparison.Ordinal));
         arguments.AddRange(tags.Where(it => $"localhost/{it}" != tag).Select(it => $"--tag={it}"));
 
         // Otherwise a remote context could read as an option.
         arguments.Add(context[0] == '-' ? throw build.Wrong("context", "a path or a URL") : context);
-        var shown = arguments.Select(word => word.Replace(project.Folder, ".", StringComparison.Ordinal)).Select(CommandText.Quote);
-        statement.Note(build, "build", $"Applying the Compose file builds this image. For the list, run: docker build {string.Join(' ', shown)} && docker save -o {archive} {tag}");
+        var shown = arguments
+            .Select(word => word.Replace(project.Folder, ".", StringComparison.Ordinal))
+            .Select(CommandText.Quote);
+        statement.Note(
+            build,
+            "build",
+            $"Applying the Compose file builds this image. For the list, run: docker build {string.Join(' ', shown)} && docker save -o {archive} {tag}"
+        );
         statement.Add(build, $"image {KhanText.Quote(archive)}");
-        return new(statement.Name, build.Place, tag, archive, arguments) { Variables = variables, Dockerfile = inline, Depth = DepthOf(statement) };
+        return new(statement.Name, build.Place, tag, archive, arguments)
+        {
+            Variables = variables,
+            Dockerfile = inline,
+            Depth = DepthOf(statement),
+        };
     }
 }

@@ -31,10 +31,20 @@ internal sealed class KeptStorage
             _volumesOfPaths = _volumes;
             return;
         }
-        _mounts = [.. programs.SelectMany(it => it.Container.Mounts).Where(it => !it.IsReadOnly).Select(it => it.Source).Distinct()];
+        _mounts =
+        [
+            .. programs
+                .SelectMany(it => it.Container.Mounts)
+                .Where(it => !it.IsReadOnly)
+                .Select(it => it.Source)
+                .Distinct(),
+        ];
         // A named volume starts with what the image has, and one for a path does not.
         var named = programs.SelectMany(program => program.Container.FilledVolumes);
-        _volumesOfPaths = [.. programs.SelectMany(program => program.Volumes).Select(volume => volume.Name).Except(named)];
+        _volumesOfPaths =
+        [
+            .. programs.SelectMany(program => program.Volumes).Select(volume => volume.Name).Except(named),
+        ];
     }
 
     /// <summary>Whether the flock is known to lack a volume of this name.</summary>
@@ -51,8 +61,11 @@ internal sealed class KeptStorage
             return source;
 
         // From another folder, /old/db/data ends like both ./db/data and ./data, and belongs to the longer one.
-        var candidates = _mounts.Where(mount => !sources.Contains(mount))
-            .Where(mount => sources.Where(other => EndsLike(mount, other)).MaxBy(other => TailOf(other).Length) == source)
+        var candidates = _mounts
+            .Where(mount => !sources.Contains(mount))
+            .Where(mount =>
+                sources.Where(other => EndsLike(mount, other)).MaxBy(other => TailOf(other).Length) == source
+            )
             .ToList();
         return candidates is [var only] ? only : null;
     }
@@ -60,10 +73,13 @@ internal sealed class KeptStorage
     /// <summary>Whether the applied list ships files to this place.</summary>
     public bool WasShipped(VolumeUse use) =>
         _applied.FirstOrDefault(service => service.Name == use.Service.Api)?.Program is { } program
-        && program.Files.Select(file => file.Path).Concat(program.Folders.Select(folder => folder.Path))
+        && program
+            .Files.Select(file => file.Path)
+            .Concat(program.Folders.Select(folder => folder.Path))
             .Any(path => $"{path}/".StartsWith($"{use.Target}/", StringComparison.Ordinal));
 
-    private bool EndsLike(string mount, string source) => TailOf(source) is { Length: > 1 } tail && mount.EndsWith(tail, StringComparison.Ordinal);
+    private bool EndsLike(string mount, string source) =>
+        TailOf(source) is { Length: > 1 } tail && mount.EndsWith(tail, StringComparison.Ordinal);
 
     // "/data" for both ./data and ../data.
     private string TailOf(string source) =>

@@ -9,11 +9,24 @@ internal static class KhanExtension
     private static readonly string[] Clauses = ["where", "apart", "prefer", "near", "after"];
 
     /// <summary>A line with one of these is added to the generated ones. Any other replaces its namesake.</summary>
-    private static readonly string[] Repeatable = ["port", "env", "volume", "file", "files", "uses", "host", "route", .. ContainerParser.Repeatable];
+    private static readonly string[] Repeatable =
+    [
+        "port",
+        "env",
+        "volume",
+        "file",
+        "files",
+        "uses",
+        "host",
+        "route",
+        .. ContainerParser.Repeatable,
+    ];
 
     public static void Translate(Statement statement)
     {
-        foreach (var item in statement.Service.TakeAll("x-crux") is { } value ? LongForms.ListOf(value).AsList("x-crux") : [])
+        foreach (
+            var item in statement.Service.TakeAll("x-crux") is { } value ? LongForms.ListOf(value).AsList("x-crux") : []
+        )
             statement.Try(() => Line(statement, item));
     }
 
@@ -24,16 +37,26 @@ internal static class KhanExtension
         var first = tokens[0];
         var isClause = Clauses.Any(first.Is);
         // A brace or a second line could end the block, and begin another statement.
-        if (line.Any(char.IsControl) || tokens.Exists(token => token.Is("{") || token.Is("}") || token.Kind is TokenKind.Comment or TokenKind.OpenString)
-            || !(isClause || BlockParser.Settings.Any(first.Is)))
-            throw item.Wrong("x-crux", "a list with one khan setting or clause in each item, such as 'apart node' or 'disk 10GiB'");
+        if (
+            line.Any(char.IsControl)
+            || tokens.Exists(token =>
+                token.Is("{") || token.Is("}") || token.Kind is TokenKind.Comment or TokenKind.OpenString
+            )
+            || !(isClause || BlockParser.Settings.Any(first.Is))
+        )
+            throw item.Wrong(
+                "x-crux",
+                "a list with one khan setting or clause in each item, such as 'apart node' or 'disk 10GiB'"
+            );
         if (isClause)
         {
             (first.Is("after") ? statement : statement.Main ?? statement).Clauses.Add(line);
             return;
         }
         if (!Repeatable.Any(first.Is) && !tokens[1].Is("unhealthy"))
-            statement.Lines.RemoveAll(other => first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal));
+            statement.Lines.RemoveAll(other =>
+                first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
+            );
         statement.Add(item, line);
     }
 }

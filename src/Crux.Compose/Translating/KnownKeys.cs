@@ -15,21 +15,38 @@ internal static class KnownKeys
         ("develop", "it is for 'docker compose watch'"),
         ("annotations domainname mac_address networks.*.mac_address deploy.endpoint_mode", "it has no counterpart"),
         ("dns dns_search dns_opt", "the instance asks its node's name servers"),
-        ("mem_reservation deploy.resources.reservations.memory deploy.resources.reservations.cpus", "Crux reserves what the limit says"),
-        ("cpu_shares blkio_config.weight blkio_config.weight_device", "it is a weight and no limit, and all instances have the same"),
+        (
+            "mem_reservation deploy.resources.reservations.memory deploy.resources.reservations.cpus",
+            "Crux reserves what the limit says"
+        ),
+        (
+            "cpu_shares blkio_config.weight blkio_config.weight_device",
+            "it is a weight and no limit, and all instances have the same"
+        ),
         ("cpu_count cpu_percent", "it is for Windows"),
         ("cpu_rt_period cpu_rt_runtime", "a container gets no real-time scheduling"),
         ("memswap_limit mem_swappiness", "an instance with a memory limit gets no swap"),
         ("oom_kill_disable oom_score_adj", "the kernel treats all instances alike when memory runs out"),
         ("group_add", "the user has the groups that the image gives it. Every user may use a 'device'"),
         ("deploy.restart_policy.delay deploy.restart_policy.window", "Crux waits longer after each crash"),
-        ("deploy.rollback_config deploy.update_config.max_failure_ratio", "an update is reverted once an instance fails"),
+        (
+            "deploy.rollback_config deploy.update_config.max_failure_ratio",
+            "an update is reverted once an instance fails"
+        ),
         ("deploy.placement.preferences", "Crux spreads instances over nodes and racks"),
-        ("networks.*.ipv4_address networks.*.ipv6_address networks.*.link_local_ips",
-            "instances have no fixed addresses, so others must call it by name"),
+        (
+            "networks.*.ipv4_address networks.*.ipv6_address networks.*.link_local_ips",
+            "instances have no fixed addresses, so others must call it by name"
+        ),
         ("networks.*.priority networks.*.gw_priority networks.*.interface_name", "an instance has one interface"),
-        ("build.cache_from build.cache_to build.tags build.platforms build.shm_size build.provenance build.sbom", "the builder's default holds"),
-        ("volumes.consistency volumes.bind.selinux volumes.bind.create_host_path volumes.volume.labels", "it has no counterpart"),
+        (
+            "build.cache_from build.cache_to build.tags build.platforms build.shm_size build.provenance build.sbom",
+            "the builder's default holds"
+        ),
+        (
+            "volumes.consistency volumes.bind.selinux volumes.bind.create_host_path volumes.volume.labels",
+            "it has no counterpart"
+        ),
     ];
 
     /// <summary>What can't be done: why, and what to do instead.</summary>
@@ -37,23 +54,37 @@ internal static class KnownKeys
     [
         ("privileged", "Crux runs no privileged container. Name what the program needs in 'cap_add' and 'devices'"),
         ("use_api_socket", "A node has no Docker socket. Remove the service, or run it outside Crux"),
-        ("pid ipc uts cgroup userns_mode",
-            "Each container has its own namespaces. Remove it, or run the program without a container, with 'exec' in a list"),
+        (
+            "pid ipc uts cgroup userns_mode",
+            "Each container has its own namespaces. Remove it, or run the program without a container, with 'exec' in a list"
+        ),
         ("isolation build.isolation", "Crux has one kind of container. Remove it"),
-        ("runtime gpus deploy.resources.reservations.devices deploy.resources.reservations.generic_resources device_cgroup_rules",
-            "Crux runs crun, and assigns no devices. Name their files in 'devices'"),
+        (
+            "runtime gpus deploy.resources.reservations.devices deploy.resources.reservations.generic_resources device_cgroup_rules",
+            "Crux runs crun, and assigns no devices. Name their files in 'devices'"
+        ),
         ("cpuset", "Crux binds no instance to cores. Limit it with 'cpus'"),
-        ("cgroup_parent", "The limits of that cgroup would not apply. Give the service 'cpus', 'mem_limit' and 'pids_limit'"),
-        ("blkio_config.device_read_bps blkio_config.device_read_iops blkio_config.device_write_bps blkio_config.device_write_iops storage_opt",
-            "Crux does not limit the use of a disk. Remove it, if the service may run without this limit"),
+        (
+            "cgroup_parent",
+            "The limits of that cgroup would not apply. Give the service 'cpus', 'mem_limit' and 'pids_limit'"
+        ),
+        (
+            "blkio_config.device_read_bps blkio_config.device_read_iops blkio_config.device_write_bps blkio_config.device_write_iops storage_opt",
+            "Crux does not limit the use of a disk. Remove it, if the service may run without this limit"
+        ),
         ("networks.*.driver_opts", "Crux sets no options on an interface. Remove them"),
         ("external_links", "Crux knows no container outside the project. Write: x-crux: [uses API as NAME]"),
-        ("pre_start post_start pre_stop", "Crux runs no hooks. Put the command into the entrypoint, or into a service that others wait for"),
+        (
+            "pre_start post_start pre_stop",
+            "Crux runs no hooks. Put the command into the entrypoint, or into a service that others wait for"
+        ),
         ("provider models credential_spec", "It needs Docker. Run what it provides as a service"),
         ("volumes.bind.propagation volumes.bind.recursive", "A mount passes no later mounts on. Remove it"),
         ("volumes.volume.subpath", "A volume is mounted as a whole. Use a volume of its own"),
-        ("build.ssh build.secrets build.additional_contexts build.privileged build.entitlements build.extra_hosts build.ulimits",
-            "Crux passes no such option to the builder. Build and push the image yourself, and name it in 'image'"),
+        (
+            "build.ssh build.secrets build.additional_contexts build.privileged build.entitlements build.extra_hosts build.ulimits",
+            "Crux passes no such option to the builder. Build and push the image yourself, and name it in 'image'"
+        ),
     ];
 
     /// <summary>The maps whose keys are names that the user chooses.</summary>
@@ -67,9 +98,18 @@ internal static class KnownKeys
     public static string? WhyRefused(string path) => Find(Refused, path);
 
     /// <summary>Whether a value of a known key asks for nothing.</summary>
-    public static bool IsDefault(string path, string? text) => (path, text)
-        is (_, "false" or "") or ("ipc" or "cgroup", "private" or "shareable") or ("runtime", "runc" or "crun")
-        or ("isolation" or "build.isolation", "default") or ("volumes.bind.propagation", "rprivate");
+    public static bool IsDefault(string path, string? text) =>
+        (path, text)
+            is
+                (_, "false" or "")
+                or
+                ("ipc" or "cgroup", "private" or "shareable")
+                or
+                ("runtime", "runc" or "crun")
+                or
+                ("isolation" or "build.isolation", "default")
+                or
+                ("volumes.bind.propagation", "rprivate");
 
     private static string? Find((string Keys, string Reason)[] table, string path) =>
         Array.Find(table, row => row.Keys.Split(' ').Contains(path)).Reason;

@@ -12,7 +12,11 @@ internal sealed class ListWriter
     public ListWriter(ComposeProject project, IEnumerable<Statement> statements)
     {
         var start = new Place(project.File, 1);
-        Comment($"From {Path.GetFileName(project.File)}. Keep it in that folder as {Names.OfProject(project.Name)}.khan.", start, "");
+        Comment(
+            $"From {Path.GetFileName(project.File)}. Keep it in that folder as {Names.OfProject(project.Name)}.khan.",
+            start,
+            ""
+        );
         if (project.Variables.Comment is { } variables)
             Write(variables, start, "");
         foreach (var statement in statements)
@@ -25,7 +29,11 @@ internal sealed class ListWriter
                 if (code.Length == 0)
                     Comment(comment, from, statement.Name);
                 else
-                    Write(comment.Length == 0 ? code : $"{code} # {MessageLog.Printable(comment)}", from, statement.Name);
+                    Write(
+                        comment.Length == 0 ? code : $"{code} # {MessageLog.Printable(comment)}",
+                        from,
+                        statement.Name
+                    );
             }
             Write("}", place, statement.Name);
         }
@@ -44,7 +52,9 @@ internal sealed class ListWriter
         [
             statement.IsJob ? "once" : "run",
             statement.Api,
-            statement.Count is null ? $"on {(where.Length > 0 ? where : "all")}" : statement.Count == 1 ? "" : $"x{statement.Count}",
+            statement.Count is null ? $"on {(where.Length > 0 ? where : "all")}"
+            : statement.Count == 1 ? ""
+            : $"x{statement.Count}",
             statement.Count is not null && where.Length > 0 ? $"where {where}" : "",
             statement.Main is { } main ? $"beside {main.Api}" : "",
             .. statement.Clauses,

@@ -20,13 +20,20 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
                 statement.Refuse(both, "networks", "'networks' can't go with 'network_mode'. Remove one of them.");
             return;
         }
-        var networks = statement.Service.Take("networks") is { Fields.Count: > 0 } given ? given : statement.Service.Map(("default", statement.Service.Map()));
+        var networks = statement.Service.Take("networks") is { Fields.Count: > 0 } given
+            ? given
+            : statement.Service.Map(("default", statement.Service.Map()));
         foreach (var (name, settings) in networks.Fields!)
         {
             settings.IsTaken = true;
             if (name != "default" && root["networks"]?.Fields?.ContainsKey(name) is not true)
-                statement.Refuse(settings, "unknown network", $"The project declares no network '{name}'. Add it below the top-level 'networks:'.");
-            var aliases = settings.Take("aliases")?.AsList("aliases").ConvertAll(alias => alias.AsPlain("aliases")) ?? [];
+                statement.Refuse(
+                    settings,
+                    "unknown network",
+                    $"The project declares no network '{name}'. Add it below the top-level 'networks:'."
+                );
+            var aliases = settings.Take("aliases")?.AsList("aliases").ConvertAll(alias => alias.AsPlain("aliases"))
+                ?? [];
             _members.Add((statement, name, aliases));
         }
     }
@@ -37,13 +44,21 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         if (statement.IsOnHostNetwork || statement.NetworkOwner != statement)
         {
             service.Take("container_name");
-            foreach (var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service.TakeAll(key) is not null))
-                statement.Note(service[key]!, key, $"'{key}' is ignored, because the service has no network of its own.");
+            foreach (
+                var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service.TakeAll(key) is not null)
+            )
+                statement.Note(
+                    service[key]!,
+                    key,
+                    $"'{key}' is ignored, because the service has no network of its own."
+                );
             return;
         }
         statement.Add(service, "network private");
         var networks = _members.Where(member => member.Service == statement).Select(member => member.Network).ToList();
-        statement.IsInternal = networks.TrueForAll(name => root["networks"]?[name]?["internal"]?.AsFlag("internal") is true);
+        statement.IsInternal = networks.TrueForAll(name =>
+            root["networks"]?[name]?["internal"]?.AsFlag("internal") is true
+        );
         if (statement.IsInternal)
             statement.Add(service, "outbound off");
         var taken = new HashSet<string>(["localhost", ""], StringComparer.OrdinalIgnoreCase);
@@ -63,11 +78,18 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             if (!statement.After.Contains(other) && other.Count != 0)
                 statement.After.Add(other);
             if (!_members.Exists(member => member.Service == other.NetworkOwner && networks.Contains(member.Network)))
-                statement.Note(link, "links", $"It shares no network with '{other.Name}', so it can't reach that, as with Compose.");
+                statement.Note(
+                    link,
+                    "links",
+                    $"It shares no network with '{other.Name}', so it can't reach that, as with Compose."
+                );
             else if (taken.Add(parts[^1]))
                 statement.Add(link, $"uses {other.Api} as {Word(parts[^1])}");
         });
-        var peers = _members.Where(member => networks.Contains(member.Network)).Select(member => member.Service).Distinct();
+        var peers = _members
+            .Where(member => networks.Contains(member.Network))
+            .Select(member => member.Service)
+            .Distinct();
         foreach (var peer in peers.Where(peer => peer != statement && !peer.IsJob))
         {
             foreach (var name in NamesOf(peer, networks).Where(taken.Add))
@@ -76,13 +98,19 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
     }
 
     private static string Word(string name) =>
-        char.IsAsciiLetter(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? name : KhanText.Quote(name);
+        char.IsAsciiLetter(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+            ? name
+            : KhanText.Quote(name);
 
     private static void ExtraHost(Statement statement, Node host, HashSet<string> taken)
     {
         var parts = host.AsPlain("extra_hosts").Split('=', 2);
         if (parts[1] == "host-gateway")
-            statement.Note(host, "host-gateway", $"'{parts[0]}' is left out: a private instance can't connect to its node. Run that program with Crux too.");
+            statement.Note(
+                host,
+                "host-gateway",
+                $"'{parts[0]}' is left out: a private instance can't connect to its node. Run that program with Crux too."
+            );
         else if (!IPAddress.TryParse(parts[1], out var address))
             throw host.Wrong("extra_hosts", "a list of NAME=ADDRESS");
         else if (address.AddressFamily != AddressFamily.InterNetwork)
@@ -92,12 +120,15 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
     }
 
     private IEnumerable<string> NamesOf(Statement statement, List<string> networks) =>
-    [
-        statement.Name,
-        .. new[] { statement.Service.Take("container_name"), statement.Service["hostname"] }.Where(name => name is { Secret: null, Text: not null })
-            .Select(name => name!.Text!.TrimStart('/')),
-        .. _members.Where(member => member.Service == statement && networks.Contains(member.Network)).SelectMany(member => member.Aliases),
-    ];
+        [
+            statement.Name,
+            .. new[] { statement.Service.Take("container_name"), statement.Service["hostname"] }
+                .Where(name => name is { Secret: null, Text: not null })
+                .Select(name => name!.Text!.TrimStart('/')),
+            .. _members
+                .Where(member => member.Service == statement && networks.Contains(member.Network))
+                .SelectMany(member => member.Aliases),
+        ];
 
     private void ReadMode(Statement statement, Node mode)
     {
@@ -106,8 +137,12 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             case ["host"]:
                 // In a horde the default is a private network.
                 statement.Add(mode, "network host");
-                statement.Note(mode, "network_mode", "It shares its node's network, and has no names of other services. For a port below 1024, "
-                    + "run on the node: sysctl net.ipv4.ip_unprivileged_port_start=PORT");
+                statement.Note(
+                    mode,
+                    "network_mode",
+                    "It shares its node's network, and has no names of other services. For a port below 1024, "
+                        + "run on the node: sysctl net.ipv4.ip_unprivileged_port_start=PORT"
+                );
                 break;
             case ["service", var name]:
                 statement.NetworkOwner = OrderTranslator.Find(statements, name, mode, "network_mode");
@@ -115,7 +150,11 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             case ["none" or "bridge" or "default" or ""]:
                 break;
             default:
-                throw new ComposeException(mode.Place, "network_mode", "Crux knows no container or network outside the project. Write host, none or service:NAME.");
+                throw new ComposeException(
+                    mode.Place,
+                    "network_mode",
+                    "Crux knows no container or network outside the project. Write host, none or service:NAME."
+                );
         }
     }
 }

@@ -7,14 +7,18 @@ internal sealed class OrderTranslator(IReadOnlyDictionary<string, Statement> sta
 {
     /// <summary>The service that a key names.</summary>
     public static Statement Find(IReadOnlyDictionary<string, Statement> statements, string name, Node at, string key) =>
-        statements.GetValueOrDefault(name) ?? throw new ComposeException(
-            at.Place, "unknown service", $"'{key}' names '{name}', which is no service of the project. Correct it, or turn its profile on.");
+        statements.GetValueOrDefault(name)
+        ?? throw new ComposeException(
+            at.Place,
+            "unknown service",
+            $"'{key}' names '{name}', which is no service of the project. Correct it, or turn its profile on."
+        );
 
     public void Read(Statement statement) => statement.With("depends_on", dependencies =>
-    {
-        foreach (var name in dependencies.AsMap("depends_on").Keys)
-            statement.Try(() => Read(statement, name, dependencies.Take(name) ?? dependencies.Map()));
-    });
+        {
+            foreach (var name in dependencies.AsMap("depends_on").Keys)
+                statement.Try(() => Read(statement, name, dependencies.Take(name) ?? dependencies.Map()));
+        });
 
     private void Read(Statement statement, string name, Node dependency)
     {
@@ -27,7 +31,11 @@ internal sealed class OrderTranslator(IReadOnlyDictionary<string, Statement> sta
             throw dependency.Wrong("condition", "service_started, service_healthy or service_completed_successfully");
         other.IsJob |= condition == "service_completed_successfully";
         if (dependency["restart"]?.AsFlag("restart") is true)
-            statement.Note(dependency, "depends_on.restart", $"It is not restarted when '{name}' is. Its new connections reach the new instance.");
+            statement.Note(
+                dependency,
+                "depends_on.restart",
+                $"It is not restarted when '{name}' is. Its new connections reach the new instance."
+            );
         if (other.Count != 0)
             statement.After.Add(other);
     }

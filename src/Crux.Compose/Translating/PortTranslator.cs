@@ -12,14 +12,22 @@ internal static class PortTranslator
         if (statement.IsOnHostNetwork || statement.NetworkOwner != statement)
         {
             foreach (var key in new[] { "ports", "expose" }.Where(key => service.TakeAll(key) is { Items.Count: > 0 }))
-                statement.Note(service[key]!, key, $"'{key}' is ignored, because the service has no network of its own.");
+                statement.Note(
+                    service[key]!,
+                    key,
+                    $"'{key}' is ignored, because the service has no network of its own."
+                );
             return;
         }
         var runs = new List<PortRun>();
         statement.WithEach("ports", port => AddPublished(statement, port, runs));
         if (statement.IsInternal && runs.Count > 0)
         {
-            statement.Note(runs[0].At, "ports", "No port is published, as with Docker, because the service has no network that leads outside.");
+            statement.Note(
+                runs[0].At,
+                "ports",
+                "No port is published, as with Docker, because the service has no network that leads outside."
+            );
             var inner = runs.Where(run => run is { IsUdp: false, Count: 1 }).DistinctBy(run => run.Inside);
             runs = [.. inner.Select(run => run with { Outside = null, Address = "" })];
         }
@@ -32,47 +40,85 @@ internal static class PortTranslator
                 name += "b";
             if (!run.IsUdp)
                 statement.Ports.TryAdd(run.Inside, name);
-            var outside = run.Outside is not { } first ? "" : first == 0 ? " publish" : $" publish {Range(first, run.Count)}";
-            statement.Add(run.At, $"port {name} = {Range(run.Inside, run.Count)}{(run.IsUdp ? " udp" : "")}{outside}{(run.Address.Length > 0 ? $" on {run.Address}" : "")}");
+            var outside =
+                run.Outside is not { } first ? ""
+                : first == 0 ? " publish"
+                : $" publish {Range(first, run.Count)}";
+            statement.Add(
+                run.At,
+                $"port {name} = {Range(run.Inside, run.Count)}{(run.IsUdp ? " udp" : "")}{outside}{(run.Address.Length > 0 ? $" on {run.Address}" : "")}"
+            );
         }
         if (statement.Count > 1 && runs.Find(run => run.Outside > 0) is { } fixedPort)
-            statement.Note(fixedPort.At, "ports", $"A node has port {fixedPort.Outside} once, so {statement.Count} replicas need as many nodes.");
+            statement.Note(
+                fixedPort.At,
+                "ports",
+                $"A node has port {fixedPort.Outside} once, so {statement.Count} replicas need as many nodes."
+            );
         if (!statement.IsJob)
             statement.Add(service, "ports all");
     }
 
     private static string Range(int first, int count) => count == 1 ? $"{first}" : $"{first}-{first + count - 1}";
 
-    private static bool IsUdp(Node at, string protocol) => protocol.ToLowerInvariant() switch
-    {
-        "tcp" => false,
-        "udp" => true,
-        _ => throw new ComposeException(at.Place, "protocol", "Crux carries TCP and UDP only. For another protocol, use 'network_mode: host'."),
-    };
+    private static bool IsUdp(Node at, string protocol) =>
+        protocol.ToLowerInvariant() switch
+        {
+            "tcp" => false,
+            "udp" => true,
+            _ => throw new ComposeException(
+                at.Place,
+                "protocol",
+                "Crux carries TCP and UDP only. For another protocol, use 'network_mode: host'."
+            ),
+        };
 
     private static void AddPublished(Statement statement, Node port, List<PortRun> runs)
     {
-        var inside = Units.Whole(port.Take("target") ?? throw port.Wrong("ports", "a list of ports, or of maps with 'target'"), "target");
+        var inside = Units.Whole(
+            port.Take("target") ?? throw port.Wrong("ports", "a list of ports, or of maps with 'target'"),
+            "target"
+        );
         var isUdp = IsUdp(port, port.Take("protocol")?.Text ?? "tcp");
         var published = port.Take("published") is { Text.Length: > 0 } given ? given.AsPlain("published") : "0";
-        var (outside, count) = PortForms.Range(published) ?? throw port.Wrong("published", "a port or a range of ports");
+        var (outside, count) = PortForms.Range(published)
+            ?? throw port.Wrong("published", "a port or a range of ports");
         var address = port.Take("host_ip") is { } host ? host.AsPlain("host_ip") : "";
         if (address.Length > 0 && !IPAddress.TryParse(address, out _))
             throw port.Wrong("host_ip", "an address");
         if (address.Contains(':', StringComparison.Ordinal))
         {
             if (address is not ("::" or "::1"))
-                throw new ComposeException(port.Place, "IPv6", "Ports are published on IPv4 only. Write an IPv4 address, or none.");
+                throw new ComposeException(
+                    port.Place,
+                    "IPv6",
+                    "Ports are published on IPv4 only. Write an IPv4 address, or none."
+                );
             statement.Note(port, "IPv6", "Ports are published on IPv4 only, so this one is too.");
         }
-        address = address switch { "0.0.0.0" or "::" => "", "::1" => "127.0.0.1", _ => address };
+        address = address switch
+        {
+            "0.0.0.0" or "::" => "",
+            "::1" => "127.0.0.1",
+            _ => address,
+        };
         if (count > 1)
             statement.Note(port, "ports", $"Of the range {published}, the port gets the first.");
         var next = new PortRun(port, inside, 1, isUdp, outside, address);
         if (runs.Exists(run => run with { At = port } == next))
             return;
-        if (runs is [.., var last] && outside > 0 && last with { At = port, Inside = last.Inside + last.Count, Outside = last.Outside + last.Count, Count = 1 } == next
-            && last.At.Place == port.Place)
+        if (
+            runs is [.., var last]
+            && outside > 0
+            && last with
+            {
+                At = port,
+                Inside = last.Inside + last.Count,
+                Outside = last.Outside + last.Count,
+                Count = 1,
+            } == next
+            && last.At.Place == port.Place
+        )
             runs[^1] = last with { Count = last.Count + 1 };
         else
             runs.Add(next);
@@ -81,10 +127,19 @@ internal static class PortTranslator
     private static void AddExposed(Statement statement, Node port, List<PortRun> runs)
     {
         var parts = port.AsPlain("expose").Split('/', 2);
-        var (first, count) = PortForms.Range(parts[0]) ?? throw port.Wrong("expose", "a list of ports, such as 80 or 9000-9010");
+        var (first, count) = PortForms.Range(parts[0])
+            ?? throw port.Wrong("expose", "a list of ports, such as 80 or 9000-9010");
         if (parts is [_, var protocol] && IsUdp(port, protocol))
-            statement.Note(port, "UDP between services", $"Names carry TCP only, so other services can't reach {port.Text}. Publish it, or use TCP.");
-        else if (count == 1 && first > 0 && !runs.Exists(run => !run.IsUdp && first >= run.Inside && first < run.Inside + run.Count))
+            statement.Note(
+                port,
+                "UDP between services",
+                $"Names carry TCP only, so other services can't reach {port.Text}. Publish it, or use TCP."
+            );
+        else if (
+            count == 1
+            && first > 0
+            && !runs.Exists(run => !run.IsUdp && first >= run.Inside && first < run.Inside + run.Count)
+        )
             runs.Add(new(port, first, 1, IsUdp: false, Outside: null, Address: ""));
     }
 

@@ -27,12 +27,26 @@ internal static class ProcessTranslator
         if (entrypoint is null)
         {
             if (arguments.Count > 0)
-                statement.Add(command!, $"args {CommandText.Of(statement, arguments, "command", Script, hasProgram: false)}");
+                statement.Add(
+                    command!,
+                    $"args {CommandText.Of(statement, arguments, "command", Script, hasProgram: false)}"
+                );
             return;
         }
-        List<Node> words = [.. entrypoint.AsList("entrypoint") is [{ Text: "" }] ? [] : entrypoint.Items!, .. arguments];
+        List<Node> words =
+        [
+            .. entrypoint.AsList("entrypoint") is [{ Text: "" }] ? [] : entrypoint.Items!,
+            .. arguments,
+        ];
         if (words.Count == 0)
-            throw new ComposeException(entrypoint.Place, "entrypoint", "With an empty 'entrypoint' it needs a 'command'. Add one.");
-        statement.Add(entrypoint, $"exec {CommandText.Of(statement, words, arguments.Count > 0 ? "command" : "entrypoint", Script, hasProgram: true)}");
+            throw new ComposeException(
+                entrypoint.Place,
+                "entrypoint",
+                "With an empty 'entrypoint' it needs a 'command'. Add one."
+            );
+        statement.Add(
+            entrypoint,
+            $"exec {CommandText.Of(statement, words, arguments.Count > 0 ? "command" : "entrypoint", Script, hasProgram: true)}"
+        );
     }
 }

@@ -5,7 +5,11 @@ namespace Crux.Compose.Translating;
 
 /// <summary>Runs all translators over a project, and lets khan check the result.</summary>
 internal sealed class ProjectTranslator(
-    ComposeProject project, IProjectFiles files, Func<string, string, bool> isPending, IReadOnlyDictionary<string, List<string>>? imageVolumes)
+    ComposeProject project,
+    IProjectFiles files,
+    Func<string, string, bool> isPending,
+    IReadOnlyDictionary<string, List<string>>? imageVolumes
+)
 {
     /// <summary>Each service has a name for each other one, and a private network holds 250 names.</summary>
     private const int MaxServices = 250;
@@ -24,15 +28,26 @@ internal sealed class ProjectTranslator(
         foreach (var error in KhanList.Read(writer.Text).Errors)
         {
             var (place, service) = writer.Origins[error.Line - 1];
-            _log.Add(MessageKind.Error, place, service, "beyond khan", $"A list can't say this. {error.Message} {error.Suggestion}");
+            _log.Add(
+                MessageKind.Error,
+                place,
+                service,
+                "beyond khan",
+                $"A list can't say this. {error.Message} {error.Suggestion}"
+            );
         }
-        List<Message> messages = [.. _log.All.OrderBy(it => it.Place.File, StringComparer.Ordinal).ThenBy(it => it.Place.Line)];
-        return _log.HasErrors ? new(name, "", messages) : new(name, KhanFormatter.Format(writer.Text), messages)
-        {
-            Secrets = [.. _statements.Values.SelectMany(statement => statement.Secrets)],
-            Builds = _builds,
-            Origins = writer.Origins,
-        };
+        List<Message> messages =
+        [
+            .. _log.All.OrderBy(it => it.Place.File, StringComparer.Ordinal).ThenBy(it => it.Place.Line),
+        ];
+        return _log.HasErrors
+            ? new(name, "", messages)
+            : new(name, KhanFormatter.Format(writer.Text), messages)
+            {
+                Secrets = [.. _statements.Values.SelectMany(statement => statement.Secrets)],
+                Builds = _builds,
+                Origins = writer.Origins,
+            };
     }
 
     private void TranslateServices()
@@ -40,11 +55,23 @@ internal sealed class ProjectTranslator(
         var root = project.Root;
         var services = root.Take("services")?.Fields ?? [];
         if (services.Count == 0 && root.Fields!.Values.Any(value => (value["image"] ?? value["build"]) is not null))
-            throw new ComposeException(root.Place, "format 1", "Compose no longer reads this format either. Indent the services below a line 'services:'.");
+            throw new ComposeException(
+                root.Place,
+                "format 1",
+                "Compose no longer reads this format either. Indent the services below a line 'services:'."
+            );
         if (services.Count == 0)
-            throw new ComposeException(root.Place, "no services", "The project has no service to run. Add one below 'services:', or turn a profile on.");
+            throw new ComposeException(
+                root.Place,
+                "no services",
+                "The project has no service to run. Add one below 'services:', or turn a profile on."
+            );
         if (services.Count > MaxServices)
-            throw new ComposeException(root.Place, "too large", $"A project has at most {MaxServices} services. Split it.");
+            throw new ComposeException(
+                root.Place,
+                "too large",
+                $"A project has at most {MaxServices} services. Split it."
+            );
         foreach (var (name, service) in services)
             _log.Try(name, () => Declare(name, service));
         var order = new OrderTranslator(_statements);
@@ -80,10 +107,18 @@ internal sealed class ProjectTranslator(
         service.IsTaken = true;
         _ = service.AsMap(name);
         if (name.Length == 0 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
-            throw new ComposeException(service.Place, "name", "The name of a service needs letters, digits, '-', '_' or '.'. Rename it.");
+            throw new ComposeException(
+                service.Place,
+                "name",
+                "The name of a service needs letters, digits, '-', '_' or '.'. Rename it."
+            );
         var api = Names.OfService(project.Name, name);
         if (_statements.Values.FirstOrDefault(other => other.Api == api) is { } twin)
-            throw new ComposeException(service.Place, "name", $"It would be called {api}, and so would '{twin.Name}'. Rename one of them.");
+            throw new ComposeException(
+                service.Place,
+                "name",
+                $"It would be called {api}, and so would '{twin.Name}'. Rename one of them."
+            );
         _statements[name] = new(name, api, service, _log, key => isPending(api, key));
     }
 

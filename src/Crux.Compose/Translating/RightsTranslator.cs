@@ -9,10 +9,24 @@ internal static class RightsTranslator
     private const string Every = "ALL";
 
     /// <summary>These concern the whole machine, so they give a container nothing.</summary>
-    private static readonly string[] Powerless = ["SYS_TIME", "SYS_MODULE", "SYS_NICE", "SYS_RESOURCE", "IPC_LOCK", "MKNOD"];
+    private static readonly string[] Powerless =
+    [
+        "SYS_TIME",
+        "SYS_MODULE",
+        "SYS_NICE",
+        "SYS_RESOURCE",
+        "IPC_LOCK",
+        "MKNOD",
+    ];
 
     /// <summary>Kernel settings without which a program only runs with other defaults.</summary>
-    private static readonly string[] Tunings = ["net.core.", "net.ipv4.tcp_", "net.ipv4.ip_local_port_range", "net.ipv6."];
+    private static readonly string[] Tunings =
+    [
+        "net.core.",
+        "net.ipv4.tcp_",
+        "net.ipv4.ip_local_port_range",
+        "net.ipv6.",
+    ];
 
     public static void Translate(Statement statement)
     {
@@ -32,18 +46,27 @@ internal static class RightsTranslator
             Sysctl(statement, name, value);
     }
 
-    private static string NameOf(Node item, string key) => item.AsPlain(key).ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal);
+    private static string NameOf(Node item, string key) =>
+        item.AsPlain(key).ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal);
 
     private static string AddCapability(Statement statement, Node item)
     {
         var name = NameOf(item, "cap_add");
         if (name is Every or "" || !name.All(c => char.IsAsciiLetter(c) || c == '_'))
-            throw new ComposeException(item.Place, "cap_add", "Name each capability that the program needs, such as NET_ADMIN.");
+            throw new ComposeException(
+                item.Place,
+                "cap_add",
+                "Name each capability that the program needs, such as NET_ADMIN."
+            );
         // The rule that keeps it inside is in its own network namespace.
         if (statement.IsInternal && (name is "NET_ADMIN" or "NET_RAW"))
         {
-            throw new ComposeException(item.Place, "cap_add", $"With {name} it could connect to other machines, although it has no network "
-                + "that leads outside. Remove the capability, or give the service such a network.");
+            throw new ComposeException(
+                item.Place,
+                "cap_add",
+                $"With {name} it could connect to other machines, although it has no network "
+                    + "that leads outside. Remove the capability, or give the service such a network."
+            );
         }
         if (Powerless.Contains(name))
         {
@@ -62,11 +85,18 @@ internal static class RightsTranslator
     {
         var names = list.AsList("cap_drop").ConvertAll(item => NameOf(item, "cap_drop"));
         if (names.Find(name => name != Every && !CapabilityNames.All.Contains(name)) is { } unknown)
-            throw new ComposeException(list.Place, "cap_drop", $"There is no capability '{unknown}'. Correct it, or write ALL.");
+            throw new ComposeException(
+                list.Place,
+                "cap_drop",
+                $"There is no capability '{unknown}'. Correct it, or write ALL."
+            );
         var kept = CapabilityNames.Default.Intersect(added).ToList();
         var dropped = CapabilityNames.Default.Intersect(names).Except(kept).ToList();
         if (names.Contains(Every))
-            statement.Add(list, kept.Count == 0 ? "drop-capabilities all" : $"drop-capabilities all except {string.Join(", ", kept)}");
+            statement.Add(
+                list,
+                kept.Count == 0 ? "drop-capabilities all" : $"drop-capabilities all except {string.Join(", ", kept)}"
+            );
         else if (dropped.Count > 0)
             statement.Add(list, $"drop-capabilities {string.Join(", ", dropped)}");
     }
@@ -81,12 +111,23 @@ internal static class RightsTranslator
             case ["no-new-privileges"] or ["no-new-privileges", "true"]:
                 statement.Add(option, "file-capabilities off");
                 break;
-            case ["no-new-privileges", "false"] or ["seccomp", "builtin"] or ["apparmor" or "systempaths", "unconfined"] or ["label", "disable"]:
-                statement.Note(option, "security_opt", $"'{option.Text}' is ignored. The container gets Crux's seccomp filter, and setuid bits are dropped.");
+            case ["no-new-privileges", "false"]
+            or ["seccomp", "builtin"]
+            or ["apparmor" or "systempaths", "unconfined"]
+            or ["label", "disable"]:
+                statement.Note(
+                    option,
+                    "security_opt",
+                    $"'{option.Text}' is ignored. The container gets Crux's seccomp filter, and setuid bits are dropped."
+                );
                 break;
             default:
-                throw new ComposeException(option.Place, "security_opt", $"Crux can't enforce '{option.Text}'. Remove it, if the service "
-                    + "may run with only Crux's seccomp filter and a user namespace.");
+                throw new ComposeException(
+                    option.Place,
+                    "security_opt",
+                    $"Crux can't enforce '{option.Text}'. Remove it, if the service "
+                        + "may run with only Crux's seccomp filter and a user namespace."
+                );
         }
     }
 
@@ -95,14 +136,19 @@ internal static class RightsTranslator
         if (Tunings.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
             statement.Note(value, "sysctls", $"{name} keeps the kernel's default.");
         else if (!IsGrantedAnyway(name, value.Text ?? ""))
-            statement.Refuse(value, "sysctls", $"Crux sets no {name} for a container. Remove it; with 'cap_add: [NET_ADMIN]' the program can set those below net.");
+            statement.Refuse(
+                value,
+                "sysctls",
+                $"Crux sets no {name} for a container. Remove it; with 'cap_add: [NET_ADMIN]' the program can set those below net."
+            );
     }
 
     // In a private network every user may ping, and listen on any port. Other values than these are meant to forbid that.
-    private static bool IsGrantedAnyway(string name, string value) => name switch
-    {
-        "net.ipv4.ip_unprivileged_port_start" => int.TryParse(value, provider: null, out var port) && port < 1024,
-        "net.ipv4.ping_group_range" => value.Split(' ', '\t') is not ["1", .., "0"],
-        _ => false,
-    };
+    private static bool IsGrantedAnyway(string name, string value) =>
+        name switch
+        {
+            "net.ipv4.ip_unprivileged_port_start" => int.TryParse(value, provider: null, out var port) && port < 1024,
+            "net.ipv4.ping_group_range" => value.Split(' ', '\t') is not ["1", .., "0"],
+            _ => false,
+        };
 }

@@ -9,7 +9,11 @@ internal static class RouteTranslator
     public static void Translate(Statement statement)
     {
         var labels = new OrderedDictionary<string, Node>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (key, value) in new[] { statement.Service, statement.Service["deploy"] }.SelectMany(map => map?.TakeAll("labels")?.AsMap("labels") ?? []))
+        foreach (
+            var (key, value) in new[] { statement.Service, statement.Service["deploy"] }.SelectMany(map =>
+                map?.TakeAll("labels")?.AsMap("labels") ?? []
+            )
+        )
             labels[key] = value.IsNull ? value.With("") : value;
         var routes = TraefikLabels.Read(statement, labels).Concat(CaddyLabels.Read(statement, labels)).ToList();
         // A host that is served over HTTPS redirects plain HTTP there.
@@ -17,15 +21,38 @@ internal static class RouteTranslator
         foreach (var (at, address, port) in routes.DistinctBy(route => route.Address))
         {
             if (statement.IsOnHostNetwork || statement.NetworkOwner != statement || statement.IsJob)
-                throw new ComposeException(at.Place, "route", "A route needs a service with a network of its own. Move the labels there.");
-            var number = port ?? (statement.Ports.Count > 0 ? statement.Ports.Keys.Min() : throw new ComposeException(
-                at.Place, "route", "The labels name no port for this route. Name it there, or add it to 'expose'."));
+                throw new ComposeException(
+                    at.Place,
+                    "route",
+                    "A route needs a service with a network of its own. Move the labels there."
+                );
+            var number = port
+                ?? (
+                    statement.Ports.Count > 0
+                        ? statement.Ports.Keys.Min()
+                        : throw new ComposeException(
+                            at.Place,
+                            "route",
+                            "The labels name no port for this route. Name it there, or add it to 'expose'."
+                        )
+                );
             if (statement.Ports.TryAdd(number, $"tcp{number}"))
                 statement.Add(at, $"port tcp{number} = {number}");
-            statement.Todo(at, "ingress", "Routes are served once a list of the flock has a statement such as: ingress on all");
+            statement.Todo(
+                at,
+                "ingress",
+                "Routes are served once a list of the flock has a statement such as: ingress on all"
+            );
             statement.Add(at, $"route {KhanText.Quote(address)} to {statement.Ports[number]}");
         }
-        if (labels.Where(label => !TraefikLabels.Has(label.Key) && !CaddyLabels.Has(label.Key)).ToList() is [var first, .. var others])
-            statement.Note(first.Value, "labels", $"The label {first.Key}{(others.Count > 0 ? $" and {others.Count} more are" : " is")} ignored.");
+        if (
+            labels.Where(label => !TraefikLabels.Has(label.Key) && !CaddyLabels.Has(label.Key)).ToList()
+            is [var first, .. var others]
+        )
+            statement.Note(
+                first.Value,
+                "labels",
+                $"The label {first.Key}{(others.Count > 0 ? $" and {others.Count} more are" : " is")} ignored."
+            );
     }
 }

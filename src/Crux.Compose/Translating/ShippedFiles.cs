@@ -10,35 +10,48 @@ namespace Crux.Compose.Translating;
 internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 {
     /// <summary>A service's files may take 320 KiB together, and a list's 511 KiB. What exceeds one of these is mounted.</summary>
-    private const int MaxBytes = 256 << 10, MaxListBytes = 300 << 10, MaxEntries = 1_000, MaxSingleFiles = 16;
+    private const int MaxBytes = 256 << 10,
+        MaxListBytes = 300 << 10,
+        MaxEntries = 1_000,
+        MaxSingleFiles = 16;
 
     /// <summary>A shorter value would be found in any file.</summary>
     private const int MinSecretLength = 4;
 
     private static readonly Regex FileName = new(@"^\.env|file$|(?<!^)\.(?!d$)[A-Za-z][A-Za-z0-9]{0,9}$");
     private static readonly Regex DataFile = new(@"\.(db|sqlite3?|log|rdb|dat)$|acme\.json$");
-    private static readonly Regex ConfigurationPlace = new(@"^/(etc|docker-entrypoint[^/]*|usr/local/etc|usr/share/nginx)(/|$)|\.d$|/provisioning(/|$)");
+    private static readonly Regex ConfigurationPlace = new(
+        @"^/(etc|docker-entrypoint[^/]*|usr/local/etc|usr/share/nginx)(/|$)|\.d$|/provisioning(/|$)"
+    );
     private static readonly Regex Confidential = new(
         @"PRIVATE KEY-----|(passw(or)?d|secret|token|requirepass|api_?key)\w*[""']?[ \t]*[:=>'""][ \t""']*[^\s""'$<{]|requirepass \S|://[^/\s:@]*:[^\s@$]+@",
-        RegexOptions.IgnoreCase | RegexOptions.NonBacktracking);
+        RegexOptions.IgnoreCase | RegexOptions.NonBacktracking
+    );
 
     private long _bytesLeft = MaxListBytes;
 
     /// <summary>What the entry's <c>x-crux</c> asks for; null if it has none.</summary>
     public static string? ChoiceOf(VolumeUse use) =>
-        use.At["x-crux"]?.Text is "volume" or "files" or "mount" or "shared" or "snapshot" or "no-snapshot" ? use.At["x-crux"]!.Text : null;
+        use.At["x-crux"]?.Text is "volume" or "files" or "mount" or "shared" or "snapshot" or "no-snapshot"
+            ? use.At["x-crux"]!.Text
+            : null;
 
     /// <summary>Null for bytes that are not UTF-8 text.</summary>
-    public static string? TextOf(byte[] bytes) => System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : null;
+    public static string? TextOf(byte[] bytes) =>
+        System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Whether the source is an empty folder, or is missing and not named like a file or like configuration.</summary>
     public bool IsEmptyFolder(VolumeUse use)
     {
         if (files.Find(use.Source) is not { } entry)
-            return !(FileName.IsMatch(Path.GetFileName(use.Source)) && FileName.IsMatch(Path.GetFileName(use.Target))) && !use.Target.EndsWith(".d", StringComparison.Ordinal);
+            return !(FileName.IsMatch(Path.GetFileName(use.Source)) && FileName.IsMatch(Path.GetFileName(use.Target)))
+                && !use.Target.EndsWith(".d", StringComparison.Ordinal);
         try
         {
-            return entry.IsFolder && files.List(use.Source, atMost: 3).All(path => Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep");
+            return entry.IsFolder
+                && files
+                    .List(use.Source, atMost: 3)
+                    .All(path => Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep");
         }
         catch (IOException)
         {
@@ -56,14 +69,20 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         if (ChoiceOf(use) is not (null or "volume" or "files"))
             return $"has 'x-crux: {ChoiceOf(use)}'";
         var isReadOnly = use.IsReadOnly || ChoiceOf(use) == "files";
-        var isData = entry.IsFolder ? !ConfigurationPlace.IsMatch(use.Target) : entry.SizeBytes == 0 || DataFile.IsMatch(use.Source);
+        var isData = entry.IsFolder
+            ? !ConfigurationPlace.IsMatch(use.Target)
+            : entry.SizeBytes == 0 || DataFile.IsMatch(use.Source);
         if (isData && !isReadOnly)
             return "may be data that the program changes (add :ro to ship it with the list)";
         try
         {
             var problem = entry.IsFolder ? ShipFolder(use) : ShipFile(use.Service, use.At, use.Source, use.Target);
             if (problem is null && !use.IsReadOnly)
-                use.Service.Note(use.At, "bind as files", $"{use.Relative} is taken for configuration: it is shipped with the list, and is read-only.");
+                use.Service.Note(
+                    use.At,
+                    "bind as files",
+                    $"{use.Relative} is taken for configuration: it is shipped with the list, and is read-only."
+                );
             return problem;
         }
         catch (IOException)
@@ -84,16 +103,26 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         if (isSecret && bytes.Length > Statement.MaxSecretBytes)
             return "seems to hold a secret, and is too large for one";
         _bytesLeft -= bytes.Length;
-        var content = isSecret ? $"= {statement.AddSecret(at, Path.GetFileName(target), text)}"
+        var content =
+            isSecret ? $"= {statement.AddSecret(at, Path.GetFileName(target), text)}"
             : PathInList(source) is { } path ? $"from {KhanText.Quote(path)} verbatim"
             : $"= {KhanText.Quote(text)}";
-        statement.Add(at, $"file {KhanText.Quote(target)} {content}{access}", isSecret ? $"{Path.GetRelativePath(project.Folder, source)} seems to hold a secret" : "");
+        statement.Add(
+            at,
+            $"file {KhanText.Quote(target)} {content}{access}",
+            isSecret ? $"{Path.GetRelativePath(project.Folder, source)} seems to hold a secret" : ""
+        );
         return null;
     }
 
     private string? ShipFolder(VolumeUse use)
     {
-        var (found, open, size, count) = (new SortedDictionary<string, byte[]>(StringComparer.Ordinal), new Stack<string>([use.Source]), 0L, 0);
+        var (found, open, size, count) = (
+            new SortedDictionary<string, byte[]>(StringComparer.Ordinal),
+            new Stack<string>([use.Source]),
+            0L,
+            0
+        );
         List<string> emptyFolders = [];
         while (open.TryPop(out var folder))
         {
@@ -122,8 +151,15 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
             use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
             return null;
         }
-        if (found.Count == 0 || found.Count + emptyFolders.Count > MaxSingleFiles || found.Values.Any(bytes => TextOf(bytes) is null) || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes))
-            return secrets.Count > 0 ? $"seems to hold a secret in {Path.GetFileName(secrets[0].Key)}" : "is not below the project's folder";
+        if (
+            found.Count == 0
+            || found.Count + emptyFolders.Count > MaxSingleFiles
+            || found.Values.Any(bytes => TextOf(bytes) is null)
+            || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes)
+        )
+            return secrets.Count > 0
+                ? $"seems to hold a secret in {Path.GetFileName(secrets[0].Key)}"
+                : "is not below the project's folder";
         // Without these lines, a new file beside the shipped ones could be written, and would be lost with the instance.
         foreach (var path in emptyFolders.Order(StringComparer.Ordinal).Prepend(use.Source))
             use.Service.Add(use.At, $"folder {KhanText.Quote(use.Target + path[use.Source.Length..])}");
@@ -132,8 +168,15 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         return null;
     }
 
-    public bool HoldsSecret(string path, string text) => text.Length > 0 && (Path.GetFileName(path).Split('.').Any(part => part is "env" or "key" or "htpasswd")
-        || Confidential.IsMatch(text) || project.SecretValues.Any(value => value.Length >= MinSecretLength && text.Contains(value, StringComparison.Ordinal)));
+    public bool HoldsSecret(string path, string text) =>
+        text.Length > 0
+        && (
+            Path.GetFileName(path).Split('.').Any(part => part is "env" or "key" or "htpasswd")
+            || Confidential.IsMatch(text)
+            || project.SecretValues.Any(value =>
+                value.Length >= MinSecretLength && text.Contains(value, StringComparison.Ordinal)
+            )
+        );
 
     // A list reads nothing outside its folder, and nothing behind a link.
     private string? PathInList(string source)

@@ -9,7 +9,8 @@ namespace Crux.Compose.Translating;
 internal sealed class Statement(string name, string api, Node service, MessageLog log, Func<string, bool> isPending)
 {
     /// <summary>The limits of a manifest.</summary>
-    public const int MaxSecrets = 320, MaxSecretBytes = 32 << 10;
+    public const int MaxSecrets = 320,
+        MaxSecretBytes = 32 << 10;
 
     public string Name => name;
 
@@ -26,7 +27,11 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     public Statement? Main { get; set; }
 
     /// <summary>The service in whose network it is; itself, unless it has <c>network_mode: service:…</c>.</summary>
-    public Statement NetworkOwner { get => field ?? this; set; }
+    public Statement NetworkOwner
+    {
+        get => field ?? this;
+        set;
+    }
 
     public bool IsOnHostNetwork => NetworkOwner.Service["network_mode"]?.Text == "host";
 
@@ -70,10 +75,10 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
 
     /// <summary>The same for each item of a list.</summary>
     public void WithEach(string key, Action<Node> translate) => With(key, list =>
-    {
-        foreach (var item in list.AsList(key).Where(item => !log.Try(name, () => translate(item))))
-            item.Fields?.Keys.ToList().ForEach(inner => item.TakeAll(inner));
-    });
+        {
+            foreach (var item in list.AsList(key).Where(item => !log.Try(name, () => translate(item))))
+                item.Fields?.Keys.ToList().ForEach(inner => item.TakeAll(inner));
+        });
 
     /// <summary>Keeps a value out of the list, and returns the string that reads it.</summary>
     /// <param name="value">Null if the operator must set it.</param>
@@ -81,16 +86,24 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     {
         if (Secrets.Count == MaxSecrets || Encoding.UTF8.GetByteCount(value ?? "") > MaxSecretBytes)
         {
-            var text = $"A service has at most {MaxSecrets} secrets, each of up to {MaxSecretBytes >> 10} KiB. Use fewer or smaller ones.";
+            var text =
+                $"A service has at most {MaxSecrets} secrets, each of up to {MaxSecretBytes >> 10} KiB. Use fewer or smaller ones.";
             throw new ComposeException(at.Place, "too many secrets", text);
         }
-        var key = string.Concat(wanted.TakeLast(100).Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' ? c : '-')).TrimStart('-');
+        var key = string.Concat(
+                wanted.TakeLast(100).Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' ? c : '-')
+            )
+            .TrimStart('-');
         // A manifest ignores the case of its keys.
         while (key.Length == 0 || Secrets.Exists(other => other.Key.Equals(key, StringComparison.OrdinalIgnoreCase)))
             key += "_2";
         Secrets.Add(new(api, key, value));
         if (value is null)
-            Todo(at, "secret not set", $"The secret {key} has no value here. Give it one in the project, or run: crux secret set {api} {key}");
+            Todo(
+                at,
+                "secret not set",
+                $"The secret {key} has no value here. Give it one in the project, or run: crux secret set {api} {key}"
+            );
         return isPending(key) ? $"\"(the secret {key}, which 'crux apply' sets)\"" : $"\"${{secret.{key}}}\"";
     }
 

@@ -4,7 +4,11 @@ using Crux.Khan;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates <c>volumes</c> and <c>volumes_from</c> into volumes, shipped files, and mounts of the node.</summary>
-internal sealed class StorageTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements)
+internal sealed class StorageTranslator(
+    ComposeProject project,
+    IProjectFiles files,
+    IReadOnlyDictionary<string, Statement> statements
+)
 {
     private readonly List<VolumeUse> _uses = [];
     private readonly ShippedFiles _shipped = new(project, files);
@@ -14,26 +18,53 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     public List<VolumeUse> Volumes => _uses.FindAll(use => use.Volume is not null);
 
     public void Read(Statement statement) => statement.WithEach("volumes", entry =>
-    {
-        var target = (entry.Take("target") ?? throw entry.Wrong("volumes", "a list of SOURCE:TARGET, or of maps with 'target'")).AsPlain("volumes");
-        if (target is [_, ':', ..] || entry["source"]?.Written is [_, ':', ..])
-            throw new ComposeException(entry.Place, "invalid volume", "A single letter reads as a drive of Windows. Use a longer name, or a path of Linux.");
-        if (target is not ['/', ..])
-            statement.Note(entry, "relative target", $"'{target}' is no absolute path, so the mount is at '/{target}'. If that is a typo, write SOURCE:/PATH.");
-        target = $"/{string.Join('/', target.Split('/').Where(part => part is not ("" or ".")))}";
-        var source = entry.Take("source") is { Text.Length: > 0 } given ? given : null;
-        var use = new VolumeUse(statement, entry, source is null ? "" : source.AsPlain("volumes"), target, entry.Take("read_only")?.AsFlag("read_only") is true);
-        var isFilled = entry.Take("volume")?.Take("nocopy")?.AsFlag("nocopy") is not true;
-        entry.Take("bind");
-        _uses.Add((entry.Take("type")?.Text, source) switch
         {
-            ("tmpfs", _) => use with { Source = "" },
-            ("bind", not null) => use with { Relative = source.Written is ['/' or '~', ..] ? null : source.Written },
-            ("volume", null) => use with { Source = $"{statement.Name}:{target}", IsAnonymous = true, IsFilled = isFilled },
-            ("volume", _) => Named(use with { IsFilled = isFilled }),
-            _ => throw entry.Wrong("type", "volume, tmpfs, or bind with a 'source'"),
+            var target = (
+                entry.Take("target")
+                ?? throw entry.Wrong("volumes", "a list of SOURCE:TARGET, or of maps with 'target'")
+            ).AsPlain("volumes");
+            if (target is [_, ':', ..] || entry["source"]?.Written is [_, ':', ..])
+                throw new ComposeException(
+                    entry.Place,
+                    "invalid volume",
+                    "A single letter reads as a drive of Windows. Use a longer name, or a path of Linux."
+                );
+            if (target is not ['/', ..])
+                statement.Note(
+                    entry,
+                    "relative target",
+                    $"'{target}' is no absolute path, so the mount is at '/{target}'. If that is a typo, write SOURCE:/PATH."
+                );
+            target = $"/{string.Join('/', target.Split('/').Where(part => part is not ("" or ".")))}";
+            var source = entry.Take("source") is { Text.Length: > 0 } given ? given : null;
+            var use = new VolumeUse(
+                statement,
+                entry,
+                source is null ? "" : source.AsPlain("volumes"),
+                target,
+                entry.Take("read_only")?.AsFlag("read_only") is true
+            );
+            var isFilled = entry.Take("volume")?.Take("nocopy")?.AsFlag("nocopy") is not true;
+            entry.Take("bind");
+            _uses.Add(
+                (entry.Take("type")?.Text, source) switch
+                {
+                    ("tmpfs", _) => use with { Source = "" },
+                    ("bind", not null) => use with
+                    {
+                        Relative = source.Written is ['/' or '~', ..] ? null : source.Written,
+                    },
+                    ("volume", null) => use with
+                    {
+                        Source = $"{statement.Name}:{target}",
+                        IsAnonymous = true,
+                        IsFilled = isFilled,
+                    },
+                    ("volume", _) => Named(use with { IsFilled = isFilled }),
+                    _ => throw entry.Wrong("type", "volume, tmpfs, or bind with a 'source'"),
+                }
+            );
         });
-    });
 
     /// <summary>Chooses what becomes a volume. Call it once all services are read.</summary>
     public void Decide()
@@ -43,7 +74,12 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         KeepMounts();
         var names = new HashSet<string>();
         // Named volumes first, so that they keep their names.
-        foreach (var uses in _uses.Where(use => use.Source.Length > 0).GroupBy(use => use.Source).OrderBy(uses => uses.Key[0] == '/' || uses.First().IsAnonymous))
+        foreach (
+            var uses in _uses
+                .Where(use => use.Source.Length > 0)
+                .GroupBy(use => use.Source)
+                .OrderBy(uses => uses.Key[0] == '/' || uses.First().IsAnonymous)
+        )
         {
             var first = uses.First();
             var written = first.Relative is null ? uses.Key : Path.GetRelativePath(project.Folder, uses.Key);
@@ -64,12 +100,23 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     {
         if (statement.IsJob)
             return;
-        foreach (var path in paths.Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal)).Order(StringComparer.Ordinal))
+        foreach (
+            var path in paths
+                .Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+        )
         {
             var source = $"{statement.Name}:{path}";
             var name = Names.OfVolume(source);
             name = _uses.Exists(use => use.Volume == name) ? $"{name}-{Names.HashOf(source)}" : name;
-            _uses.Add(new(statement, statement.Service, source, path, IsReadOnly: false) { IsAnonymous = true, IsFilled = true, Volume = name });
+            _uses.Add(
+                new(statement, statement.Service, source, path, IsReadOnly: false)
+                {
+                    IsAnonymous = true,
+                    IsFilled = true,
+                    Volume = name,
+                }
+            );
         }
     }
 
@@ -78,7 +125,9 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var own = _uses.FindAll(use => use.Service == statement);
         foreach (var use in own)
             statement.Try(() => Translate(use, own));
-        var kept = _uses.Where(use => use.Service.Main == statement && use.Volume is not null && !own.Exists(it => it.Volume == use.Volume));
+        var kept = _uses.Where(use =>
+            use.Service.Main == statement && use.Volume is not null && !own.Exists(it => it.Volume == use.Volume)
+        );
         foreach (var use in kept.DistinctBy(use => use.Volume))
             statement.Add(use.At, $"volume {use.Volume}", $"kept for {use.Service.Name}");
     }
@@ -87,14 +136,29 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     {
         var statement = use.Service;
         if (own.Find(other => other.Volume == use.Volume) != use)
-            throw new ComposeException(use.At.Place, "volume mounted twice", "A service can mount a volume at one path only. Use two volumes, or a link in the image.");
+            throw new ComposeException(
+                use.At.Place,
+                "volume mounted twice",
+                "A service can mount a volume at one path only. Use two volumes, or a link in the image."
+            );
         if (ShippedFiles.ChoiceOf(use) == "no-snapshot")
-            throw new ComposeException(use.At.Place, "volume without snapshots", "A snapshot holds all volumes of a service. For none, give the service: x-crux: [snapshot never]");
+            throw new ComposeException(
+                use.At.Place,
+                "volume without snapshots",
+                "A snapshot holds all volumes of a service. For none, give the service: x-crux: [snapshot never]"
+            );
         if (use.Relative is not null)
-            statement.Note(use.At, "bind as volume", $"{use.Relative} is a volume on a node, because it held no files when the project was first applied.");
+            statement.Note(
+                use.At,
+                "bind as volume",
+                $"{use.Relative} is a volume on a node, because it held no files when the project was first applied."
+            );
         var owner = statement.Main is { } main ? $" of {main.Api}" : "";
         var access = use.IsReadOnly ? " read-only" : "";
-        statement.Add(use.At, $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}");
+        statement.Add(
+            use.At,
+            $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}"
+        );
     }
 
     private static void Absolute(VolumeUse use)
@@ -102,14 +166,29 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var (statement, source) = (use.Service, use.Source);
         if (Path.GetFileName(source) is "docker.sock" or "podman.sock" or "containerd.sock")
         {
-            throw new ComposeException(use.At.Place, "Docker socket", "A node has no Docker socket, so a service that manages or watches containers can't work. "
-                + "Remove it: 'route' does a proxy's work, and 'crux dashboard' shows what runs.");
+            throw new ComposeException(
+                use.At.Place,
+                "Docker socket",
+                "A node has no Docker socket, so a service that manages or watches containers can't work. "
+                    + "Remove it: 'route' does a proxy's work, and 'crux dashboard' shows what runs."
+            );
         }
         if (source is "/etc/localtime" or "/etc/timezone")
-            statement.Note(use.At, "time zone", "The node's time zone is not mounted. For another one than the image's, set TZ in 'environment'.");
+            statement.Note(
+                use.At,
+                "time zone",
+                "The node's time zone is not mounted. For another one than the image's, set TZ in 'environment'."
+            );
         else if (source is "/" or "/dev")
-            throw new ComposeException(use.At.Place, "whole machine", $"A container can't mount all of {source}. Name the paths below it that the program needs.");
-        else if (source.StartsWith("/dev/", StringComparison.Ordinal) && !$"{source}/".StartsWith("/dev/shm/", StringComparison.Ordinal))
+            throw new ComposeException(
+                use.At.Place,
+                "whole machine",
+                $"A container can't mount all of {source}. Name the paths below it that the program needs."
+            );
+        else if (
+            source.StartsWith("/dev/", StringComparison.Ordinal)
+            && !$"{source}/".StartsWith("/dev/shm/", StringComparison.Ordinal)
+        )
             ContainerTranslator.Device(statement, use.At, source, use.Target, isRestricted: use.IsReadOnly);
         else
             Mount(use);
@@ -149,7 +228,11 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         else if (IsLost(use))
         {
             var advice = "Restore it, as from a checkout that has it, or remove the entry.";
-            throw new ComposeException(use.At.Place, "files are missing", $"{use.Relative} has no files here, and the service has them now. {advice}");
+            throw new ComposeException(
+                use.At.Place,
+                "files are missing",
+                $"{use.Relative} has no files here, and the service has them now. {advice}"
+            );
         }
         else
         {
@@ -157,39 +240,62 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
             var isInMount = own.Exists(other => IsWithin(use.Target, other.Target) && other.Volume is null);
             if ((hasInner || isInMount ? "overlaps with another mount" : _shipped.TryShip(use)) is not { } reason)
                 return;
-            use.Service.Todo(use.At, files.Find(use.Source) is null ? "bind is missing" : "bind as mount", $"{use.Relative} {reason}, so it is mounted from the node, which must have it.");
+            use.Service.Todo(
+                use.At,
+                files.Find(use.Source) is null ? "bind is missing" : "bind as mount",
+                $"{use.Relative} {reason}, so it is mounted from the node, which must have it."
+            );
             Mount(use);
         }
     }
 
-    private bool IsLost(VolumeUse use) => _kept.WasShipped(use) && (files.Find(use.Source) is null || _shipped.IsEmptyFolder(use));
+    private bool IsLost(VolumeUse use) =>
+        _kept.WasShipped(use) && (files.Find(use.Source) is null || _shipped.IsEmptyFolder(use));
 
     // What a service has, it keeps.
     private void KeepMounts()
     {
         var sources = _uses.Select(use => use.Source).Where(source => source is ['/', ..]).ToHashSet();
-        var relative = _uses.Index().Where(it => it.Item.Relative is not null && ShippedFiles.ChoiceOf(it.Item) is not ("volume" or "files"));
+        var relative = _uses
+            .Index()
+            .Where(it => it.Item.Relative is not null && ShippedFiles.ChoiceOf(it.Item) is not ("volume" or "files"));
         foreach (var (index, use) in relative.ToList())
         {
             if (_kept.FindMount(use.Source, sources) is not { } kept)
                 continue;
             // This machine need not be the node, so only the operator can say that the folder has moved.
-            var mayHaveMoved = files.Find(kept) is null && files.Find(use.Source) is not null && !_shipped.IsEmptyFolder(use);
+            var mayHaveMoved =
+                files.Find(kept) is null && files.Find(use.Source) is not null && !_shipped.IsEmptyFolder(use);
             var source = mayHaveMoved && project.Stored is { MaySwitch: true } ? use.Source : kept;
             _uses[index] = use with { Source = source, IsKeptMount = true };
-            var advice = mayHaveMoved ? "If that folder was moved here, add --switch-volumes." : "For another folder, write its absolute path.";
+            var advice = mayHaveMoved
+                ? "If that folder was moved here, add --switch-volumes."
+                : "For another folder, write its absolute path.";
             if (source != use.Source)
-                use.Service.Note(use.At, "kept mount", $"{use.Relative} stays {kept}, where the service has kept its data. {advice}");
+                use.Service.Note(
+                    use.At,
+                    "kept mount",
+                    $"{use.Relative} stays {kept}, where the service has kept its data. {advice}"
+                );
         }
     }
 
     private void CheckExternal(VolumeUse use, string name)
     {
-        const string Advice = "To use Docker's data, mount its absolute path. To start with an empty volume, remove 'external'.";
+        const string Advice =
+            "To use Docker's data, mount its absolute path. To start with an empty volume, remove 'external'.";
         if (_kept.Lacks(name))
-            use.Service.Refuse(use.At, "external volume", $"The volume '{use.Source}' is external, and the flock has none of that name. {Advice}");
+            use.Service.Refuse(
+                use.At,
+                "external volume",
+                $"The volume '{use.Source}' is external, and the flock has none of that name. {Advice}"
+            );
         else if (project.Stored is null)
-            use.Service.Todo(use.At, "external volume", $"The volume '{use.Source}' is external, so the flock must have it. {Advice}");
+            use.Service.Todo(
+                use.At,
+                "external volume",
+                $"The volume '{use.Source}' is external, so the flock must have it. {Advice}"
+            );
     }
 
     // A folder that is missing or empty has nothing to lose.
@@ -202,24 +308,44 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
             return false;
         if (uses.TrueForAll(use => use.Relative is not null) && _kept.HasVolumeOfPath(name))
             return true;
-        var overlaps = _uses.Exists(other => IsWithin(other.Source, source) || IsWithin(source, other.Source) && other.Source.Length > 0);
-        return !overlaps && uses.TrueForAll(use => use.Relative is not null) && uses.Exists(use => !use.IsReadOnly) && _shipped.IsEmptyFolder(uses[0]);
+        var overlaps = _uses.Exists(other =>
+            IsWithin(other.Source, source) || IsWithin(source, other.Source) && other.Source.Length > 0
+        );
+        return !overlaps
+            && uses.TrueForAll(use => use.Relative is not null)
+            && uses.Exists(use => !use.IsReadOnly)
+            && _shipped.IsEmptyFolder(uses[0]);
     }
 
     private VolumeUse Named(VolumeUse use)
     {
-        var declared = project.Root["volumes"]?.Fields?.GetValueOrDefault(use.Source) ?? throw new ComposeException(
-            use.At.Place, "unknown volume", $"The project declares no volume '{use.Source}'. Add it below the top-level 'volumes:', or start a path with ./");
+        var declared = project.Root["volumes"]?.Fields?.GetValueOrDefault(use.Source)
+            ?? throw new ComposeException(
+                use.At.Place,
+                "unknown volume",
+                $"The project declares no volume '{use.Source}'. Add it below the top-level 'volumes:', or start a path with ./"
+            );
         var options = declared["driver_opts"];
-        var isLocal = declared["driver"] is not { Text: not "local" } && options?.Fields?.Keys.Except(["type", "device", "o"]).Any() is not true;
+        var isLocal =
+            declared["driver"] is not { Text: not "local" }
+            && options?.Fields?.Keys.Except(["type", "device", "o"]).Any() is not true;
         if (isLocal && options?["type"]?.Text == "tmpfs")
             return use with { Source = "", MountOptions = options["o"] ?? options.With("") };
         var flags = options?["o"]?.Text?.Split(',') ?? [];
-        var isPlainBind = flags.Contains("bind") && !flags.Except(["bind", "ro", "rw", "defaults", "nosuid", "nodev"]).Any();
+        var isPlainBind =
+            flags.Contains("bind") && !flags.Except(["bind", "ro", "rw", "defaults", "nosuid", "nodev"]).Any();
         if (isLocal && isPlainBind && options?["device"] is { Text: ['/', ..] } device)
-            return use with { Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")), IsReadOnly = use.IsReadOnly || flags.Contains("ro") };
+            return use with
+            {
+                Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")),
+                IsReadOnly = use.IsReadOnly || flags.Contains("ro"),
+            };
         if (options is { Fields.Count: > 0 } || !isLocal || use.Source[0] == '/')
-            throw new ComposeException(declared.Place, "volume driver", "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path.");
+            throw new ComposeException(
+                declared.Place,
+                "volume driver",
+                "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path."
+            );
         var isExternal = declared["external"] is { } external && (external.Text is null || external.AsFlag("external"));
         return use with { Owner = declared["x-crux"]?["owner"], IsExternal = isExternal };
     }
@@ -229,8 +355,15 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var parts = item.AsPlain("volumes_from").Split(':');
         var lender = OrderTranslator.Find(statements, parts[0], item, "volumes_from");
         var targets = _uses.Where(use => use.Service == statement).Select(use => use.Target).ToList();
-        _uses.AddRange(_uses.FindAll(use => use.Service == lender && use.Source.Length > 0 && !targets.Contains(use.Target))
-            .Select(use => use with { Service = statement, IsReadOnly = use.IsReadOnly || parts[^1] == "ro" }));
-        statement.Note(item, "volumes_from", $"It gets the volumes that the file gives '{lender.Name}', and none that only its image declares.");
+        _uses.AddRange(
+            _uses
+                .FindAll(use => use.Service == lender && use.Source.Length > 0 && !targets.Contains(use.Target))
+                .Select(use => use with { Service = statement, IsReadOnly = use.IsReadOnly || parts[^1] == "ro" })
+        );
+        statement.Note(
+            item,
+            "volumes_from",
+            $"It gets the volumes that the file gives '{lender.Name}', and none that only its image declares."
+        );
     }
 }

@@ -10,7 +10,21 @@ internal static class TmpfsTranslator
 
     /// <summary>Options without a value that forbid nothing more than Crux does anyway.</summary>
     private static readonly string[] Harmless =
-        ["", "defaults", "nosuid", "suid", "nodev", "dev", "atime", "noatime", "relatime", "strictatime", "nodiratime", "sync", "async"];
+    [
+        "",
+        "defaults",
+        "nosuid",
+        "suid",
+        "nodev",
+        "dev",
+        "atime",
+        "noatime",
+        "relatime",
+        "strictatime",
+        "nodiratime",
+        "sync",
+        "async",
+    ];
 
     public static void Translate(Statement statement)
     {
@@ -46,7 +60,11 @@ internal static class TmpfsTranslator
                 ["gid", var group] => options with { Group = list.With(group) },
                 ["ro" or "rw"] => options with { IsReadOnly = option == "ro" },
                 ["exec" or "noexec"] => options with { MayRunPrograms = option == "exec" },
-                _ => throw new ComposeException(list.Place, "tmpfs", $"Crux has no option '{option}' for a tmpfs. Remove it."),
+                _ => throw new ComposeException(
+                    list.Place,
+                    "tmpfs",
+                    $"Crux has no option '{option}' for a tmpfs. Remove it."
+                ),
             };
         }
         return options;
@@ -54,7 +72,10 @@ internal static class TmpfsTranslator
 
     private static void Add(Statement statement, Node at, string path, Options options)
     {
-        var size = options.Size is { } given && Units.Bytes(given, "size") is > 0 and var bytes ? $" {Units.SizeText(bytes)}" : "";
+        var size =
+            options.Size is { } given && Units.Bytes(given, "size") is > 0 and var bytes
+                ? $" {Units.SizeText(bytes)}"
+                : "";
         var mode = Permissions.ModeText(options.Mode, Permissions.MaxDirectoryMode);
         var access = (mode == " mode 1777" ? "" : mode) + Permissions.OwnerText(options.User, options.Group);
         if (path != SharedMemory)
@@ -64,7 +85,11 @@ internal static class TmpfsTranslator
             return;
         }
         if (access.Length > 0 || options.IsReadOnly || options.MayRunPrograms is false)
-            throw new ComposeException(at.Place, "tmpfs", $"Of the options of {SharedMemory}, Crux can set only the size. Remove the others.");
+            throw new ComposeException(
+                at.Place,
+                "tmpfs",
+                $"Of the options of {SharedMemory}, Crux can set only the size. Remove the others."
+            );
         if (size.Length > 0)
             statement.Add(at, $"shm{size}");
     }

@@ -6,13 +6,21 @@ namespace Crux.Compose.Translating;
 /// <summary>Reads the HTTP routers of Traefik's labels.</summary>
 internal static class TraefikLabels
 {
-    private const string Routers = "traefik.http.routers.", Middlewares = "traefik.http.middlewares.", Services = "traefik.http.services.";
+    private const string Routers = "traefik.http.routers.",
+        Middlewares = "traefik.http.middlewares.",
+        Services = "traefik.http.services.";
 
-    private static readonly Regex Matcher = new(@"^\s*\(*\s*(Host|PathPrefix)\(([^()]*)\)\s*\)*\s*\z", RegexOptions.NonBacktracking);
+    private static readonly Regex Matcher = new(
+        @"^\s*\(*\s*(Host|PathPrefix)\(([^()]*)\)\s*\)*\s*\z",
+        RegexOptions.NonBacktracking
+    );
 
     public static bool Has(string key) => key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
 
-    public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
+    public static List<(Node At, string Address, int? Port)> Read(
+        Statement statement,
+        OrderedDictionary<string, Node> labels
+    )
     {
         var routes = new List<(Node, string, int?)>();
         if (labels.GetValueOrDefault("traefik.enable")?.AsFlag("traefik.enable") is false)
@@ -33,15 +41,25 @@ internal static class TraefikLabels
     private static List<string> MiddlewaresOf(Statement statement, OrderedDictionary<string, Node> labels, Node? list)
     {
         List<string> keys = [];
-        foreach (var name in list?.AsPlain("labels").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [])
+        foreach (
+            var name in list?.AsPlain("labels")
+                .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                ?? []
+        )
         {
             // One of another provider, such as login@file, is not the one of that name in these labels.
             var own = name.Split('@') is [var first, "docker" or "swarm"] ? first : name;
-            var defining = labels.Keys.Where(key => key.StartsWith($"{Middlewares}{own}.", StringComparison.OrdinalIgnoreCase)).ToList();
+            var defining = labels
+                .Keys.Where(key => key.StartsWith($"{Middlewares}{own}.", StringComparison.OrdinalIgnoreCase))
+                .ToList();
             if (defining.Count == 0)
             {
-                throw new ComposeException(list!.Place, "Traefik middleware", $"A route has no middleware, and without {name} it might "
-                    + "expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service.");
+                throw new ComposeException(
+                    list!.Place,
+                    "Traefik middleware",
+                    $"A route has no middleware, and without {name} it might "
+                        + "expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service."
+                );
             }
             statement.Note(list!, "Traefik middleware", $"The middleware {own} is left out.");
             keys.AddRange(defining);
@@ -49,21 +67,43 @@ internal static class TraefikLabels
         return keys;
     }
 
-    private static List<(Node, string, int?)> Router(Statement statement, OrderedDictionary<string, Node> labels, string name, Node rule)
+    private static List<(Node, string, int?)> Router(
+        Statement statement,
+        OrderedDictionary<string, Node> labels,
+        string name,
+        Node rule
+    )
     {
         var middlewares = MiddlewaresOf(statement, labels, Setting("middlewares"));
-        var hasTls = labels.Keys.Any(key => key.StartsWith($"{Routers}{name}.tls", StringComparison.OrdinalIgnoreCase)) && Setting("tls")?.Text != "false";
+        var hasTls =
+            labels.Keys.Any(key => key.StartsWith($"{Routers}{name}.tls", StringComparison.OrdinalIgnoreCase))
+            && Setting("tls")?.Text != "false";
         var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
         // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
         if (isPlain && middlewares.Exists(key => key.Contains(".redirectscheme.", StringComparison.OrdinalIgnoreCase)))
             return [];
         var scheme = isPlain ? "http://" : "";
         var service = Setting("service")?.Text?.Split('@')[0];
-        var port = labels.Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
-            .FirstOrDefault(label => label.Key.StartsWith(service is null ? Services : $"{Services}{service}.", StringComparison.OrdinalIgnoreCase)).Value;
+        var port = labels
+            .Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
+            .FirstOrDefault(label =>
+                label.Key.StartsWith(
+                    service is null ? Services : $"{Services}{service}.",
+                    StringComparison.OrdinalIgnoreCase
+                )
+            )
+            .Value;
         if (service is not null && port is null)
-            throw new ComposeException(rule.Place, "Traefik label", "This router leads to a service whose port these labels don't name. Name it, or remove the router.");
-        return [.. AddressesOf(rule).Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port")))];
+            throw new ComposeException(
+                rule.Place,
+                "Traefik label",
+                "This router leads to a service whose port these labels don't name. Name it, or remove the router."
+            );
+        return
+        [
+            .. AddressesOf(rule)
+                .Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port"))),
+        ];
 
         Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");
     }
@@ -72,14 +112,28 @@ internal static class TraefikLabels
     {
         var text = rule.AsPlain("labels");
         // Brackets around alternatives would let one path hold for several of them.
-        var isGrouped = text.Contains("||", StringComparison.Ordinal) && text.Contains("&&", StringComparison.Ordinal)
+        var isGrouped =
+            text.Contains("||", StringComparison.Ordinal)
+            && text.Contains("&&", StringComparison.Ordinal)
             && text.Split("||").Any(part => part.Count(c => c == '(') != part.Count(c => c == ')'));
         foreach (var alternative in text.Split("||"))
         {
             var matchers = alternative.Split("&&").Select(part => Matcher.Match(part)).ToList();
-            var values = matchers.ToLookup(match => match.Groups[1].Value, match => match.Groups[2].Value.Split(',').Select(it => it.Trim(' ', '`', '"')));
-            if (isGrouped || !matchers.TrueForAll(match => match.Success) || values["Host"].Count() != 1 || values["PathPrefix"].Count() > 1)
-                throw new ComposeException(rule.Place, "Traefik rule", "A route knows a host and a path prefix. Write: Host(`NAME`) && PathPrefix(`/PATH`)");
+            var values = matchers.ToLookup(
+                match => match.Groups[1].Value,
+                match => match.Groups[2].Value.Split(',').Select(it => it.Trim(' ', '`', '"'))
+            );
+            if (
+                isGrouped
+                || !matchers.TrueForAll(match => match.Success)
+                || values["Host"].Count() != 1
+                || values["PathPrefix"].Count() > 1
+            )
+                throw new ComposeException(
+                    rule.Place,
+                    "Traefik rule",
+                    "A route knows a host and a path prefix. Write: Host(`NAME`) && PathPrefix(`/PATH`)"
+                );
             foreach (var host in values["Host"].Single())
             {
                 foreach (var path in values["PathPrefix"].SingleOrDefault() ?? [""])

@@ -8,8 +8,30 @@ internal static class UnreadKeys
 {
     private static readonly string[] Common =
     [
-        "image", "build", "command", "entrypoint", "environment", "env_file", "ports", "expose", "volumes", "networks", "depends_on", "healthcheck",
-        "restart", "deploy", "labels", "secrets", "configs", "container_name", "hostname", "user", "working_dir", "interval", "timeout", "retries",
+        "image",
+        "build",
+        "command",
+        "entrypoint",
+        "environment",
+        "env_file",
+        "ports",
+        "expose",
+        "volumes",
+        "networks",
+        "depends_on",
+        "healthcheck",
+        "restart",
+        "deploy",
+        "labels",
+        "secrets",
+        "configs",
+        "container_name",
+        "hostname",
+        "user",
+        "working_dir",
+        "interval",
+        "timeout",
+        "retries",
     ];
 
     public static void Report(Statement statement)
@@ -24,10 +46,18 @@ internal static class UnreadKeys
         foreach (var item in node.Items ?? [])
             Walk(statement, item, path);
         var holdsNames = KnownKeys.HoldsNames(path);
-        foreach (var (key, value) in node.Fields?.Where(field => holdsNames || !field.Key.StartsWith("x-", StringComparison.Ordinal)) ?? [])
+        foreach (
+            var (key, value) in node.Fields?.Where(field =>
+                holdsNames || !field.Key.StartsWith("x-", StringComparison.Ordinal)
+            )
+                ?? []
+        )
         {
             // A dot in a key must not make it read as a known path.
-            var part = holdsNames ? "*" : key.Contains('.', StringComparison.Ordinal) ? $"\"{key}\"" : key;
+            var part =
+                holdsNames ? "*"
+                : key.Contains('.', StringComparison.Ordinal) ? $"\"{key}\""
+                : key;
             var inner = path.Length == 0 ? part : $"{path}.{part}";
             if (value.IsTaken || holdsNames)
                 Walk(statement, value, inner);
@@ -42,7 +72,10 @@ internal static class UnreadKeys
         var refused = KnownKeys.WhyRefused(path);
         if ((harmless ?? refused) is null)
         {
-            var advice = Spelling.Closest(key, Common) is { } meant && meant != key ? $"Did you mean '{meant}'?" : "Remove it, or check its indentation.";
+            var advice =
+                Spelling.Closest(key, Common) is { } meant && meant != key
+                    ? $"Did you mean '{meant}'?"
+                    : "Remove it, or check its indentation.";
             statement.Refuse(value, "unknown key", $"Crux knows no key '{path}'. {advice}");
             return;
         }

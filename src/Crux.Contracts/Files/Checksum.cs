@@ -25,18 +25,25 @@ public sealed record Checksum
     public static Checksum FromHash(ReadOnlySpan<byte> hash) => Parse(Convert.ToHexStringLower(hash));
 
     /// <summary>Reads a checksum in any case, with or without its prefix.</summary>
-    public static bool TryParse(string text, [NotNullWhen(true)] out Checksum? sum, [NotNullWhen(false)] out string? problem)
+    public static bool TryParse(
+        string text,
+        [NotNullWhen(true)] out Checksum? sum,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         var hex = text.Trim().ToLowerInvariant();
         hex = hex.StartsWith(Prefix, StringComparison.Ordinal) ? hex[Prefix.Length..] : hex;
         sum = hex.Length == Digits && !hex.AsSpan().ContainsAnyExcept(HexDigits) ? new Checksum(hex) : null;
-        problem = sum is null ? $"'{text}' is not a checksum: write {Prefix} and {Digits} hexadecimal digits, as 'crux files ls' shows them." : null;
+        problem = sum is null
+            ? $"'{text}' is not a checksum: write {Prefix} and {Digits} hexadecimal digits, as 'crux files ls' shows them."
+            : null;
         return sum is not null;
     }
 
     /// <summary>Reads a checksum.</summary>
     /// <exception cref="FormatException">It is none.</exception>
-    public static Checksum Parse(string text) => TryParse(text, out var sum, out var problem) ? sum : throw new FormatException(problem);
+    public static Checksum Parse(string text) =>
+        TryParse(text, out var sum, out var problem) ? sum : throw new FormatException(problem);
 
     /// <summary><c>sha256:…</c></summary>
     public override string ToString() => _text;

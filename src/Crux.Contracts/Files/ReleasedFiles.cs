@@ -12,5 +12,6 @@ public static class ReleasedFiles
     public const string Prefix = "crux/pastiche/v1/released/";
 
     /// <summary>The write that releases a file. Commit it with, or after, the deletion of the reference.</summary>
-    public static InfoWrite Release(Checksum sum, DateTimeOffset now) => new(Prefix + sum.Hex, Encoding.ASCII.GetBytes(now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)));
+    public static InfoWrite Release(Checksum sum, DateTimeOffset now) =>
+        new(Prefix + sum.Hex, Encoding.ASCII.GetBytes(now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)));
 }

@@ -14,29 +14,45 @@ public static class ConsentRules
     public static Consent Parse(string text, string file)
     {
         var consent = new Consent();
-        foreach (var (index, line) in text.Split('\n').Select(line => line.Trim()).Index().Where(it => it.Item is [not '#', ..]))
+        foreach (
+            var (index, line) in text.Split('\n')
+                .Select(line => line.Trim())
+                .Index()
+                .Where(it => it.Item is [not '#', ..])
+        )
         {
             var ports = PortConsent.Read(WordsOf(line));
             List<string>? grants = ports ?? (GrantOf(line) is { } grant ? [grant] : null);
-            var alike = consent.Grants.Count(other => other.StartsWith(PortConsent.Word, StringComparison.Ordinal) == (ports is not null));
+            var alike = consent.Grants.Count(other =>
+                other.StartsWith(PortConsent.Word, StringComparison.Ordinal) == (ports is not null)
+            );
             if (grants is not null && alike + grants.Count <= (ports is null ? MaxGrants : PortConsent.MaxPorts))
                 consent.Grants.AddRange(grants);
             else if (consent.Problem.Length == 0)
-                consent.Problem = $"Line {index + 1} of {file} is ignored. " + (grants is null
-                    ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME or publish PORT."
-                    : $"The file may have {PortConsent.MaxPorts} ports and {MaxGrants} entries besides; name the directories above them.");
+                consent.Problem =
+                    $"Line {index + 1} of {file} is ignored. "
+                    + (
+                        grants is null
+                            ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME or publish PORT."
+                            : $"The file may have {PortConsent.MaxPorts} ports and {MaxGrants} entries besides; name the directories above them."
+                    );
         }
 
         return consent;
     }
 
     /// <summary>For each line of a container that needs consent: the grants of which one is enough, the narrowest last.</summary>
-    public static IEnumerable<List<string>> NeedsOf(ContainerSpec? container) => container is null ? [] :
-    [
-        .. container.Mounts.Select(mount => GrantsFor(mount, isDevice: false).Select(it => it.Grant).ToList()),
-        .. container.Devices.Select(device => GrantsFor(device, isDevice: true).Select(it => it.Grant).ToList()),
-        .. container.Capabilities.Select(name => new List<string> { $"capability {name}" }),
-    ];
+    public static IEnumerable<List<string>> NeedsOf(ContainerSpec? container) =>
+        container is null
+            ? []
+            :
+            [
+                .. container.Mounts.Select(mount => GrantsFor(mount, isDevice: false).Select(it => it.Grant).ToList()),
+                .. container.Devices.Select(device =>
+                    GrantsFor(device, isDevice: true).Select(it => it.Grant).ToList()
+                ),
+                .. container.Capabilities.Select(name => new List<string> { $"capability {name}" }),
+            ];
 
     /// <summary>The first grant that the container needs and lacks; null if there is none.</summary>
     public static string? FindMissing(ContainerSpec? container, IEnumerable<string> grants) =>
@@ -49,9 +65,12 @@ public static class ConsentRules
 
     /// <summary>Whether it is absolute, is not the root, and has no <c>.</c>, <c>..</c> or empty part.</summary>
     public static bool IsPlainPath(string path) =>
-        path is ['/', .. var rest] && !path.Any(char.IsControl) && rest.Split('/').All(part => part is not ("" or "." or ".."));
+        path is ['/', .. var rest]
+        && !path.Any(char.IsControl)
+        && rest.Split('/').All(part => part is not ("" or "." or ".."));
 
-    public static bool IsCapability(string name) => name.Length > 0 && name.All(c => char.IsAsciiLetterUpper(c) || c == '_');
+    public static bool IsCapability(string name) =>
+        name.Length > 0 && name.All(c => char.IsAsciiLetterUpper(c) || c == '_');
 
     private static IEnumerable<(string Root, string Grant)> GrantsFor(MountSpec mount, bool isDevice)
     {
@@ -73,17 +92,24 @@ public static class ConsentRules
         var (before, path) = (WordsOf(parts[0]), parts.ElementAtOrDefault(1)?.TrimEnd('/') ?? "");
         if (parts.Length == 1 || parts[0].Contains('#'))
         {
-            var name = before is ["capability", var word] ? word.StartsWith("CAP_", StringComparison.Ordinal) ? word[4..] : word : "";
+            var name = before is ["capability", var word]
+                ? word.StartsWith("CAP_", StringComparison.Ordinal)
+                    ? word[4..]
+                    : word
+                : "";
             return IsCapability(name) ? $"capability {name}" : null;
         }
-        return parts.Length < 3 || (parts.Length > 3 && !parts[2].Contains('#')) || !IsPlainPath(path) ? null : (before, WordsOf(parts[2])) switch
-        {
-            (["mount"], []) => $"mount \"{path}\"",
-            (["mount"], ["read-only"]) => $"mount \"{path}\"{ReadOnly}",
-            (["device"], []) when $"{path}/".StartsWith("/dev/", StringComparison.Ordinal) => $"device \"{path}\"",
-            _ => null,
-        };
+        return parts.Length < 3 || (parts.Length > 3 && !parts[2].Contains('#')) || !IsPlainPath(path)
+            ? null
+            : (before, WordsOf(parts[2])) switch
+            {
+                (["mount"], []) => $"mount \"{path}\"",
+                (["mount"], ["read-only"]) => $"mount \"{path}\"{ReadOnly}",
+                (["device"], []) when $"{path}/".StartsWith("/dev/", StringComparison.Ordinal) => $"device \"{path}\"",
+                _ => null,
+            };
     }
 
-    private static string[] WordsOf(string text) => text.Split('#')[0].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+    private static string[] WordsOf(string text) =>
+        text.Split('#')[0].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
 }

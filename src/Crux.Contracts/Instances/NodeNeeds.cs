@@ -6,7 +6,8 @@ public static class NodeNeeds
     /// <summary>The init of containers. It is linked statically, so it runs in any image.</summary>
     public const string InitProgram = "catatonit";
 
-    private const string InitAttribute = "container-init", ConsentPrefix = "consent ";
+    private const string InitAttribute = "container-init",
+        ConsentPrefix = "consent ";
 
     /// <summary>Every node has it, because a leader of the release before places containers only there.</summary>
     private const string ImageSettings = "image-settings";
@@ -17,12 +18,23 @@ public static class NodeNeeds
     public static IEnumerable<(IEnumerable<string> Attributes, string Text)> Of(InstanceSpec spec)
     {
         if (SpecVersion.NeededBy(spec) == ProtocolVersion.Current)
-            yield return ([CurrentLauncher], "its settings need a newer launcher than the node's, which comes with the package");
+            yield return (
+                [CurrentLauncher],
+                "its settings need a newer launcher than the node's, which comes with the package"
+            );
         if (spec.Container is { Init: true })
-            yield return ([InitAttribute], $"its init needs {InitProgram}, which is not installed ('init off' does without)");
+            yield return (
+                [InitAttribute],
+                $"its init needs {InitProgram}, which is not installed ('init off' does without)"
+            );
         foreach (var grants in ConsentRules.NeedsOf(spec.Container))
-            yield return (grants.Select(grant => ConsentPrefix + grant), $"the node's consent file lacks '{grants[^1]}'");
-        foreach (var grants in spec.Ports.Select(port => PortConsent.NeedsOf(spec, port)).Where(grants => grants.Count > 0))
+            yield return (
+                grants.Select(grant => ConsentPrefix + grant),
+                $"the node's consent file lacks '{grants[^1]}'"
+            );
+        foreach (
+            var grants in spec.Ports.Select(port => PortConsent.NeedsOf(spec, port)).Where(grants => grants.Count > 0)
+        )
         {
             var text = $"the node's firewall drops by default, and its consent file lacks '{grants[^1]}'";
             yield return (grants.Select(grant => ConsentPrefix + grant), text);
@@ -32,20 +44,32 @@ public static class NodeNeeds
     /// <summary>Whether a node with these attributes consents to a path, and can say what it has there.</summary>
     public static bool CanInspect(IDictionary<string, string> attributes, string path)
     {
-        var grants = ConsentRules.NeedsOf(new() { Mounts = { new MountSpec { Source = path, ReadOnly = true } } }).Single();
-        return attributes.ContainsKey(CurrentLauncher) && grants.Exists(grant => attributes.ContainsKey(ConsentPrefix + grant));
+        var grants = ConsentRules
+            .NeedsOf(
+                new()
+                {
+                    Mounts =
+                    {
+                        new MountSpec { Source = path, ReadOnly = true },
+                    },
+                }
+            )
+            .Single();
+        return attributes.ContainsKey(CurrentLauncher)
+            && grants.Exists(grant => attributes.ContainsKey(ConsentPrefix + grant));
     }
 
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     public static bool IsOwn(string attribute) =>
-        attribute is InitAttribute or ImageSettings or CurrentLauncher || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
+        attribute is InitAttribute or ImageSettings or CurrentLauncher
+        || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
 
     /// <summary>The attributes of a node.</summary>
     public static IEnumerable<string> Offered(uint launcherVersion, bool hasInit, IEnumerable<string> grants) =>
-    [
-        ImageSettings,
-        .. launcherVersion >= ProtocolVersion.Current ? [CurrentLauncher] : Array.Empty<string>(),
-        .. hasInit ? [InitAttribute] : Array.Empty<string>(),
-        .. grants.Select(grant => ConsentPrefix + grant),
-    ];
+        [
+            ImageSettings,
+            .. launcherVersion >= ProtocolVersion.Current ? [CurrentLauncher] : Array.Empty<string>(),
+            .. hasInit ? [InitAttribute] : Array.Empty<string>(),
+            .. grants.Select(grant => ConsentPrefix + grant),
+        ];
 }

@@ -49,7 +49,8 @@ public static class PortConsent
         return [.. Enumerable.Range(ends[0], count).Select(number => GrantOf($"{number}", isUdp))];
     }
 
-    private static int NumberOf(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    private static int NumberOf(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     private static string GrantOf(string port, bool isUdp) => $"{Word} {port}{(isUdp ? " udp" : "")}";
 }

@@ -16,5 +16,6 @@ public static class SpecVersion
         spec => spec.Container?.Tmpfs.Any(it => it.HasMode || it.Owner is not null || it.NoExec || it.ReadOnly) is true,
     ];
 
-    public static uint NeededBy(InstanceSpec spec) => NewFields.Any(isSet => isSet(spec)) ? ProtocolVersion.Current : ProtocolVersion.Oldest;
+    public static uint NeededBy(InstanceSpec spec) =>
+        NewFields.Any(isSet => isSet(spec)) ? ProtocolVersion.Current : ProtocolVersion.Oldest;
 }

@@ -11,14 +11,17 @@ public readonly record struct VolumeId(string Service, int Index, string Name)
     /// <summary>Reads an id. Its parts are safe as file names.</summary>
     public static bool TryParse(string text, out VolumeId id)
     {
-        id = text.Split('.') is [.. var service, var number, var name] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
-            ? new(string.Join('.', service), index, name)
-            : default;
+        id =
+            text.Split('.') is [.. var service, var number, var name]
+            && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+                ? new(string.Join('.', service), index, name)
+                : default;
         return NameRules.Holds(id.Service) && NameRules.Holds(id.Name) && id.ToString() == text;
     }
 
     /// <inheritdoc/>
     public override string ToString() => $"{Owner}.{Name}";
 
-    public static VolumeId Of(InstanceSpec spec, VolumeSpec volume) => new(InstanceName.Parse(spec.Instance).Api, spec.Index, volume.Name);
+    public static VolumeId Of(InstanceSpec spec, VolumeSpec volume) =>
+        new(InstanceName.Parse(spec.Instance).Api, spec.Index, volume.Name);
 }

@@ -19,7 +19,10 @@ internal static class InstanceCheck
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             // A node does not need that folder.
-            return Finding.Warn(Name, $"No test instance was started, because this user can't write to {Path.GetTempPath()}. Name another folder in TMPDIR.");
+            return Finding.Warn(
+                Name,
+                $"No test instance was started, because this user can't write to {Path.GetTempPath()}. Name another folder in TMPDIR."
+            );
         }
         try
         {
@@ -31,13 +34,21 @@ internal static class InstanceCheck
                 ? Finding.Ok(Name, "A test instance ran with its own uid, mounts and limits.")
                 : Finding.Warn(Name, $"A test instance ran. {string.Join(' ', warnings)}");
         }
-        catch (Exception problem) when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
         {
-            return Finding.Fail(Name, $"A test instance failed. {problem.Message} The launcher needs sh, cat and util-linux, and as root its usual capabilities.");
+            return Finding.Fail(
+                Name,
+                $"A test instance failed. {problem.Message} The launcher needs sh, cat and util-linux, and as root its usual capabilities."
+            );
         }
     }
 
-    public static Finding WithoutRoot(bool isRepeatedAsRoot) => Finding.Ok(Name, isRepeatedAsRoot
-        ? $"A test instance ran as user {Environment.UserName}."
-        : "A test instance ran as this user. Run the check as root to try uids, mounts and limits too.");
+    public static Finding WithoutRoot(bool isRepeatedAsRoot) =>
+        Finding.Ok(
+            Name,
+            isRepeatedAsRoot
+                ? $"A test instance ran as user {Environment.UserName}."
+                : "A test instance ran as this user. Run the check as root to try uids, mounts and limits too."
+        );
 }

@@ -9,27 +9,50 @@ internal static class GatewayCommand
 {
     public static Command Create()
     {
-        var launcher = new Option<string>("--launcher") { Description = "The launcher's folder.", HelpName = "DIRECTORY", Required = true };
-        var folder = new Option<string>("--folder") { Description = "The node's folder for its gateway.", HelpName = "DIRECTORY", Required = true };
-        var command = new Command("gateway", "Carries the connections of 'uses', 'crux connect' and routes. The launcher starts it when the node needs it.")
+        var launcher = new Option<string>("--launcher")
         {
-            launcher, folder,
+            Description = "The launcher's folder.",
+            HelpName = "DIRECTORY",
+            Required = true,
+        };
+        var folder = new Option<string>("--folder")
+        {
+            Description = "The node's folder for its gateway.",
+            HelpName = "DIRECTORY",
+            Required = true,
+        };
+        var command = new Command(
+            "gateway",
+            "Carries the connections of 'uses', 'crux connect' and routes. The launcher starts it when the node needs it."
+        )
+        {
+            launcher,
+            folder,
         };
         command.Hidden = true;
-        command.SetAction(async (parsed, asked) =>
-        {
-            using var trimming = new TrimDriver();
-            try
+        command.SetAction(
+            async (parsed, asked) =>
             {
-                await IngressGateway.RunAsync(parsed.GetRequiredValue(launcher), parsed.GetRequiredValue(folder), asked);
-                return ExitCode.Ok;
+                using var trimming = new TrimDriver();
+                try
+                {
+                    await IngressGateway.RunAsync(
+                        parsed.GetRequiredValue(launcher),
+                        parsed.GetRequiredValue(folder),
+                        asked
+                    );
+                    return ExitCode.Ok;
+                }
+                catch (Exception problem)
+                    when (problem is IOException or UnauthorizedAccessException or OperationCanceledException)
+                {
+                    await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                        $"{DateTimeOffset.UtcNow:u} {problem.Message}"
+                    );
+                    return ExitCode.Refused;
+                }
             }
-            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or OperationCanceledException)
-            {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync($"{DateTimeOffset.UtcNow:u} {problem.Message}");
-                return ExitCode.Refused;
-            }
-        });
+        );
         return command;
     }
 }

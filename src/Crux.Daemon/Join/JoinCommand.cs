@@ -29,7 +29,8 @@ internal static class JoinCommand
             $"""
             Makes this machine a node: copies the flock file to {Folder}, stores the given options there, checks them, and starts the service. Needs root.
             Takes the options of 'fulcrum run'. Here the flock's name defaults to the file's, and the bloc to {JoinSettings.DefaultBloc}. Example: fulcrum join mill.flock --rack r7
-            """)
+            """
+        )
         {
             file,
         };
@@ -44,28 +45,45 @@ internal static class JoinCommand
         flags.AddTo(command);
         foreach (var unused in command.Options.Where(option => option.Name is "--flock-file" or "--config").ToList())
             command.Options.Remove(unused);
-        command.SetAction(async (parsed, _) =>
-        {
-            try
+        command.SetAction(
+            async (parsed, _) =>
             {
-                await parsed.InvocationConfiguration.Output.WriteLineAsync(act(parsed, flags.Settings(parsed)));
-                return ExitCode.Ok;
+                try
+                {
+                    await parsed.InvocationConfiguration.Output.WriteLineAsync(act(parsed, flags.Settings(parsed)));
+                    return ExitCode.Ok;
+                }
+                catch (Exception problem)
+                    when (problem
+                            is NodeStartException
+                                or FlockFileException
+                                or IOException
+                                or UnauthorizedAccessException
+                                or Win32Exception
+                                or JsonException
+                    )
+                {
+                    await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                        problem is JsonException
+                            ? $"Correct or remove {NodeConfiguration.SystemPath}: {problem.Message}"
+                            : problem.Message
+                    );
+                    return ExitCode.Refused;
+                }
             }
-            catch (Exception problem) when (problem is NodeStartException or FlockFileException or IOException or UnauthorizedAccessException or Win32Exception or JsonException)
-            {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync(problem is JsonException ? $"Correct or remove {NodeConfiguration.SystemPath}: {problem.Message}" : problem.Message);
-                return ExitCode.Refused;
-            }
-        });
+        );
     }
 
     public static void DemandInstallation(string verb)
     {
         if (!Environment.IsPrivilegedProcess || !Directory.Exists(Folder))
-            throw new NodeStartException($"'fulcrum {verb}' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'.");
+            throw new NodeStartException(
+                $"'fulcrum {verb}' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'."
+            );
     }
 
-    public static string ReadSettings() => File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}";
+    public static string ReadSettings() =>
+        File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}";
 
     public static string Join(string path, Dictionary<string, string?> flags)
     {
@@ -93,7 +111,17 @@ internal static class JoinCommand
 
     private static void Check()
     {
-        Demand("setpriv", "--reuid", User, "--regid", User, "--init-groups", Environment.ProcessPath!, "check", CheckCommand.ForJoin);
+        Demand(
+            "setpriv",
+            "--reuid",
+            User,
+            "--regid",
+            User,
+            "--init-groups",
+            Environment.ProcessPath!,
+            "check",
+            CheckCommand.ForJoin
+        );
         // Again as root, as the launcher will run.
         var instance = InstanceCheck.LookAsync().GetAwaiter().GetResult();
         if (instance.Verdict == Verdict.Fail)
@@ -105,8 +133,12 @@ internal static class JoinCommand
     {
         if (!File.Exists(target))
             flock.Write(target);
-        else if (!File.ReadAllText(target).Contains(Convert.ToBase64String(flock.Secret.Span), StringComparison.Ordinal))
-            throw new NodeStartException($"This machine already has another flock file, {target}. To replace it, stop fulcrum and remove that file; for another flock, remove {NodeConfiguration.SystemPath} too.");
+        else if (
+            !File.ReadAllText(target).Contains(Convert.ToBase64String(flock.Secret.Span), StringComparison.Ordinal)
+        )
+            throw new NodeStartException(
+                $"This machine already has another flock file, {target}. To replace it, stop fulcrum and remove that file; for another flock, remove {NodeConfiguration.SystemPath} too."
+            );
     }
 
     // 'fulcrum check' can't judge the settings of a running node, whose ports are in use.
@@ -116,7 +148,9 @@ internal static class JoinCommand
             return;
         Store(previous);
         Demand("systemctl", "restart", "fulcrum");
-        throw new NodeStartException("The node did not start with these options, and runs with its previous settings again. 'journalctl -u fulcrum' has the cause.");
+        throw new NodeStartException(
+            "The node did not start with these options, and runs with its previous settings again. 'journalctl -u fulcrum' has the cause."
+        );
     }
 
     private static void Store(string settings)
@@ -129,12 +163,16 @@ internal static class JoinCommand
     private static void Demand(params string[] command)
     {
         if (Run(command) != 0)
-            throw new NodeStartException($"'{string.Join(' ', command)}' failed. Correct the cause, and run 'fulcrum join' again; the settings are in {NodeConfiguration.SystemPath}.");
+            throw new NodeStartException(
+                $"'{string.Join(' ', command)}' failed. Correct the cause, and run 'fulcrum join' again; the settings are in {NodeConfiguration.SystemPath}."
+            );
     }
 
     private static int Run(params string[] command)
     {
-        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Folder })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Folder }
+        )!;
         process.WaitForExit();
         return process.ExitCode;
     }

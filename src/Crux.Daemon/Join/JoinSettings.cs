@@ -9,7 +9,12 @@ internal sealed class JoinSettings(string json)
 {
     public const string DefaultBloc = "hall1";
 
-    private readonly JsonObject _root = JsonNode.Parse(json, new() { PropertyNameCaseInsensitive = true }, new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true }) as JsonObject
+    private readonly JsonObject _root =
+        JsonNode.Parse(
+            json,
+            new() { PropertyNameCaseInsensitive = true },
+            new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true }
+        ) as JsonObject
         ?? throw new JsonException("It is no JSON object.");
 
     public string FlockId => $"{Crux["Bloc"]}/{Crux["Flock"]}";
@@ -23,13 +28,19 @@ internal sealed class JoinSettings(string json)
     {
         foreach (var (key, value) in flags)
             key.Split(':')[..^1].Aggregate(_root, Section)[key.Split(':')[^1]] = value;
-        var (flock, bloc) = (Crux["Flock"] ??= Path.GetFileNameWithoutExtension(flockFile), Crux["Bloc"] ??= DefaultBloc);
+        var (flock, bloc) = (
+            Crux["Flock"] ??= Path.GetFileNameWithoutExtension(flockFile),
+            Crux["Bloc"] ??= DefaultBloc
+        );
         return NameRules.Holds($"{flock}") && NameRules.Holds($"{bloc}")
             ? Path.GetFullPath($"{Crux["FlockFile"] ??= flockFile}", Path.GetDirectoryName(flockFile)!)
-            : throw new NodeStartException($"'{FlockId}' can't be a bloc and a flock. Give --bloc and --flock, each {NameRules.InWords}.");
+            : throw new NodeStartException(
+                $"'{FlockId}' can't be a bloc and a flock. Give --bloc and --flock, each {NameRules.InWords}."
+            );
     }
 
     public string ToJson() => _root.ToJsonString(new() { WriteIndented = true }) + "\n";
 
-    private static JsonObject Section(JsonObject parent, string name) => parent[name] as JsonObject ?? (JsonObject)(parent[name] = new JsonObject());
+    private static JsonObject Section(JsonObject parent, string name) =>
+        parent[name] as JsonObject ?? (JsonObject)(parent[name] = new JsonObject());
 }

@@ -12,7 +12,8 @@ internal sealed class TrimSchedule
     /// <summary>A collection stops all threads for about a millisecond for each megabyte in use. Larger heaps are left to the runtime.</summary>
     public const long MaxHeapBytes = 64 << 20;
 
-    private long _atLastLook, _atLastTrim;
+    private long _atLastLook,
+        _atLastTrim;
 
     /// <summary>Call it at each look, and trim if it says so.</summary>
     /// <param name="allocatedBytes">All that the process has ever allocated.</param>

@@ -7,7 +7,8 @@ namespace Crux.Daemon.Overlay;
 internal sealed class OutputTail
 {
     /// <summary>Older output is dropped.</summary>
-    private const int MaxBytes = 4096, MaxLines = 30;
+    private const int MaxBytes = 4096,
+        MaxLines = 30;
 
     private readonly List<byte> _bytes = [];
 
@@ -23,6 +24,12 @@ internal sealed class OutputTail
     public override string ToString()
     {
         lock (_bytes)
-            return string.Join('\n', Encoding.UTF8.GetString([.. _bytes]).Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(MaxLines));
+            return string.Join(
+                '\n',
+                Encoding
+                    .UTF8.GetString([.. _bytes])
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .TakeLast(MaxLines)
+            );
     }
 }

@@ -9,8 +9,16 @@ internal static class OverlayInfoCommand
 {
     public static Command Create()
     {
-        var command = new Command(OverlayRules.InfoCommand, "Prints the overlay protocol and the version of this build.") { Hidden = true };
-        command.SetAction(parsed => parsed.InvocationConfiguration.Output.WriteLine(OverlayRules.InfoPrefix + RunningBuild.Release));
+        var command = new Command(
+            OverlayRules.InfoCommand,
+            "Prints the overlay protocol and the version of this build."
+        )
+        {
+            Hidden = true,
+        };
+        command.SetAction(parsed =>
+            parsed.InvocationConfiguration.Output.WriteLine(OverlayRules.InfoPrefix + RunningBuild.Release)
+        );
         return command;
     }
 }

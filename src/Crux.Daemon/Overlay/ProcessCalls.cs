@@ -7,7 +7,9 @@ namespace Crux.Daemon.Overlay;
 /// <summary>The calls of libc that a handover needs and .NET lacks.</summary>
 internal static class ProcessCalls
 {
-    private const int SetParentDeathSignal = 1, SigKill = 9, LockAloneOrFail = 2 | 4;
+    private const int SetParentDeathSignal = 1,
+        SigKill = 9,
+        LockAloneOrFail = 2 | 4;
 
     /// <summary>This process's arguments, without the program.</summary>
     public static string[] Arguments => Environment.GetCommandLineArgs()[1..];
@@ -19,7 +21,10 @@ internal static class ProcessCalls
     public static string Reexecute()
     {
         // Under 'dotnet fulcrum.dll' the assembly is an argument.
-        string[] command = Path.GetFileName(Environment.ProcessPath) == "dotnet" ? [Environment.ProcessPath!, .. Environment.GetCommandLineArgs()] : [Program, .. Arguments];
+        string[] command =
+            Path.GetFileName(Environment.ProcessPath) == "dotnet"
+                ? [Environment.ProcessPath!, .. Environment.GetCommandLineArgs()]
+                : [Program, .. Arguments];
         return $"{command[0]} can't be started again: {Execute(command)}.";
     }
 
@@ -36,5 +41,6 @@ internal static class ProcessCalls
     public static bool TryLock(SafeFileHandle file) => Libc.Flock(file, LockAloneOrFail) == 0;
 
     /// <summary>Whether the path belongs to this process's user or to root.</summary>
-    public static bool IsOursOrRoots(string path) => Path.Exists(path) && Posix.OwnerOf(path) is var owner && (owner == 0 || owner == Posix.EffectiveUser);
+    public static bool IsOursOrRoots(string path) =>
+        Path.Exists(path) && Posix.OwnerOf(path) is var owner && (owner == 0 || owner == Posix.EffectiveUser);
 }

@@ -40,7 +40,11 @@ internal sealed class SupervisedDaemon : IDisposable
             Background(() => Listen(pipe, relay));
         }
         var (output, error) = (_process.StandardOutput.BaseStream, _process.StandardError.BaseStream);
-        _copies = [Background(() => Copy(output, Console.OpenStandardOutput())), Background(() => Copy(error, Console.OpenStandardError()))];
+        _copies =
+        [
+            Background(() => Copy(output, Console.OpenStandardOutput())),
+            Background(() => Copy(error, Console.OpenStandardError())),
+        ];
     }
 
     public bool IsReady => _isReady;
@@ -88,7 +92,8 @@ internal sealed class SupervisedDaemon : IDisposable
 
     private void Copy(Stream from, Stream to)
     {
-        using Stream source = from, target = to;
+        using Stream source = from,
+            target = to;
         var buffer = new byte[4096];
         while (source.Read(buffer) is > 0 and var length)
         {

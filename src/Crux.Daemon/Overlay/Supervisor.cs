@@ -19,7 +19,9 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
     /// <summary>A trial that was cut short this often, perhaps by taking its machine down, is not started again.</summary>
     private const int MaxTrialStarts = 2;
 
-    private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(5), LookPeriod = TimeSpan.FromMilliseconds(500), DefaultWatchdog = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(5),
+        LookPeriod = TimeSpan.FromMilliseconds(500),
+        DefaultWatchdog = TimeSpan.FromSeconds(15);
 
     private readonly TimeSpan _watchdog = Watchdog.Period() ?? DefaultWatchdog;
 
@@ -27,9 +29,15 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
     /// <exception cref="NodeStartException">Another user could have chosen the overlay.</exception>
     public static OverlayStore? FindOverlay(CruxNodeOptions options)
     {
-        if (!NameRules.Holds(options.Bloc) || !NameRules.Holds(options.Flock) || string.IsNullOrEmpty(options.StateDirectory))
+        if (
+            !NameRules.Holds(options.Bloc)
+            || !NameRules.Holds(options.Flock)
+            || string.IsNullOrEmpty(options.StateDirectory)
+        )
             return null;
-        var store = new OverlayStore(FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock));
+        var store = new OverlayStore(
+            FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock)
+        );
         if (!Directory.Exists(store.Folder) || store.Read(out _).Wanted() is null)
             return null;
         // Root must not run what user crux has put into its own state directory.
@@ -37,7 +45,9 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
         for (var folder = store.Folder; folder is not null && folder != top; folder = Path.GetDirectoryName(folder))
         {
             if (!ProcessCalls.IsOursOrRoots(folder) || File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherWrite))
-                throw new NodeStartException($"Another user can change {folder}, so the fulcrum in it is not started. Run fulcrum as the folder's owner, and let nobody else write there.");
+                throw new NodeStartException(
+                    $"Another user can change {folder}, so the fulcrum in it is not started. Run fulcrum as the folder's owner, and let nobody else write there."
+                );
         }
         return store;
     }
@@ -46,10 +56,18 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
     /// <exception cref="NodeStartException">Another supervisor uses the same state.</exception>
     public int? Run(CancellationToken asked)
     {
-        using var held = File.OpenHandle(Path.Combine(store.Folder, "supervisor.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite);
+        using var held = File.OpenHandle(
+            Path.Combine(store.Folder, "supervisor.lock"),
+            FileMode.OpenOrCreate,
+            FileAccess.ReadWrite
+        );
         if (!ProcessCalls.TryLock(held))
-            throw new NodeStartException($"Another fulcrum runs with the state in {Path.GetDirectoryName(store.Folder)}: stop it, or give this one a directory of its own with --state.");
-        using var pings = Watchdog.Period() is { } period ? new Timer(_ => systemd.Alive(), null, TimeSpan.Zero, period / 3) : null;
+            throw new NodeStartException(
+                $"Another fulcrum runs with the state in {Path.GetDirectoryName(store.Folder)}: stop it, or give this one a directory of its own with --state."
+            );
+        using var pings = Watchdog.Period() is { } period
+            ? new Timer(_ => systemd.Alive(), null, TimeSpan.Zero, period / 3)
+            : null;
         using var stopping = asked.Register(() => systemd.Tell(ServiceState.Stopping));
         var (state, failures) = (store.Read(out _), 0);
         while (state.Wanted() is { } order)
@@ -104,7 +122,10 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
 
     private Ending RunOnce(OverlayOrder order, bool onTrial, CancellationToken asked)
     {
-        var (name, program) = (OverlayRules.NameOf(order), order.Instance.Length == 0 ? ProcessCalls.Program : store.ProgramOf(order));
+        var (name, program) = (
+            OverlayRules.NameOf(order),
+            order.Instance.Length == 0 ? ProcessCalls.Program : store.ProgramOf(order)
+        );
         var confirmLimit = TimeSpan.FromMilliseconds(order.ConfirmLimitMs);
         // A build that has worked before gets longer, since a machine is slow while it boots.
         var startLimit = onTrial ? TimeSpan.FromMilliseconds(order.StartLimitMs) : confirmLimit;
@@ -112,7 +133,9 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
         systemd.Tell(new ServiceState($"EXTEND_TIMEOUT_USEC={(long)(2 * confirmLimit).TotalMicroseconds}"));
         try
         {
-            using var daemon = new SupervisedDaemon(program, order, _watchdog, line => systemd.Tell(new ServiceState(line)));
+            using var daemon = new SupervisedDaemon(program, order, _watchdog, line =>
+                systemd.Tell(new ServiceState(line))
+            );
             using var stop = asked.Register(daemon.AskToStop);
             var (age, silence, hang) = (TimeSpan.Zero, TimeSpan.Zero, default(string));
             // Time is counted in looks, so a pause of the whole machine is not taken for a hang.
@@ -120,13 +143,26 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
             {
                 (age, silence) = (age + LookPeriod, daemon.TakeNotifications() ? TimeSpan.Zero : silence + LookPeriod);
                 onTrial = onTrial && order.Equals(store.Read(out _).Trial);
-                hang = !daemon.IsReady && (age >= startLimit || asked.IsCancellationRequested) ? $"did not start within {startLimit.TotalSeconds} s"
+                hang =
+                    !daemon.IsReady && (age >= startLimit || asked.IsCancellationRequested)
+                        ? $"did not start within {startLimit.TotalSeconds} s"
                     : daemon.IsReady && silence > _watchdog ? $"hung for {_watchdog.TotalSeconds} s"
-                    : onTrial && age >= confirmLimit ? $"did not reach the flock, group info and the launcher within {confirmLimit.TotalSeconds} s"
+                    : onTrial && age >= confirmLimit
+                        ? $"did not reach the flock, group info and the launcher within {confirmLimit.TotalSeconds} s"
                     : null;
             }
             var (code, output) = daemon.End();
-            return new Ending(code, hang ?? (code > ExitCode.Signalled ? $"was ended by signal {code - ExitCode.Signalled}" : $"exited with code {code}"), output, age);
+            return new Ending(
+                code,
+                hang
+                    ?? (
+                        code > ExitCode.Signalled
+                            ? $"was ended by signal {code - ExitCode.Signalled}"
+                            : $"exited with code {code}"
+                    ),
+                output,
+                age
+            );
         }
         catch (Win32Exception refused)
         {

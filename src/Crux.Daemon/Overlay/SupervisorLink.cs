@@ -13,14 +13,23 @@ namespace Crux.Daemon.Overlay;
 internal sealed class SupervisorLink(int pipe) : ISystemdNotifier
 {
     /// <summary>The pipe's descriptor; the running build; the image's executable; and "1" if the output goes to the journal.</summary>
-    public const string PipeVariable = "CRUX_OVERLAY_PIPE", BuildVariable = "CRUX_OVERLAY_BUILD", ImageVariable = "CRUX_OVERLAY_IMAGE", JournalVariable = "CRUX_OVERLAY_JOURNAL";
+    public const string PipeVariable = "CRUX_OVERLAY_PIPE",
+        BuildVariable = "CRUX_OVERLAY_BUILD",
+        ImageVariable = "CRUX_OVERLAY_IMAGE",
+        JournalVariable = "CRUX_OVERLAY_JOURNAL";
 
     public bool IsEnabled => true;
 
     public string Build { get; } = Environment.GetEnvironmentVariable(BuildVariable) ?? "";
 
     /// <summary>Ends when the supervisor asks this daemon to stop.</summary>
-    public Task StopAsked { get; } = Task.Factory.StartNew(() => Console.OpenStandardInput().CopyTo(Stream.Null, 1), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task StopAsked { get; } =
+        Task.Factory.StartNew(
+            () => Console.OpenStandardInput().CopyTo(Stream.Null, 1),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     /// <summary>Null if this process has no supervisor. Call it on the main thread, before the node is made.</summary>
     public static SupervisorLink? Find()
@@ -39,7 +48,11 @@ internal sealed class SupervisorLink(int pipe) : ISystemdNotifier
     {
         try
         {
-            using var stream = new FileStream(new SafeFileHandle(pipe, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+            using var stream = new FileStream(
+                new SafeFileHandle(pipe, ownsHandle: false),
+                FileAccess.Write,
+                bufferSize: 0
+            );
             stream.Write(Encoding.UTF8.GetBytes($"{state}\n"));
         }
         catch (IOException)

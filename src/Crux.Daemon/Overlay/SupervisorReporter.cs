@@ -14,6 +14,10 @@ internal sealed partial class SupervisorReporter(ILogger logger)
     [LoggerMessage(EventId = 6553, Level = LogLevel.Error, Message = "{Build} {Why}. Going back to {Previous}.")]
     public partial void GoingBack(string build, string why, string previous);
 
-    [LoggerMessage(EventId = 6554, Level = LogLevel.Warning, Message = "The choice of build can't be stored: {Problem}")]
+    [LoggerMessage(
+        EventId = 6554,
+        Level = LogLevel.Warning,
+        Message = "The choice of build can't be stored: {Problem}"
+    )]
     public partial void NotStored(string problem);
 }

@@ -10,7 +10,8 @@ namespace Crux.Daemon.Packaging;
 /// <remarks>The native compiler knows the two switches, and leaves out the code that they exclude.</remarks>
 internal static class Parts
 {
-    private const string NativeSwitch = "Crux.Daemon.IsNative", LauncherSwitch = "Crux.Daemon.IsLauncher";
+    private const string NativeSwitch = "Crux.Daemon.IsNative",
+        LauncherSwitch = "Crux.Daemon.IsLauncher";
 
     /// <summary>Whether this program can't load assemblies.</summary>
     [FeatureSwitchDefinition(NativeSwitch)]
@@ -21,12 +22,15 @@ internal static class Parts
     public static bool IsLauncher => AppContext.TryGetSwitch(LauncherSwitch, out var isSet) && isSet;
 
     /// <summary>The folder, below this program's, of the part that runs a command; null if this program does.</summary>
-    public static string? FolderFor(string command) => !IsNative || IsLauncher ? null : command switch
-    {
-        "launcher" => "launcher",
-        "plugin-host" or "up" => "runtime",
-        _ => null,
-    };
+    public static string? FolderFor(string command) =>
+        !IsNative || IsLauncher
+            ? null
+            : command switch
+            {
+                "launcher" => "launcher",
+                "plugin-host" or "up" => "runtime",
+                _ => null,
+            };
 
     /// <summary>Replaces this process by a part, with the same pid, arguments and environment. Returns only if that fails, with the reason.</summary>
     public static string HandOver(string folder)

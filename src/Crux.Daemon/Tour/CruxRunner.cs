@@ -23,11 +23,23 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
 
     /// <summary>Returns the command's output.</summary>
     /// <exception cref="TourBrokeException">It failed.</exception>
-    public Task<string> RunAsync(CancellationToken cancel, params string[] arguments) => RunAsync(expected: 0, arguments, cancel);
+    public Task<string> RunAsync(CancellationToken cancel, params string[] arguments) =>
+        RunAsync(expected: 0, arguments, cancel);
 
     private async Task<string> RunAsync(int expected, string[] arguments, CancellationToken cancel)
     {
-        var info = new ProcessStartInfo(program, ["--socket", flock.Up.Last().Socket, "--operator-key", flock.OperatorKeyPath, "--timeout", "60s", .. arguments])
+        var info = new ProcessStartInfo(
+            program,
+            [
+                "--socket",
+                flock.Up.Last().Socket,
+                "--operator-key",
+                flock.OperatorKeyPath,
+                "--timeout",
+                "60s",
+                .. arguments,
+            ]
+        )
         {
             WorkingDirectory = flock.Directory,
         };
@@ -36,11 +48,15 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
             var crux = await ChildProcess.RunAsync(info, cancel);
             return crux.ExitCode == expected
                 ? crux.Output
-                : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {crux.Output} {crux.Errors}");
+                : throw new TourBrokeException(
+                    $"'crux {arguments[0]}' ended with {crux.ExitCode}: {crux.Output} {crux.Errors}"
+                );
         }
         catch (Win32Exception problem)
         {
-            throw new TourBrokeException($"crux can't be started; put it on PATH, or name it with --crux. {problem.Message}");
+            throw new TourBrokeException(
+                $"crux can't be started; put it on PATH, or name it with --crux. {problem.Message}"
+            );
         }
     }
 }

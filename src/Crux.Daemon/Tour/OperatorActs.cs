@@ -27,10 +27,21 @@ internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock fl
         if (samples == UpOptions.PackagedSamples)
         {
             File.Copy(samples, Path.Combine(flock.Directory, Path.GetFileName(samples)), overwrite: true);
-            await crux.ShowAsync(cancel, "publish", $"./{Path.GetFileName(samples)}", "--as", instance, "--function", $"GalumphPlugin.Versions.Run{instance[^1]}Async");
+            await crux.ShowAsync(
+                cancel,
+                "publish",
+                $"./{Path.GetFileName(samples)}",
+                "--as",
+                instance,
+                "--function",
+                $"GalumphPlugin.Versions.Run{instance[^1]}Async"
+            );
             return;
         }
-        Directory.CreateSymbolicLink(Path.Combine(flock.Directory, instance), Path.GetFullPath(Path.Combine(samples, instance)));
+        Directory.CreateSymbolicLink(
+            Path.Combine(flock.Directory, instance),
+            Path.GetFullPath(Path.Combine(samples, instance))
+        );
         await crux.ShowAsync(cancel, "publish", $"./{instance}/", "--as", instance);
     }
 
@@ -66,7 +77,12 @@ internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock fl
         await File.WriteAllTextAsync(Path.Combine(flock.Directory, "broken.sh"), Broken, cancel);
         await crux.ShowAsync(cancel, "publish", "./broken.sh", "--as", "galumph2_5");
         await crux.ShowFailureAsync(cancel, "update", "galumph2", "--wait");
-        if (!(await crux.RunAsync(cancel, "update", "status", "galumph2", "--json")).Contains("\"state\":\"reverted\"", StringComparison.Ordinal))
+        if (
+            !(await crux.RunAsync(cancel, "update", "status", "galumph2", "--json")).Contains(
+                "\"state\":\"reverted\"",
+                StringComparison.Ordinal
+            )
+        )
             throw new TourBrokeException("The broken build was not reverted.");
         story.Held("The flock reverted the update by itself, and the command exited with 1");
     }
@@ -76,8 +92,12 @@ internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock fl
     {
         await Task.Delay(LookPeriod, cancel);
         using var answer = JsonDocument.Parse(await crux.RunAsync(cancel, "ps", "--json"));
-        var serving = answer.RootElement.GetProperty("instances").EnumerateArray().Count(instance => instance.GetProperty("state").ValueEquals("serving"));
-        return answer.RootElement.GetProperty("complete").GetBoolean() && serving == Count + Math.Min(Count, flock.Up.Count());
+        var serving = answer
+            .RootElement.GetProperty("instances")
+            .EnumerateArray()
+            .Count(instance => instance.GetProperty("state").ValueEquals("serving"));
+        return answer.RootElement.GetProperty("complete").GetBoolean()
+            && serving == Count + Math.Min(Count, flock.Up.Count());
     }
 
     public Task ShowInstancesAsync(CancellationToken cancel) => crux.ShowAsync(cancel, "ps");

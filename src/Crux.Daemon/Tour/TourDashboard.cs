@@ -11,7 +11,12 @@ internal sealed class TourDashboard(Process crux) : IDisposable
     {
         try
         {
-            var crux = Process.Start(new ProcessStartInfo(program, ["dashboard", "--socket", flock.Up.First().Socket, "--timeout", "20s"]) { RedirectStandardOutput = true })!;
+            var crux = Process.Start(
+                new ProcessStartInfo(program, ["dashboard", "--socket", flock.Up.First().Socket, "--timeout", "20s"])
+                {
+                    RedirectStandardOutput = true,
+                }
+            )!;
             // A sentence, and then the link.
             for (var count = 0; count < 2 && await crux.StandardOutput.ReadLineAsync() is { } line; count++)
                 story.Raw(line);

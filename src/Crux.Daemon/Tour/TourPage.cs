@@ -6,12 +6,19 @@ namespace Crux.Daemon.Tour;
 /// <summary>Puts the Galumph sample on the web of a flock that is kept.</summary>
 internal static class TourPage
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60), LookPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60),
+        LookPeriod = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns the page's URL, once it answers.</summary>
     /// <param name="build">The folder of a published build, in the flock's folder.</param>
     /// <exception cref="TourBrokeException">It does not.</exception>
-    public static async Task<Uri> PublishAsync(string build, CruxRunner crux, TourFlock flock, Story story, CancellationToken cancel)
+    public static async Task<Uri> PublishAsync(
+        string build,
+        CruxRunner crux,
+        TourFlock flock,
+        Story story,
+        CancellationToken cancel
+    )
     {
         var node = flock.Up.First();
         var address = node.Address.ToIPAddress();
@@ -39,7 +46,8 @@ internal static class TourPage
 
     private static (int, int) FindFreePorts(IPAddress address)
     {
-        using TcpListener first = new(address, 0), second = new(address, 0);
+        using TcpListener first = new(address, 0),
+            second = new(address, 0);
         first.Start();
         second.Start();
         return (((IPEndPoint)first.LocalEndpoint).Port, ((IPEndPoint)second.LocalEndpoint).Port);

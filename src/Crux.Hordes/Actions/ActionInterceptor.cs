@@ -17,29 +17,45 @@ namespace Crux.Hordes.Actions;
 internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, ScopeTable scopes) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
+        TRequest request,
+        ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> continuation
+    ) =>
         Find(context) is { } signed
             ? RunAsync(signed, (IMessage)request, context, () => continuation(request, context))
             : continuation(request, context);
 
     public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context, ClientStreamingServerMethod<TRequest, TResponse> continuation) =>
+        IAsyncStreamReader<TRequest> requestStream,
+        ServerCallContext context,
+        ClientStreamingServerMethod<TRequest, TResponse> continuation
+    ) =>
         Find(context) is { } signed
             ? RunAsync(signed, request: null, context, () => continuation(requestStream, context))
             : continuation(requestStream, context);
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation
+    ) =>
         Find(context) is { } signed
-            ? RunAsync(signed, (IMessage)request, context, () => WithoutReplyAsync(continuation(request, responseStream, context)))
+            ? RunAsync(signed, (IMessage)request, context, () =>
+                WithoutReplyAsync(continuation(request, responseStream, context))
+            )
             : continuation(request, responseStream, context);
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
-        DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
+        IAsyncStreamReader<TRequest> requestStream,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        DuplexStreamingServerMethod<TRequest, TResponse> continuation
+    ) =>
         Find(context) is { } signed
-            ? RunAsync(signed, request: null, context, () => WithoutReplyAsync(continuation(requestStream, responseStream, context)))
+            ? RunAsync(signed, request: null, context, () =>
+                WithoutReplyAsync(continuation(requestStream, responseStream, context))
+            )
             : continuation(requestStream, responseStream, context);
 
     private static async Task<IMessage?> WithoutReplyAsync(Task call)
@@ -52,12 +68,18 @@ internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, Sc
         reply is IntentReply { Changed: false } or ManifestOutcome { Succeeded: false };
 
     // Every call of the node passes here, and RequestHeaders would copy all of its headers.
-    private static Document? Find(ServerCallContext context) => context.GetHttpContext().Request.Headers.ContainsKey(ActionFormat.Header)
-        ? new(context.RequestHeaders.GetValueBytes(ActionFormat.Header))
-        : null;
+    private static Document? Find(ServerCallContext context) =>
+        context.GetHttpContext().Request.Headers.ContainsKey(ActionFormat.Header)
+            ? new(context.RequestHeaders.GetValueBytes(ActionFormat.Header))
+            : null;
 
-    private static RpcException Denied(string problem, string horde) => new(new Status(
-        StatusCode.PermissionDenied, $"The action is refused: {problem}. See 'crux {(horde.Length > 0 ? "horde " : "")}operator list'."));
+    private static RpcException Denied(string problem, string horde) =>
+        new(
+            new Status(
+                StatusCode.PermissionDenied,
+                $"The action is refused: {problem}. See 'crux {(horde.Length > 0 ? "horde " : "")}operator list'."
+            )
+        );
 
     private async Task<T> RunAsync<T>(Document signed, IMessage? request, ServerCallContext context, Func<Task<T>> call)
     {
@@ -80,8 +102,13 @@ internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, Sc
     private async Task<HordeAction?> AdmitAsync(Document document, IMessage? request, ServerCallContext context)
     {
         var (caller, horde) = (CallerHorde.Find(context), CallerHorde.Of(context));
-        if (document.Signed is not { } signed || document.Parse(SignedAction.Parser) is not { } action
-            || action.Method != context.Method || action.Horde != horde || action.RequestSha256 != ActionFormat.HashOf(request))
+        if (
+            document.Signed is not { } signed
+            || document.Parse(SignedAction.Parser) is not { } action
+            || action.Method != context.Method
+            || action.Horde != horde
+            || action.RequestSha256 != ActionFormat.HashOf(request)
+        )
         {
             throw Denied("its signature is for another call", horde);
         }

@@ -34,13 +34,32 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
             await RefreshAsync(listing, context.CancellationToken);
         var (hordes, view) = (mirror.Current, node.View.Current);
         var book = hordes.Book;
-        listing.Entries.AddRange(horde.Length == 0
-            ? book.Entries.Where(_ => request.Full)
-            : book.ByHorde[horde].Union(book.OperatorsOf(horde)).Select(it => it.Entry).Concat(book.Peers[horde].Select(peer => peer.StoredContacts).OfType<HordeEntry>()));
-        foreach (var name in !request.Full ? [] : horde.Length > 0 ? [horde] : book.Hordes.Keys)
+        listing.Entries.AddRange(
+            horde.Length == 0
+                ? book.Entries.Where(_ => request.Full)
+                : book.ByHorde[horde]
+                    .Union(book.OperatorsOf(horde))
+                    .Select(it => it.Entry)
+                    .Concat(book.Peers[horde].Select(peer => peer.StoredContacts).OfType<HordeEntry>())
+        );
+        foreach (
+            var name in !request.Full ? []
+            : horde.Length > 0 ? [horde]
+            : book.Hordes.Keys
+        )
         {
-            var nodes = view.Members.Where(member => book.Map.Contains(name, member.Id)).Select(member => member.Name).ToList();
-            listing.Hordes.Add(new HordeState { Name = name, NodeCount = nodes.Count, Nodes = { horde.Length > 0 ? nodes : [] } });
+            var nodes = view
+                .Members.Where(member => book.Map.Contains(name, member.Id))
+                .Select(member => member.Name)
+                .ToList();
+            listing.Hordes.Add(
+                new HordeState
+                {
+                    Name = name,
+                    NodeCount = nodes.Count,
+                    Nodes = { horde.Length > 0 ? nodes : [] },
+                }
+            );
             listing.Warnings.AddRange(WarningsOf(hordes, name, view));
         }
         return listing;
@@ -49,17 +68,32 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
     public override Task<HordeOutcome> Change(HordeChange request, ServerCallContext context) =>
         new HordeWriter(node, mirror, new Invitations(node, mirror)).ChangeAsync(request, context.CancellationToken);
 
-    public override async Task<PeerStates> ListPeers(ListPeersRequest request, ServerCallContext context) => new()
-    {
-        Peers = { await Task.WhenAll(mirror.Book.Peers[CallerHorde.Of(context)].Where(peer => !peer.Peering.Removed).Select(peer => new PeerDriver(node, mirror).ProbeAsync(peer, context.CancellationToken))) },
-    };
+    public override async Task<PeerStates> ListPeers(ListPeersRequest request, ServerCallContext context) =>
+        new()
+        {
+            Peers =
+            {
+                await Task.WhenAll(
+                    mirror
+                        .Book.Peers[CallerHorde.Of(context)]
+                        .Where(peer => !peer.Peering.Removed)
+                        .Select(peer => new PeerDriver(node, mirror).ProbeAsync(peer, context.CancellationToken))
+                ),
+            },
+        };
 
-    public override async Task ListAudit(HordeAuditRequest request, IServerStreamWriter<HordeAction> responseStream, ServerCallContext context)
+    public override async Task ListAudit(
+        HordeAuditRequest request,
+        IServerStreamWriter<HordeAction> responseStream,
+        ServerCallContext context
+    )
     {
         if ((await node.Orders.LookAsync(context.CancellationToken)).Sealing.Uuid == 0)
             return;
         var key = CallerHorde.Find(context)?.Key;
-        foreach (var action in await new HordeAuditStore(node).ListAsync(CallerHorde.Of(context), context.CancellationToken))
+        foreach (
+            var action in await new HordeAuditStore(node).ListAsync(CallerHorde.Of(context), context.CancellationToken)
+        )
         {
             var mayDeploy = key is { } id && mirror.Current.RightsOf(id, action.Horde).HasFlag(HordeRights.Deploy);
             if (!mayDeploy && !CallerRole.MayOperate(context))
@@ -77,8 +111,13 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
         if (request.Key.IsEmpty)
             return reply;
         var key = OperatorRoster.KeyOf(request.Key.Span);
-        var (inFlock, inHorde) = (node.Operators.RoleOf(key), horde.Length > 0 ? mirror.Current.RightsOf(key, horde) : HordeRights.None);
-        reply.Role = inFlock < OperatorRole.Operate && inHorde != HordeRights.None ? HordeFormat.Roles.Last(role => inHorde.HasFlag(role.Value)).Key
+        var (inFlock, inHorde) = (
+            node.Operators.RoleOf(key),
+            horde.Length > 0 ? mirror.Current.RightsOf(key, horde) : HordeRights.None
+        );
+        reply.Role =
+            inFlock < OperatorRole.Operate && inHorde != HordeRights.None
+                ? HordeFormat.Roles.Last(role => inHorde.HasFlag(role.Value)).Key
             : inFlock != OperatorRole.None ? inFlock.ToString().ToLowerInvariant()
             : "";
         reply.Operator = reply.Role.Length > 0 ? node.Operators.NameOf(key) : "";
@@ -96,7 +135,9 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
         }
         catch (GroupInfoException) when (mirror.Loaded.IsCompleted)
         {
-            listing.Warnings.Add("Group info does not answer, so this is the node's last copy. See 'crux info status'.");
+            listing.Warnings.Add(
+                "Group info does not answer, so this is the node's last copy. See 'crux info status'."
+            );
         }
     }
 }

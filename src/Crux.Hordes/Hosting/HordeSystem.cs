@@ -30,7 +30,8 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     public ScopeTable Scopes { get; } = new(CoreScopes.AddTo, PlacementScopes.AddTo, DataScopes.AddTo);
 
     /// <inheritdoc/>
-    public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [HordeDesk.Descriptor, Federation.Descriptor];
+    public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices =>
+        [HordeDesk.Descriptor, Federation.Descriptor];
 
     internal HordeMirror Mirror { get; }
 
@@ -39,13 +40,17 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     void IHordeRecords.Follow() => Mirror.Start();
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services
-        .AddSingleton(Mirror).AddSingleton<IHordeLookup>(new HordeLookup(_node, Mirror, _offers)).AddSingleton(new ScopeInterceptor(_node, Mirror, Scopes))
-        .AddSingleton(new Actions.ActionInterceptor(_node, Mirror, Scopes)).AddGrpc(grpc =>
-        {
-            grpc.Interceptors.Add<Actions.ActionInterceptor>();
-            grpc.Interceptors.Add<ScopeInterceptor>();
-        });
+    public void AddServices(IServiceCollection services) =>
+        services
+            .AddSingleton(Mirror)
+            .AddSingleton<IHordeLookup>(new HordeLookup(_node, Mirror, _offers))
+            .AddSingleton(new ScopeInterceptor(_node, Mirror, Scopes))
+            .AddSingleton(new Actions.ActionInterceptor(_node, Mirror, Scopes))
+            .AddGrpc(grpc =>
+            {
+                grpc.Interceptors.Add<Actions.ActionInterceptor>();
+                grpc.Interceptors.Add<ScopeInterceptor>();
+            });
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes)
@@ -55,7 +60,8 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     }
 
     /// <inheritdoc/>
-    public Task RunAsync(CancellationToken stopping) => Loops.UntilFirstEndsAsync(stopping, Mirror.RunAsync, _offers.RunAsync, new PeerDriver(_node, Mirror).RunAsync);
+    public Task RunAsync(CancellationToken stopping) =>
+        Loops.UntilFirstEndsAsync(stopping, Mirror.RunAsync, _offers.RunAsync, new PeerDriver(_node, Mirror).RunAsync);
 
     /// <inheritdoc/>
     public Task LoadAsync(CancellationToken cancellationToken) => Mirror.LoadAsync(cancellationToken);
@@ -71,15 +77,28 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     }
 
     /// <inheritdoc/>
-    public bool IsGuest(Id128 key) => NameOf(key) is not null || Mirror.Book.PeersByKey[key.ToString()].Any(peer => Mirror.Current.Accepts(peer.Document)
-        && (peer.Peering.Id == key.ToString() ? _node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() < peer.Peering.ExpiresUnixMs : !peer.Contacts!.Ended || !peer.Peering.Removed));
+    public bool IsGuest(Id128 key) =>
+        NameOf(key) is not null
+        || Mirror
+            .Book.PeersByKey[key.ToString()]
+            .Any(peer =>
+                Mirror.Current.Accepts(peer.Document)
+                && (
+                    peer.Peering.Id == key.ToString()
+                        ? _node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() < peer.Peering.ExpiresUnixMs
+                        : !peer.Contacts!.Ended || !peer.Peering.Removed
+                )
+            );
 
     /// <inheritdoc/>
-    public bool Guards(string path) => Scopes.Find(path) is { Needs: not HordeRights.None } || FederationService.Has(path);
+    public bool Guards(string path) =>
+        Scopes.Find(path) is { Needs: not HordeRights.None } || FederationService.Has(path);
 
     /// <inheritdoc/>
-    public Func<Id128, OperatorRole> DeployersOf(string horde) => key => Mirror.Current.RolesIn(horde, HordeRights.Deploy)(key);
+    public Func<Id128, OperatorRole> DeployersOf(string horde) =>
+        key => Mirror.Current.RolesIn(horde, HordeRights.Deploy)(key);
 
     /// <inheritdoc/>
-    public string? NameOf(Id128 key) => Mirror.Book.Grants[key.ToString()].FirstOrDefault(Mirror.Current.Accepts)?.Record.Grant.Name;
+    public string? NameOf(Id128 key) =>
+        Mirror.Book.Grants[key.ToString()].FirstOrDefault(Mirror.Current.Accepts)?.Record.Grant.Name;
 }

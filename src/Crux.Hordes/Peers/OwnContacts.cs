@@ -9,7 +9,11 @@ internal static class OwnContacts
     public static PeerContacts Describe(NodeContext node, HordeBook book, HordeRecord peering, bool withNodes)
     {
         var view = node.View.Current;
-        var members = view.Members.Where(_ => withNodes).OrderBy(it => it.Id != view.Self && !book.Map.Contains(peering.Horde, it.Id)).Take(PeerContactRules.MaxNodes).OrderBy(it => it.Id);
+        var members = view
+            .Members.Where(_ => withNodes)
+            .OrderBy(it => it.Id != view.Self && !book.Map.Contains(peering.Horde, it.Id))
+            .Take(PeerContactRules.MaxNodes)
+            .OrderBy(it => it.Id);
         return new()
         {
             Id = peering.Peering.Id,

@@ -15,13 +15,15 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
     /// <summary>Failed attempts in a row after which a peer counts as away. One of its nodes may be down while the others serve.</summary>
     private const int MaxFailures = 3;
 
-    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(2), RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(2),
+        RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Horde, string Id), Feed> _feeds = [];
     private readonly Wakeup _added = new(node.Clock.Time);
     private readonly Latest<object> _changes = new(new());
 
-    public IAsyncEnumerable<object> WatchAsync(CancellationToken cancellationToken) => _changes.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<object> WatchAsync(CancellationToken cancellationToken) =>
+        _changes.WatchAsync(cancellationToken);
 
     /// <summary>Null until the peer has answered. Nobody may change them.</summary>
     public IReadOnlyList<Offer>? Of(Peer peer) => _feeds.GetValueOrDefault((peer.Horde, peer.Peering.Id))?.Offers;
@@ -29,7 +31,9 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
     /// <summary>The same, but the first question waits a little.</summary>
     public async Task<IReadOnlyList<Offer>?> GetAsync(Peer peer, CancellationToken cancellationToken)
     {
-        var feed = _feeds.GetOrAdd((peer.Horde, peer.Peering.Id), _ => new Feed(Task.Delay(FirstAnswerLimit, node.Clock.Time, CancellationToken.None)));
+        var feed = _feeds.GetOrAdd((peer.Horde, peer.Peering.Id), _ => new Feed(
+            Task.Delay(FirstAnswerLimit, node.Clock.Time, CancellationToken.None)
+        ));
         if (feed.Following is null)
             _added.Set();
         await Task.WhenAny(feed.Answered.Task, feed.Overdue).WaitAsync(cancellationToken);
@@ -50,14 +54,26 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
 
     private async Task FollowAsync((string Horde, string Id) key, Feed feed, CancellationToken stopping)
     {
-        Peer? Find() => mirror.Book.Peers[key.Horde].FirstOrDefault(peer => peer.Peering.Id == key.Id && !peer.IsInThisFlock && mirror.Current.IsActive(peer));
+        Peer? Find() =>
+            mirror
+                .Book.Peers[key.Horde]
+                .FirstOrDefault(peer =>
+                    peer.Peering.Id == key.Id && !peer.IsInThisFlock && mirror.Current.IsActive(peer)
+                );
         for (; Find() is { } peer; await Task.Delay(RetryPause, node.Clock.Time, stopping))
         {
             var source = peer.Contacts!.Nodes.Shuffle().First();
             try
             {
                 await Loops.UntilFirstEndsAsync(
-                    stopping, token => ReadAsync(peer, source, feed, token), token => mirror.WatchAsync(token).AnyAsync(_ => Find()?.Contacts!.Nodes.Contains(source) != true, token).AsTask());
+                    stopping,
+                    token => ReadAsync(peer, source, feed, token),
+                    token =>
+                        mirror
+                            .WatchAsync(token)
+                            .AnyAsync(_ => Find()?.Contacts!.Nodes.Contains(source) != true, token)
+                            .AsTask()
+                );
             }
             catch (Exception problem) when (CallFault.IsOfNetwork(problem))
             {
@@ -72,11 +88,25 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
     private async Task ReadAsync(Peer peer, PeerNode source, Feed feed, CancellationToken cancellationToken)
     {
         using var channel = PeerCalls.Open(node.Certificate, source);
-        using var call = new Federation.FederationClient(channel).Watch(PeerDriver.GreetingFor(node, mirror.Book, peer, withNodes: false), cancellationToken: cancellationToken);
+        using var call = new Federation.FederationClient(channel).Watch(
+            PeerDriver.GreetingFor(node, mirror.Book, peer, withNodes: false),
+            cancellationToken: cancellationToken
+        );
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
-            var offers = reply.Offers.Where(offer => InstanceName.TryParse(offer.Entry?.Instance, out var name, out _) && name.Api == offer.Entry!.Api).ToList();
-            offers.ForEach(offer => (offer.Foreign, offer.Proximity, offer.Entry.Group, offer.Reason) = (true, Proximity.Elsewhere, peer.Peering.Name, $"exported by the peer '{peer.Peering.Name}'"));
+            var offers = reply
+                .Offers.Where(offer =>
+                    InstanceName.TryParse(offer.Entry?.Instance, out var name, out _) && name.Api == offer.Entry!.Api
+                )
+                .ToList();
+            offers.ForEach(offer =>
+                (offer.Foreign, offer.Proximity, offer.Entry.Group, offer.Reason) = (
+                    true,
+                    Proximity.Elsewhere,
+                    peer.Peering.Name,
+                    $"exported by the peer '{peer.Peering.Name}'"
+                )
+            );
             (feed.Offers, feed.Failures) = (offers, 0);
             feed.Answered.TrySetResult();
             Announce();

@@ -15,7 +15,14 @@ public sealed class HordeCall
     private static readonly HashSet<string> Verbatim = ["id", "failed_id", "source", "path", "last_output"];
 
     internal HordeCall(NodeContext node, HordeMirror mirror, CallerHorde caller, CancellationToken cancellationToken) =>
-        (Node, Mirror, Caller, Horde, Actor, Cancellation) = (node, mirror, caller, caller.Name, caller.Key, cancellationToken);
+        (Node, Mirror, Caller, Horde, Actor, Cancellation) = (
+            node,
+            mirror,
+            caller,
+            caller.Name,
+            caller.Key,
+            cancellationToken
+        );
 
     /// <summary>Its name.</summary>
     public string Horde { get; }
@@ -27,7 +34,8 @@ public sealed class HordeCall
     public string? Audit { get; set; }
 
     /// <summary>The members that are in the horde.</summary>
-    public IEnumerable<Member> Members => Node.View.Current.Members.Where(member => Mirror.Book.Map.Contains(Horde, member.Id));
+    public IEnumerable<Member> Members =>
+        Node.View.Current.Members.Where(member => Mirror.Book.Map.Contains(Horde, member.Id));
 
     /// <summary>The <see cref="AuditTrail"/> that gets <see cref="Audit"/>.</summary>
     internal string Trail { get; set; } = AuditTrail.Work;
@@ -66,7 +74,12 @@ public sealed class HordeCall
     public void Demand(bool isWithin)
     {
         if (!isWithin)
-            throw new RpcException(new(StatusCode.PermissionDenied, $"This reaches beyond the horde '{Horde}'. An operator of the flock can do it without --horde."));
+            throw new RpcException(
+                new(
+                    StatusCode.PermissionDenied,
+                    $"This reaches beyond the horde '{Horde}'. An operator of the flock can do it without --horde."
+                )
+            );
     }
 
     /// <summary>Shortens the horde's full names in a text.</summary>
@@ -84,7 +97,9 @@ public sealed class HordeCall
     /// <summary>The same in all texts of a message, except in maps.</summary>
     public void Localize(IMessage message)
     {
-        foreach (var field in message.Descriptor.Fields.InFieldNumberOrder().Where(field => !Verbatim.Contains(field.Name)))
+        foreach (
+            var field in message.Descriptor.Fields.InFieldNumberOrder().Where(field => !Verbatim.Contains(field.Name))
+        )
         {
             switch (field.Accessor.GetValue(message))
             {

@@ -32,9 +32,18 @@ internal sealed class HordeFiles
         if (!call.IsGuest)
             return;
         var info = call.Node.Get<IGroupInfo>();
-        var published = (await info.ListAsync($"{StoredRecord.Prefix}{call.Horde}/", call.Cancellation)).Entries.Select(StoredRecord.Read).OfType<StoredRecord>();
-        var lists = IntentSnapshot.Of(await info.ListAsync(IntentKeys.Lists + call.Qualify(""), call.Cancellation)).Lists.Values;
-        call.Files.UnionWith(published.Select(it => ListFormat.ArtifactOf(it.Record)).Concat(lists.SelectMany(list => list.Body.Artifacts)).SelectMany(Of));
+        var published = (await info.ListAsync($"{StoredRecord.Prefix}{call.Horde}/", call.Cancellation))
+            .Entries.Select(StoredRecord.Read)
+            .OfType<StoredRecord>();
+        var lists = IntentSnapshot
+            .Of(await info.ListAsync(IntentKeys.Lists + call.Qualify(""), call.Cancellation))
+            .Lists.Values;
+        call.Files.UnionWith(
+            published
+                .Select(it => ListFormat.ArtifactOf(it.Record))
+                .Concat(lists.SelectMany(list => list.Body.Artifacts))
+                .SelectMany(Of)
+        );
         lock (_uploads)
             call.Files.UnionWith(_uploads.Keys.Where(it => it.Horde == call.Horde).Select(it => it.Checksum));
     }

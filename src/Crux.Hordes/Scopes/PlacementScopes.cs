@@ -13,7 +13,12 @@ namespace Crux.Hordes.Scopes;
 public static class PlacementScopes
 {
     /// <summary>Limits a question about instances to the horde.</summary>
-    public static void Limit(StateRequest request, HordeCall call) => (request.Horde, request.Service, request.List) = (call.Horde, call.QualifyFilter(request.Service), call.QualifyFilter(request.List));
+    public static void Limit(StateRequest request, HordeCall call) =>
+        (request.Horde, request.Service, request.List) = (
+            call.Horde,
+            call.QualifyFilter(request.Service),
+            call.QualifyFilter(request.List)
+        );
 
     /// <summary>The same for the answer, in case the leader's fulcrum knows no hordes.</summary>
     public static void Limit(PlacementState state, HordeCall call)
@@ -35,34 +40,68 @@ public static class PlacementScopes
     internal static void AddTo(ScopeTable table)
     {
         var service = Placements.Descriptor;
-        table.Add<NameRequest, IntentReply>(service, "GetRevision", HordeRights.View, (request, call) => request.Name = call.Qualify(request.Name));
-        table.Add<GetListsRequest, ListState>(service, "GetLists", HordeRights.View, (request, call) => (request.Horde, request.Name) = (call.Horde, call.QualifyFilter(request.Name)), (reply, call) => call.Localize(reply));
+        table.Add<NameRequest, IntentReply>(service, "GetRevision", HordeRights.View, (request, call) =>
+            request.Name = call.Qualify(request.Name)
+        );
+        table.Add<GetListsRequest, ListState>(
+            service,
+            "GetLists",
+            HordeRights.View,
+            (request, call) => (request.Horde, request.Name) = (call.Horde, call.QualifyFilter(request.Name)),
+            (reply, call) => call.Localize(reply)
+        );
         table.Add<StateRequest, PlacementState>(service, "GetState", HordeRights.View, Limit, Limit);
-        table.Add<LogRequest, LogPart>(service, "ReadLogs", HordeRights.View, (request, call) => request.Service = call.Qualify(request.Service));
-        table.Add<PreviewRequest, PreviewReply>(service, "Preview", HordeRights.View, (request, call) => call.Demand((request.Horde = call.Horde) == (request.List?.Horde ?? call.Horde) && request.Revert.Length == 0), (reply, call) =>
-        {
-            HordeCall.Keep(reply.Services, it => call.Owns(it.Name));
-            call.Localize(reply);
-        });
-        table.Add<StopQuery, StopReply>(service, "CheckStops", HordeRights.Deploy, DemandOwnManifest, (reply, call) => call.Localize(reply));
-        table.Add<EnvoyAnswer, EnvoyEvent>(Envoys.Descriptor, "Attend", HordeRights.None, reply: (reply, call) => call.Localize(reply));
+        table.Add<LogRequest, LogPart>(service, "ReadLogs", HordeRights.View, (request, call) =>
+            request.Service = call.Qualify(request.Service)
+        );
+        table.Add<PreviewRequest, PreviewReply>(
+            service,
+            "Preview",
+            HordeRights.View,
+            (request, call) =>
+                call.Demand(
+                    (request.Horde = call.Horde) == (request.List?.Horde ?? call.Horde) && request.Revert.Length == 0
+                ),
+            (reply, call) =>
+            {
+                HordeCall.Keep(reply.Services, it => call.Owns(it.Name));
+                call.Localize(reply);
+            }
+        );
+        table.Add<StopQuery, StopReply>(service, "CheckStops", HordeRights.Deploy, DemandOwnManifest, (reply, call) =>
+            call.Localize(reply)
+        );
+        table.Add<EnvoyAnswer, EnvoyEvent>(Envoys.Descriptor, "Attend", HordeRights.None, reply: (reply, call) =>
+            call.Localize(reply)
+        );
         AddChanges(table);
 
         // The instance's node checks the signature and records the command.
         table.Add<CommandRequest, CommandReply>(CommandDesk.Descriptor, "Run", HordeRights.Deploy, (request, call) =>
-            call.Demand(CommandFormat.Read(request.Document.Memory) is not { HasInput: false } command || call.Owns(command.Exec + command.RemoveVolume)));
+            call.Demand(
+                CommandFormat.Read(request.Document.Memory) is not { HasInput: false } command
+                    || call.Owns(command.Exec + command.RemoveVolume)
+            )
+        );
         table.Add<ConnectionPart, ConnectionPart>(ProxyDesk.Descriptor, "Connect", HordeRights.Deploy, (part, call) =>
         {
             if (!Selector.TryParse(part.Name, out var selector, out _))
                 return;
             call.Demand(selector.Group.Length == 0 || selector.Group == call.Horde);
-            (part.Name, call.Audit, call.Trail) = ($"crux://{call.Horde}/{selector.Name}", call.Audit ?? $"connect {selector.Name}", AuditTrail.Connections);
+            (part.Name, call.Audit, call.Trail) = (
+                $"crux://{call.Horde}/{selector.Name}",
+                call.Audit ?? $"connect {selector.Name}",
+                AuditTrail.Connections
+            );
         });
     }
 
-    private static void DemandOwnManifest(StopQuery query, HordeCall call) => call.Demand(
-        query.Equals(new StopQuery { Manifest = query.Manifest })
-            && Document.Of(query.Manifest)?.Manifest is { } manifest && call.Owns(manifest.App));
+    private static void DemandOwnManifest(StopQuery query, HordeCall call) =>
+        call.Demand(
+            query.Equals(new StopQuery { Manifest = query.Manifest })
+                && Document.Of(query.Manifest)?.Manifest is { } manifest
+                && call.Owns(manifest.App)
+        );
 
     private static void AddChanges(ScopeTable table)
     {
@@ -84,18 +123,47 @@ public static class PlacementScopes
             for (var i = 0; i < request.Services.Count; i++)
                 request.Services[i] = call.Qualify(request.Services[i]);
         });
-        Add<ControlRequest>("ControlRollout", (request, call) => (call.Audit, request.Service) = ($"update {request.Action} {request.Service}", call.Qualify(request.Service)));
-        Add<StateRequest>("Force", (request, call) => (call.Audit, request.Service, request.List) = ($"force {request.Service}{request.List}", call.Qualify(request.Service), call.Qualify(request.List)));
+        Add<ControlRequest>("ControlRollout", (request, call) =>
+            (call.Audit, request.Service) = (
+                $"update {request.Action} {request.Service}",
+                call.Qualify(request.Service)
+            )
+        );
+        Add<StateRequest>("Force", (request, call) =>
+            (call.Audit, request.Service, request.List) = (
+                $"force {request.Service}{request.List}",
+                call.Qualify(request.Service),
+                call.Qualify(request.List)
+            )
+        );
         Add<MoveRequest>("MoveVolume", (request, call) =>
         {
-            call.Audit = $"volume move {request.Volume}{(request.Cancel ? " --cancel" : request.To.Length > 0 ? $" --to {request.To}" : "")}";
+            call.Audit =
+                $"volume move {request.Volume}{(request.Cancel ? " --cancel" : request.To.Length > 0 ? $" --to {request.To}" : "")}";
             request.Volume = call.Qualify(request.Volume);
         });
-        foreach (var (method, verb) in new[] { ("Delete", "delete"), ("Restart", "restart"), ("RunJob", "job run"), ("ReleaseVolume", "release volume") })
-            Add<NameRequest>(method, (request, call) => (call.Audit, request.Name) = ($"{verb} {request.Name}", call.Qualify(request.Name)));
+        foreach (
+            var (method, verb) in new[]
+            {
+                ("Delete", "delete"),
+                ("Restart", "restart"),
+                ("RunJob", "job run"),
+                ("ReleaseVolume", "release volume"),
+            }
+        )
+            Add<NameRequest>(method, (request, call) =>
+                (call.Audit, request.Name) = ($"{verb} {request.Name}", call.Qualify(request.Name))
+            );
 
         void Add<T>(string method, Action<T, HordeCall> request) =>
-            table.Add<T, IntentReply>(Placements.Descriptor, method, HordeRights.Deploy, request, Conclude, typeof(T) == typeof(ApplyRequest) ? table.Files.ReadAsync : null);
+            table.Add<T, IntentReply>(
+                Placements.Descriptor,
+                method,
+                HordeRights.Deploy,
+                request,
+                Conclude,
+                typeof(T) == typeof(ApplyRequest) ? table.Files.ReadAsync : null
+            );
     }
 
     private static void Conclude(IntentReply reply, HordeCall call)

@@ -31,12 +31,28 @@ public sealed class ScopeTable
     /// <param name="reply">Removes what belongs to others from a copy of each reply.</param>
     /// <param name="prepare">Reads what those two need.</param>
     public void Add<TRequest, TReply>(
-        ServiceDescriptor service, string method, HordeRights needs, Action<TRequest, HordeCall>? request = null, Action<TReply, HordeCall>? reply = null, Func<HordeCall, Task>? prepare = null)
+        ServiceDescriptor service,
+        string method,
+        HordeRights needs,
+        Action<TRequest, HordeCall>? request = null,
+        Action<TReply, HordeCall>? reply = null,
+        Func<HordeCall, Task>? prepare = null
+    )
         where TReply : IDeepCloneable<TReply>
     {
-        if (service.FindMethodByName(method) is not { } found || found.InputType.ClrType != typeof(TRequest) || found.OutputType.ClrType != typeof(TReply))
-            throw new ArgumentException($"{service.FullName} has no method {method} with these messages.", nameof(method));
-        _scopes.Add($"/{service.FullName}/{method}", new(needs, (message, call) => request?.Invoke((TRequest)message, call), Limit, prepare));
+        if (
+            service.FindMethodByName(method) is not { } found
+            || found.InputType.ClrType != typeof(TRequest)
+            || found.OutputType.ClrType != typeof(TReply)
+        )
+            throw new ArgumentException(
+                $"{service.FullName} has no method {method} with these messages.",
+                nameof(method)
+            );
+        _scopes.Add(
+            $"/{service.FullName}/{method}",
+            new(needs, (message, call) => request?.Invoke((TRequest)message, call), Limit, prepare)
+        );
 
         object Limit(object message, HordeCall call)
         {

@@ -9,30 +9,50 @@ internal sealed class CertificateNeeds(IngressTable table, IngressRecords record
     public const string DefaultDirectory = "https://acme-v02.api.letsencrypt.org/directory";
 
     /// <summary>No authority is asked for these.</summary>
-    private static readonly string[] Private = ["localhost", "local", "internal", "lan", "home", "corp", "arpa", "invalid", "crux"];
+    private static readonly string[] Private =
+    [
+        "localhost",
+        "local",
+        "internal",
+        "lan",
+        "home",
+        "corp",
+        "arpa",
+        "invalid",
+        "crux",
+    ];
 
     /// <summary>No public authority issues for these, but one that the statement names may.</summary>
     private static readonly string[] Reserved = ["example", "test", "example.com", "example.net", "example.org"];
 
     // From the records and not the table, which lacks a certificate until its key has arrived.
-    private readonly CertificateChoice _given = new(records.Certificates
-        .Select(it => new TableCertificate { Key = it.Key, Stored = it.Value }).Where(CertificateChoice.IsGiven));
+    private readonly CertificateChoice _given = new(
+        records
+            .Certificates.Select(it => new TableCertificate { Key = it.Key, Stored = it.Value })
+            .Where(CertificateChoice.IsGiven)
+    );
 
     public string Directory => table.Settings.Acme.Length > 0 ? table.Settings.Acme : DefaultDirectory;
 
     /// <summary>The hosts of the routes with TLS.</summary>
-    public IEnumerable<string> Hosts => table.Routes.Where(route => !route.Plain).Select(route => route.Host).Distinct();
+    public IEnumerable<string> Hosts =>
+        table.Routes.Where(route => !route.Plain).Select(route => route.Host).Distinct();
 
     /// <summary>From then on it is renewed, and an operator is warned of one that Crux can't renew.</summary>
-    public static long RenewalOf(StoredCertificate stored) => stored.NotAfterUnixMs - ((stored.NotAfterUnixMs - stored.NotBeforeUnixMs) / 3);
+    public static long RenewalOf(StoredCertificate stored) =>
+        stored.NotAfterUnixMs - ((stored.NotAfterUnixMs - stored.NotBeforeUnixMs) / 3);
 
     /// <summary>Whether an authority could check the name. A wildcard needs a challenge through DNS, which Crux does not answer.</summary>
-    public bool CanOrder(string host) => IsPublic(host) && !host.StartsWith(HostNames.Wildcard, StringComparison.Ordinal);
+    public bool CanOrder(string host) =>
+        IsPublic(host) && !host.StartsWith(HostNames.Wildcard, StringComparison.Ordinal);
 
     /// <summary>Whether the name's clients are unlikely to trust the flock's authority.</summary>
     public bool IsPublic(string host) =>
-        host.Contains('.', StringComparison.Ordinal) && !FlockAuthority.IsAddress(host)
-        && !Private.Concat(table.Settings.Acme.Length > 0 ? [] : Reserved).Any(zone => host == zone || host.EndsWith($".{zone}", StringComparison.Ordinal));
+        host.Contains('.', StringComparison.Ordinal)
+        && !FlockAuthority.IsAddress(host)
+        && !Private
+            .Concat(table.Settings.Acme.Length > 0 ? [] : Reserved)
+            .Any(zone => host == zone || host.EndsWith($".{zone}", StringComparison.Ordinal));
 
     /// <summary>Whether a host should get a new certificate. An operator's counts until it has expired.</summary>
     public bool IsDue(string host, DateTimeOffset now)
@@ -41,6 +61,8 @@ internal sealed class CertificateNeeds(IngressTable table, IngressRecords record
         if (!CanOrder(host) || _given.Find(host, now)?.Stored.NotAfterUnixMs > nowUnixMs)
             return false;
         return records.Certificates.GetValueOrDefault(IngressKeys.Ordered + host) is not { } stored
-            || stored.Directory != Directory || nowUnixMs >= RenewalOf(stored) || records.Orders.GetValueOrDefault(host)?.Asked == true;
+            || stored.Directory != Directory
+            || nowUnixMs >= RenewalOf(stored)
+            || records.Orders.GetValueOrDefault(host)?.Asked == true;
     }
 }

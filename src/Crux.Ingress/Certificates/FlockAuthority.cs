@@ -9,7 +9,8 @@ internal static class FlockAuthority
 {
     public static readonly TimeSpan LeafLifetime = TimeSpan.FromDays(30);
 
-    private const int RootYears = 25, SerialBytes = 16;
+    private const int RootYears = 25,
+        SerialBytes = 16;
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     /// <summary>For clients whose clock is behind.</summary>
@@ -19,8 +20,14 @@ internal static class FlockAuthority
     public static (StoredCertificate Stored, string Key) Create(string flock, DateTimeOffset now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(NameOf($"Crux ingress of {flock} {now:yyyy-MM-dd}"), key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
+        var request = new CertificateRequest(
+            NameOf($"Crux ingress of {flock} {now:yyyy-MM-dd}"),
+            key,
+            HashAlgorithmName.SHA256
+        );
+        request.CertificateExtensions.Add(
+            X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0)
+        );
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         using var root = request.CreateSelfSigned(now - (24 * Backdating), now.AddYears(RootYears));
@@ -41,11 +48,23 @@ internal static class FlockAuthority
         // A common name has at most 64 characters, and clients ignore it.
         var request = new CertificateRequest(NameOf("Crux ingress"), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new(ServerAuthentication)], critical: false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(root, true, includeIssuerAndSerial: false));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
+        );
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([new(ServerAuthentication)], critical: false)
+        );
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(root, true, includeIssuerAndSerial: false)
+        );
         var signer = X509SignatureGenerator.CreateForECDsa(rootKey);
-        using var leaf = request.Create(root.SubjectName, signer, now - Backdating, now + LeafLifetime, RandomNumberGenerator.GetBytes(SerialBytes));
+        using var leaf = request.Create(
+            root.SubjectName,
+            signer,
+            now - Backdating,
+            now + LeafLifetime,
+            RandomNumberGenerator.GetBytes(SerialBytes)
+        );
         return leaf.CopyWithPrivateKey(key);
     }
 

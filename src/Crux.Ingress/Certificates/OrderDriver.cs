@@ -11,12 +11,18 @@ namespace Crux.Ingress.Certificates;
 
 /// <summary>Orders and renews certificates, one at a time. Every ingress node runs one, and a write to group info decides which of them orders.</summary>
 /// <param name="look">What the node knows now.</param>
-internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego lego, Func<(IngressIntent? Intent, IngressTable? Table)> look)
+internal sealed class OrderDriver(
+    NodeContext node,
+    SystemSecrets secrets,
+    Lego lego,
+    Func<(IngressIntent? Intent, IngressTable? Table)> look
+)
 {
     /// <summary>So long a due name is known before it is ordered, so that all ingress nodes have its route and the account.</summary>
     private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2), ProbePeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2),
+        ProbePeriod = TimeSpan.FromSeconds(10);
 
     private readonly CertificateWriter _writer = new(node.Get<IGroupInfo>(), secrets);
     private readonly IngressReporter _reporter = new(node.Loggers);
@@ -29,7 +35,9 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
 
     /// <summary>Whether the node that a record names can still be ordering.</summary>
     public static bool IsOrdering(OrderRecord record, GroupSnapshot view, long nowUnixMs) =>
-        nowUnixMs - record.TriedUnixMs < OrderRules.OrderMs && NodeId.TryParse(record.Node, out var id) && view.Find(id) is not null;
+        nowUnixMs - record.TriedUnixMs < OrderRules.OrderMs
+        && NodeId.TryParse(record.Node, out var id)
+        && view.Find(id) is not null;
 
     public async Task RunAsync(Wakeup due, CancellationToken cancellationToken)
     {
@@ -52,7 +60,12 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
     }
 
     // Returns whether there may be more to do at once.
-    private async Task<bool> TryStepAsync(IngressRecords records, CertificateNeeds needs, IngressTable table, CancellationToken cancellationToken)
+    private async Task<bool> TryStepAsync(
+        IngressRecords records,
+        CertificateNeeds needs,
+        IngressTable table,
+        CancellationToken cancellationToken
+    )
     {
         if (records.Unchanged(IngressKeys.Authority).Revision == 0)
         {
@@ -64,8 +77,12 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
         if (due.Count > 0 && records.Unchanged(IngressKeys.Account).Revision == 0)
             await _writer.TryCreateAccountAsync(records, cancellationToken);
         var now = node.Clock.Now();
-        _lookAt = records.Account is null ? [] : due.ToDictionary(host => host, host => _lookAt.GetValueOrDefault(host, now + SpreadTime));
-        var ready = _lookAt.Where(it => it.Value <= now && MayTry(OrderRules.For(records.Orders.GetValueOrDefault(it.Key), needs.Directory)));
+        _lookAt = records.Account is null
+            ? []
+            : due.ToDictionary(host => host, host => _lookAt.GetValueOrDefault(host, now + SpreadTime));
+        var ready = _lookAt.Where(it =>
+            it.Value <= now && MayTry(OrderRules.For(records.Orders.GetValueOrDefault(it.Key), needs.Directory))
+        );
         if (!Lego.IsInstalled || ready.OrderBy(it => it.Value).Select(it => it.Key).FirstOrDefault() is not { } next)
             return await TryCleanAsync(records, needs, cancellationToken);
         _lookAt[next] = now + ProbePeriod;
@@ -80,9 +97,16 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
         return OrderRules.NextTry(record, isOrdering, hasArrived);
     }
 
-    private bool MayTry(OrderRecord record) => NextTry(record, hasArrived: record.Astray) <= Now.ToUnixTimeMilliseconds();
+    private bool MayTry(OrderRecord record) =>
+        NextTry(record, hasArrived: record.Astray) <= Now.ToUnixTimeMilliseconds();
 
-    private async Task TryAsync(string host, IngressRecords records, string directory, string email, CancellationToken cancellationToken)
+    private async Task TryAsync(
+        string host,
+        IngressRecords records,
+        string directory,
+        string email,
+        CancellationToken cancellationToken
+    )
     {
         var (record, account) = (OrderRules.For(records.Orders.GetValueOrDefault(host), directory), records.Account!);
         var astray = await HostProbe.FindProblemAsync(host, account.Thumbprint, cancellationToken);
@@ -92,7 +116,12 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
         var isNew = records.Certificates.GetValueOrDefault(IngressKeys.Ordered + host)?.Directory != directory;
         if (OrderRules.FindBar(records.Orders, host, isNew, astray is not null, now) is { } bar)
         {
-            await _writer.TryWriteAsync(records, host, OrderRules.PutOff(record, astray ?? bar, astray is not null, now), cancellationToken);
+            await _writer.TryWriteAsync(
+                records,
+                host,
+                OrderRules.PutOff(record, astray ?? bar, astray is not null, now),
+                cancellationToken
+            );
             return;
         }
         var accountKey = (await secrets.ReadAsync([account.Reference], cancellationToken))[account.Reference];
@@ -101,10 +130,22 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
             return;
         try
         {
-            var (chain, key) = await lego.OrderAsync(directory, email.Length > 0 ? email : $"hostmaster@{host}", accountKey, host, cancellationToken);
+            var (chain, key) = await lego.OrderAsync(
+                directory,
+                email.Length > 0 ? email : $"hostmaster@{host}",
+                accountKey,
+                host,
+                cancellationToken
+            );
             var (stored, privateKey) = PemCertificate.Read(chain, key, Now);
             stored.Directory = directory;
-            await StoreAsync(host, OrderRules.End(record, problem: null, Now.ToUnixTimeMilliseconds()), stored, privateKey, cancellationToken);
+            await StoreAsync(
+                host,
+                OrderRules.End(record, problem: null, Now.ToUnixTimeMilliseconds()),
+                stored,
+                privateKey,
+                cancellationToken
+            );
             _reporter.Issued(host);
         }
         catch (Exception problem) when (problem is IOException or FormatException or UnauthorizedAccessException)
@@ -118,7 +159,13 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
     }
 
     // It tries until it succeeds, because to order again would count against the authority's limits.
-    private async Task StoreAsync(string host, OrderRecord record, StoredCertificate stored, string key, CancellationToken cancellationToken)
+    private async Task StoreAsync(
+        string host,
+        OrderRecord record,
+        StoredCertificate stored,
+        string key,
+        CancellationToken cancellationToken
+    )
     {
         for (; ; await Task.Delay(LookPeriod, node.Clock.Time, cancellationToken))
         {
@@ -126,7 +173,16 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
             {
                 var present = await _writer.ReadAsync(cancellationToken, IngressKeys.Ordered + host);
                 InfoWrite[] order = [new(IngressKeys.Orders + host, record.ToByteArray())];
-                if (await _writer.TryPutAsync(present, IngressKeys.Ordered + host, stored, key, order, cancellationToken))
+                if (
+                    await _writer.TryPutAsync(
+                        present,
+                        IngressKeys.Ordered + host,
+                        stored,
+                        key,
+                        order,
+                        cancellationToken
+                    )
+                )
                     return;
             }
             catch (RpcException)
@@ -137,13 +193,22 @@ internal sealed class OrderDriver(NodeContext node, SystemSecrets secrets, Lego 
     }
 
     // A certificate stays until it has expired, so a route that returns needs no new one.
-    private async Task<bool> TryCleanAsync(IngressRecords records, CertificateNeeds needs, CancellationToken cancellationToken)
+    private async Task<bool> TryCleanAsync(
+        IngressRecords records,
+        CertificateNeeds needs,
+        CancellationToken cancellationToken
+    )
     {
         var now = Now.ToUnixTimeMilliseconds();
         var used = needs.Hosts.ToHashSet();
-        var expired = records.Certificates.Where(it => it.Value.NotAfterUnixMs < now && it.Value.Directory.Length > 0)
-            .Where(it => !used.Contains(it.Key[IngressKeys.Ordered.Length..])).Select(it => it.Key);
-        var spent = records.Orders.Where(it => !used.Contains(it.Key) && OrderRules.IsSpent(it.Value, now)).Select(it => IngressKeys.Orders + it.Key);
-        return expired.Concat(spent).FirstOrDefault() is { } key && await _writer.TryRemoveAsync(records, key, cancellationToken);
+        var expired = records
+            .Certificates.Where(it => it.Value.NotAfterUnixMs < now && it.Value.Directory.Length > 0)
+            .Where(it => !used.Contains(it.Key[IngressKeys.Ordered.Length..]))
+            .Select(it => it.Key);
+        var spent = records
+            .Orders.Where(it => !used.Contains(it.Key) && OrderRules.IsSpent(it.Value, now))
+            .Select(it => IngressKeys.Orders + it.Key);
+        return expired.Concat(spent).FirstOrDefault() is { } key
+            && await _writer.TryRemoveAsync(records, key, cancellationToken);
     }
 }

@@ -9,23 +9,43 @@ internal static class OrderRules
     /// <summary>A node has so long for its order. Only if it leaves the flock may another begin earlier.</summary>
     public const long OrderMs = 4 * Minute;
 
-    private const long Minute = 60_000, Hour = 60 * Minute, Week = 7 * 24 * Hour;
+    private const long Minute = 60_000,
+        Hour = 60 * Minute,
+        Week = 7 * 24 * Hour;
 
     /// <summary>For one host name.</summary>
-    private const int MaxAttemptsPerHour = 4, MaxIssuedPerWeek = 4;
+    private const int MaxAttemptsPerHour = 4,
+        MaxIssuedPerWeek = 4;
 
     /// <summary>For the flock. Names that don't lead to it get only a part, so that they can't keep the others waiting.</summary>
-    private const int MaxAttemptsInThreeHours = 200, MaxAstrayInThreeHours = 50;
+    private const int MaxAttemptsInThreeHours = 200,
+        MaxAstrayInThreeHours = 50;
 
     /// <summary>First certificates for the names of one domain.</summary>
     private const int MaxNewPerWeek = 40;
 
-    private static readonly long[] Pauses = [Minute, 5 * Minute, 20 * Minute, Hour, 2 * Hour, 4 * Hour, 8 * Hour, 12 * Hour];
+    private static readonly long[] Pauses =
+    [
+        Minute,
+        5 * Minute,
+        20 * Minute,
+        Hour,
+        2 * Hour,
+        4 * Hour,
+        8 * Hour,
+        12 * Hour,
+    ];
 
     /// <summary>The record as it counts for this directory. What another has refused says nothing about this one.</summary>
-    public static OrderRecord For(OrderRecord? record, string directory) => record is not null && record.Directory == directory
-        ? record
-        : new() { Version = IngressKeys.Version, Directory = directory, Asked = record?.Asked ?? false };
+    public static OrderRecord For(OrderRecord? record, string directory) =>
+        record is not null && record.Directory == directory
+            ? record
+            : new()
+            {
+                Version = IngressKeys.Version,
+                Directory = directory,
+                Asked = record?.Asked ?? false,
+            };
 
     /// <summary>The earliest time for a host's next order.</summary>
     /// <param name="isOrdering">Whether the node that the record names is still at it.</param>
@@ -33,23 +53,39 @@ internal static class OrderRules
     public static long NextTry(OrderRecord record, bool isOrdering, bool hasArrived = false)
     {
         var wasInterrupted = record.Node.Length > 0 && !isOrdering && record.Failures == 1;
-        var pause = record.Failures == 0 || wasInterrupted || hasArrived ? 0 : Pauses[Math.Min(record.Failures, Pauses.Length) - 1];
+        var pause =
+            record.Failures == 0 || wasInterrupted || hasArrived
+                ? 0
+                : Pauses[Math.Min(record.Failures, Pauses.Length) - 1];
         var afterPause = pause == 0 && !isOrdering ? 0 : record.TriedUnixMs + Math.Max(pause, isOrdering ? OrderMs : 0);
-        var afterLimits = Math.Max(FreeAt(record.AttemptsUnixMs, MaxAttemptsPerHour, Hour), FreeAt(record.IssuedUnixMs, MaxIssuedPerWeek, Week));
+        var afterLimits = Math.Max(
+            FreeAt(record.AttemptsUnixMs, MaxAttemptsPerHour, Hour),
+            FreeAt(record.IssuedUnixMs, MaxIssuedPerWeek, Week)
+        );
         return Math.Max(afterPause, afterLimits);
     }
 
     /// <summary>Why the flock as a whole must not order for a host now; null if it may.</summary>
     /// <param name="all">By host name.</param>
     /// <param name="isNew">Whether the host has no certificate from this directory.</param>
-    public static string? FindBar(IReadOnlyDictionary<string, OrderRecord> all, string host, bool isNew, bool isAstray, long now)
+    public static string? FindBar(
+        IReadOnlyDictionary<string, OrderRecord> all,
+        string host,
+        bool isNew,
+        bool isAstray,
+        long now
+    )
     {
         var attempts = all.Values.Sum(record => record.AttemptsUnixMs.Count(at => now - at < 3 * Hour));
         if (attempts >= (isAstray ? MaxAstrayInThreeHours : MaxAttemptsInThreeHours))
             return $"The flock has made {attempts} orders in three hours, so this one waits.";
         var domain = DomainOf(host);
-        var issued = all.Count(it => it.Value.IssuedUnixMs is [var only] && now - only < Week && DomainOf(it.Key) == domain);
-        return isNew && issued >= MaxNewPerWeek ? $"{issued} names of {domain} have got their first certificate this week, so this one waits." : null;
+        var issued = all.Count(it =>
+            it.Value.IssuedUnixMs is [var only] && now - only < Week && DomainOf(it.Key) == domain
+        );
+        return isNew && issued >= MaxNewPerWeek
+            ? $"{issued} names of {domain} have got their first certificate this week, so this one waits."
+            : null;
     }
 
     /// <summary>The record to write before an order.</summary>
@@ -61,16 +97,31 @@ internal static class OrderRules
         new(Tried(record, isAstray, now)) { Problem = problem };
 
     /// <param name="problem">Null if a certificate was issued.</param>
-    public static OrderRecord End(OrderRecord record, string? problem, long now) => problem is not null
-        ? new(record) { Node = "", Problem = problem }
-        : new(record) { Node = "", Problem = "", Failures = 0, Astray = false, Asked = false, IssuedUnixMs = { now } };
+    public static OrderRecord End(OrderRecord record, string? problem, long now) =>
+        problem is not null
+            ? new(record) { Node = "", Problem = problem }
+            : new(record)
+            {
+                Node = "",
+                Problem = "",
+                Failures = 0,
+                Astray = false,
+                Asked = false,
+                IssuedUnixMs = { now },
+            };
 
     /// <summary>Whether nothing in it matters to a limit any more.</summary>
     public static bool IsSpent(OrderRecord record, long now) => now - record.TriedUnixMs > Week;
 
     private static OrderRecord Tried(OrderRecord record, bool isAstray, long now)
     {
-        var next = new OrderRecord(record) { TriedUnixMs = now, Failures = record.Failures + 1, Astray = isAstray, Node = "" };
+        var next = new OrderRecord(record)
+        {
+            TriedUnixMs = now,
+            Failures = record.Failures + 1,
+            Astray = isAstray,
+            Node = "",
+        };
         next.AttemptsUnixMs.Clear();
         next.AttemptsUnixMs.AddRange(record.AttemptsUnixMs.Where(at => now - at < 3 * Hour));
         next.IssuedUnixMs.Clear();
@@ -78,7 +129,8 @@ internal static class OrderRules
         return next;
     }
 
-    private static long FreeAt(RepeatedField<long> times, int limit, long window) => times.Count < limit ? 0 : times[^limit] + window;
+    private static long FreeAt(RepeatedField<long> times, int limit, long window) =>
+        times.Count < limit ? 0 : times[^limit] + window;
 
     // The last two labels. Under a suffix such as co.uk that joins several domains, which errs on the safe side.
     private static string DomainOf(string host) => string.Join('.', host.Split('.').TakeLast(2));

@@ -23,14 +23,18 @@ internal static class PemCertificate
         if (chain.Length > MaxLength || key.Length > MaxLength)
             throw new FormatException($"A chain or a key may have {MaxLength >> 10} KiB.");
         if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
-            throw new FormatException("The key is protected by a password. Remove that with 'openssl pkey -in OLD -out NEW'.");
+            throw new FormatException(
+                "The key is protected by a password. Remove that with 'openssl pkey -in OLD -out NEW'."
+            );
         if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             throw new FormatException("There is no private key in PEM form. Name its file with --key.");
         try
         {
             return Join(ReadChain(chain), key, now);
         }
-        catch (Exception problem) when (problem is CryptographicException or ArgumentException or NotSupportedException or AsnContentException)
+        catch (Exception problem)
+            when (problem is CryptographicException or ArgumentException or NotSupportedException or AsnContentException
+            )
         {
             throw new FormatException("A certificate in the file is damaged.");
         }
@@ -38,7 +42,8 @@ internal static class PemCertificate
 
     public static StoredCertificate Describe(X509Certificate2 certificate)
     {
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+        var names = certificate
+            .Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(it => it.EnumerateDnsNames().Concat(it.EnumerateIPAddresses().Select(address => $"{address}")))
             .Select(text => HostNames.TryNormalize(text, out var name) ? name : null);
         return new()
@@ -65,20 +70,27 @@ internal static class PemCertificate
         }
     }
 
-    private static (StoredCertificate Stored, string Key) Join(X509Certificate2Collection all, string key, DateTimeOffset now)
+    private static (StoredCertificate Stored, string Key) Join(
+        X509Certificate2Collection all,
+        string key,
+        DateTimeOffset now
+    )
     {
         var leaf = all.FirstOrDefault(certificate => Fits(certificate.ExportCertificatePem(), key))
             ?? throw new FormatException("The key belongs to none of the certificates, or is neither RSA nor ECDSA.");
         if (FindFault(leaf, now) is { } fault)
             throw new FormatException(fault);
         using var joined = X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), key);
-        using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey() ?? joined.GetRSAPrivateKey()
+        using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey()
+            ?? joined.GetRSAPrivateKey()
             ?? throw new FormatException("The key is neither RSA nor ECDSA.");
         var stored = Describe(leaf);
         stored.Chain += string.Concat(all.Except([leaf]).Select(other => other.ExportCertificatePem() + '\n'));
         return stored.Names.Count > 0
             ? (stored, secret.ExportPkcs8PrivateKeyPem())
-            : throw new FormatException("The certificate has no host name among its subject alternative names, so browsers would refuse it.");
+            : throw new FormatException(
+                "The certificate has no host name among its subject alternative names, so browsers would refuse it."
+            );
     }
 
     // Such a certificate would take the place of one that works.
@@ -102,6 +114,10 @@ internal static class PemCertificate
     {
         var all = new X509Certificate2Collection();
         all.ImportFromPem(chain);
-        return all.Count > 0 ? all : throw new FormatException("There is no certificate in PEM form. Convert it with 'openssl x509 -inform der'.");
+        return all.Count > 0
+            ? all
+            : throw new FormatException(
+                "There is no certificate in PEM form. Convert it with 'openssl x509 -inform der'."
+            );
     }
 }

@@ -25,7 +25,9 @@ internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) 
     public override async Task<CertificateFiles> GetAuthority(IngressRequest request, ServerCallContext context) =>
         (await _writer.ReadAsync(context.CancellationToken, IngressKeys.Authority)).Authority is { } root
             ? new() { Chain = root.Chain }
-            : throw CallFault.Refused("The flock has no authority yet. Its first ingress node makes one; see 'crux ingress'.");
+            : throw CallFault.Refused(
+                "The flock has no authority yet. Its first ingress node makes one; see 'crux ingress'."
+            );
 
     public override async Task<CertificateState> PutCertificate(CertificateFiles request, ServerCallContext context)
     {
@@ -33,7 +35,9 @@ internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) 
         var key = IngressKeys.Given + stored.Names[0];
         var present = await _writer.ReadAsync(context.CancellationToken, key);
         if (present.Certificates.GetValueOrDefault(key)?.Names.Except(stored.Names).FirstOrDefault() is { } lost)
-            throw CallFault.Refused($"It would replace a certificate that also covers {lost}. If that is meant, run 'crux ingress cert rm {stored.Names[0]}' first.");
+            throw CallFault.Refused(
+                $"It would replace a certificate that also covers {lost}. If that is meant, run 'crux ingress cert rm {stored.Names[0]}' first."
+            );
         Demand(await _writer.TryPutAsync(present, key, stored, privateKey, [], context.CancellationToken));
         return CertificateStates.Describe(stored);
     }
@@ -43,7 +47,9 @@ internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) 
         var key = IngressKeys.Given + NameOf(request);
         var present = await _writer.ReadAsync(context.CancellationToken, key);
         var stored = present.Certificates.GetValueOrDefault(key)
-            ?? throw CallFault.Refused($"No certificate that was put has {request.Host} as its first name. 'crux ingress' lists them.");
+            ?? throw CallFault.Refused(
+                $"No certificate that was put has {request.Host} as its first name. 'crux ingress' lists them."
+            );
         Demand(await _writer.TryRemoveAsync(present, key, context.CancellationToken));
         return CertificateStates.Describe(stored);
     }
@@ -53,16 +59,31 @@ internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) 
         var host = NameOf(request);
         var present = await _writer.ReadAsync(context.CancellationToken, IngressKeys.Orders + host);
         var record = present.Orders.GetValueOrDefault(host)
-            ?? throw CallFault.Refused($"No certificate has been ordered for {host}. 'crux ingress' shows where each comes from.");
+            ?? throw CallFault.Refused(
+                $"No certificate has been ordered for {host}. 'crux ingress' shows where each comes from."
+            );
         // The limits for an hour and a week still hold.
-        record = new(record) { Asked = true, Failures = record.Node.Length > 0 ? 1 : 0, Problem = "" };
+        record = new(record)
+        {
+            Asked = true,
+            Failures = record.Node.Length > 0 ? 1 : 0,
+            Problem = "",
+        };
         Demand(await _writer.TryWriteAsync(present, host, record, context.CancellationToken));
         var next = OrderRules.NextTry(record, isOrdering: false);
-        return new() { Names = { host }, Source = CertificateStates.Acme, Ordering = true, NextTryUnixMs = next };
+        return new()
+        {
+            Names = { host },
+            Source = CertificateStates.Acme,
+            Ordering = true,
+            NextTryUnixMs = next,
+        };
     }
 
     private static string NameOf(HostRequest request) =>
-        HostNames.TryNormalize(request.Host, out var name) ? name : throw CallFault.Refused("That is not a host name. Give one that 'crux ingress' lists.");
+        HostNames.TryNormalize(request.Host, out var name)
+            ? name
+            : throw CallFault.Refused("That is not a host name. Give one that 'crux ingress' lists.");
 
     private static void Demand(bool hasSucceeded)
     {

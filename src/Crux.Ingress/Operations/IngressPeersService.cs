@@ -17,17 +17,25 @@ internal sealed class IngressPeersService(NodeContext node, NodeOverview overvie
         var statement = catalog.Intent.IngressList?.Ingress;
         if (statement is not null && snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
             throw CallFault.Refused("Proctor is still waiting for the nodes. Try again in a moment.");
-        var routed = catalog.Effective.FirstOrDefault(
-            service => service.Statement.Program.Routes.Count > 0 && NodeOverview.Matches(service.Name, request.Horde, request.Service));
+        var routed = catalog.Effective.FirstOrDefault(service =>
+            service.Statement.Program.Routes.Count > 0
+            && NodeOverview.Matches(service.Name, request.Horde, request.Service)
+        );
         return new IngressMembers
         {
             On = statement?.On.Text ?? "",
-            Nodes = { snapshot.Table.Nodes.Where(it => statement?.Includes(it) == true).Select(it => ByteString.CopyFrom(it.Id.ToArray())) },
+            Nodes =
+            {
+                snapshot
+                    .Table.Nodes.Where(it => statement?.Includes(it) == true)
+                    .Select(it => ByteString.CopyFrom(it.Id.ToArray())),
+            },
             Routed = routed?.Name ?? "",
         };
     }
 
-    public override Task<IngressOverview> GetState(IngressRequest request, ServerCallContext context) => Task.FromResult(overview.Describe(request));
+    public override Task<IngressOverview> GetState(IngressRequest request, ServerCallContext context) =>
+        Task.FromResult(overview.Describe(request));
 
     public override Task<AccessReply> ReadAccessLog(AccessRequest request, ServerCallContext context)
     {

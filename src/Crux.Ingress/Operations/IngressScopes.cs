@@ -23,7 +23,8 @@ internal static class IngressScopes
                     for (var i = 0; i < route.Instances.Count; i++)
                         route.Instances[i] = call.Localize(route.Instances[i]);
                 }
-            });
+            }
+        );
         table.Add<AccessRequest, AccessReply>(
             service,
             "ReadAccessLog",
@@ -33,7 +34,8 @@ internal static class IngressScopes
             {
                 foreach (var entry in reply.Entries)
                     (entry.Service, entry.Instance) = (call.Localize(entry.Service), call.Localize(entry.Instance));
-            });
+            }
+        );
         table.Add<IngressRequest, CertificateFiles>(service, "GetAuthority", HordeRights.View);
     }
 }

@@ -10,7 +10,8 @@ namespace Crux.Ingress.Operations;
 /// <summary>What one ingress node knows of itself, its routes and their certificates.</summary>
 internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals totals)
 {
-    private const int MaxInstancesNamed = 8, MaxTroubles = 50;
+    private const int MaxInstancesNamed = 8,
+        MaxTroubles = 50;
 
     private readonly GatewayLinks _gateway = node.Get<ProxySystem>().Gateway.Links;
 
@@ -20,12 +21,18 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
     public IngressOverview Describe(IngressRequest request)
     {
         var name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name;
-        var self = new IngressNode { Name = name, Address = $"{node.Facts.Address.ToIPAddress()}", State = "starting" };
+        var self = new IngressNode
+        {
+            Name = name,
+            Address = $"{node.Facts.Address.ToIPAddress()}",
+            State = "starting",
+        };
         var overview = new IngressOverview { Nodes = { self } };
         if (tables.Table is not { } table)
             return overview;
         (self.HttpPort, self.HttpsPort) = (table.Settings.HttpPort, table.Settings.HttpsPort);
-        self.State = !_gateway.IsConnected ? "starting"
+        self.State =
+            !_gateway.IsConnected ? "starting"
             : _gateway.Listening.IngressProblems.Count > 0 ? "failing"
             : !_gateway.Listening.IngressPorts.SequenceEqual([self.HttpPort, self.HttpsPort]) ? "starting"
             : table.Draining ? "draining"
@@ -33,22 +40,32 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
         var certificates = StatesOf(table);
         var routes = table.Routes.Where(route => Matches(route.Service, request.Horde, request.Service)).ToList();
         var hosts = routes.Where(route => !route.Plain).Select(route => route.Host).Distinct().ToList();
-        var undelivered = routes.GroupBy(route => route.Service).Select(own => own.Select(FindTrouble).FirstOrDefault(it => it is not null));
+        var undelivered = routes
+            .GroupBy(route => route.Service)
+            .Select(own => own.Select(FindTrouble).FirstOrDefault(it => it is not null));
         var troubles = ListOwnTroubles(name, hosts.Exists(host => certificates.Of(host).Ordering))
-            .Concat(hosts.Select(certificates.FindTrouble)).Concat(undelivered);
+            .Concat(hosts.Select(certificates.FindTrouble))
+            .Concat(undelivered);
         overview.Troubles.AddRange(troubles.OfType<IngressTrouble>().Take(MaxTroubles));
         if (request.OnlyTroubles)
             return overview;
         overview.Routes.AddRange(routes.Select(route => Describe(route, certificates)));
         if (request is { Horde: "", Service: "" })
-            overview.Certificates.AddRange(table.Certificates.Where(CertificateChoice.IsGiven).Select(it => CertificateStates.Describe(it.Stored)));
+            overview.Certificates.AddRange(
+                table.Certificates.Where(CertificateChoice.IsGiven).Select(it => CertificateStates.Describe(it.Stored))
+            );
         return overview;
     }
 
     public CertificateStates StatesOf(IngressTable table)
     {
         var now = node.Clock.Time.GetUtcNow();
-        return new(table, tables.Intent?.Records, record => OrderDriver.IsOrdering(record, node.View.Current, now.ToUnixTimeMilliseconds()), now);
+        return new(
+            table,
+            tables.Intent?.Records,
+            record => OrderDriver.IsOrdering(record, node.View.Current, now.ToUnixTimeMilliseconds()),
+            now
+        );
     }
 
     private static string NameOf(ServiceEntry entry) =>
@@ -56,20 +73,46 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
 
     private IEnumerable<IngressTrouble> ListOwnTroubles(string name, bool isOrdering)
     {
-        const string PortAdvice = "Stop what has the port, or choose others in the 'ingress' statement: port http = 8080";
+        const string PortAdvice =
+            "Stop what has the port, or choose others in the 'ingress' statement: port http = 8080";
         foreach (var problem in _gateway.IsConnected ? _gateway.Listening.IngressProblems : [])
-            yield return new() { Code = "ingress-port", Text = $"The ingress on {name} can't listen. {problem}", Advice = PortAdvice };
+            yield return new()
+            {
+                Code = "ingress-port",
+                Text = $"The ingress on {name} can't listen. {problem}",
+                Advice = PortAdvice,
+            };
         if (tables.DiskProblem is { } disk)
-            yield return new() { Code = "ingress-disk", Text = $"{name} can't keep its routes for a reboot: {disk}", Advice = "Free some space there." };
+            yield return new()
+            {
+                Code = "ingress-disk",
+                Text = $"{name} can't keep its routes for a reboot: {disk}",
+                Advice = "Free some space there.",
+            };
         if (tables.KeyProblem is { } keys)
-            yield return new() { Code = "ingress-keys", Text = $"{name} lacks the key of a certificate, and serves the earlier one.", Advice = keys };
+            yield return new()
+            {
+                Code = "ingress-keys",
+                Text = $"{name} lacks the key of a certificate, and serves the earlier one.",
+                Advice = keys,
+            };
         if (isOrdering && !Lego.IsInstalled)
-            yield return new() { Code = "ingress-lego", Text = $"{name} can't order certificates.", Advice = "Run 'apt-get install lego' there." };
+            yield return new()
+            {
+                Code = "ingress-lego",
+                Text = $"{name} can't order certificates.",
+                Advice = "Run 'apt-get install lego' there.",
+            };
     }
 
-    private IngressTrouble? FindTrouble(TableRoute route) => totals.Of(RouteCounter.NameOf(route)) is { Problem.Length: > 0 } report
-        ? new() { Code = "ingress-route", Text = $"The last request for {route.Host}{route.Path} was not delivered. {report.Problem}" }
-        : null;
+    private IngressTrouble? FindTrouble(TableRoute route) =>
+        totals.Of(RouteCounter.NameOf(route)) is { Problem.Length: > 0 } report
+            ? new()
+            {
+                Code = "ingress-route",
+                Text = $"The last request for {route.Host}{route.Path} was not delivered. {report.Problem}",
+            }
+            : null;
 
     private RouteState Describe(TableRoute route, CertificateStates certificates)
     {
@@ -82,7 +125,10 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
             Plain = route.Plain,
             Service = route.Service,
             Serving = offered.Length,
-            Instances = { offered.Select(offer => NameOf(offer.Entry)).Order(StringComparer.Ordinal).Take(MaxInstancesNamed) },
+            Instances =
+            {
+                offered.Select(offer => NameOf(offer.Entry)).Order(StringComparer.Ordinal).Take(MaxInstancesNamed),
+            },
             Certificate = route.Plain ? null : certificates.Of(route.Host),
             Requests = counted?.Statuses.Sum() ?? 0,
             Errors = counted?.Statuses[RouteCounter.StatusClasses - 1] ?? 0,

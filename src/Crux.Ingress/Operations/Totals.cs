@@ -29,7 +29,15 @@ internal sealed class Totals
             {
                 var instances = _instances[calls.Service] = _instances.GetValueOrDefault(calls.Service) ?? [];
                 var before = instances.GetValueOrDefault(calls.Id).Calls ?? new();
-                instances[calls.Id] = (new() { Finished = before.Finished + calls.Finished, Failed = before.Failed + calls.Failed, Open = calls.Open }, now);
+                instances[calls.Id] = (
+                    new()
+                    {
+                        Finished = before.Finished + calls.Finished,
+                        Failed = before.Failed + calls.Failed,
+                        Open = calls.Open,
+                    },
+                    now
+                );
             }
             if (now >= _sweepAt)
                 Sweep(table, now);
@@ -49,23 +57,37 @@ internal sealed class Totals
         const int MaxInstances = 128;
         lock (_gate)
         {
-            var recent = (_instances.GetValueOrDefault(service) ?? []).Where(it => now - it.Value.At < KeepTime).OrderByDescending(it => it.Value.At);
-            return [.. recent.Take(MaxInstances).Select(it => (it.Key, now - it.Value.At < OpenTime ? it.Value.Calls : new(it.Value.Calls) { Open = 0 }))];
+            var recent = (_instances.GetValueOrDefault(service) ?? [])
+                .Where(it => now - it.Value.At < KeepTime)
+                .OrderByDescending(it => it.Value.At);
+            return
+            [
+                .. recent
+                    .Take(MaxInstances)
+                    .Select(it =>
+                        (it.Key, now - it.Value.At < OpenTime ? it.Value.Calls : new(it.Value.Calls) { Open = 0 })
+                    ),
+            ];
         }
     }
 
-    private static RouteReport Sum(RouteReport? before, RouteReport more) => before is null ? more : new()
-    {
-        Route = more.Route,
-        Statuses = { before.Statuses.Zip(more.Statuses, (a, b) => a + b) },
-        Latencies = { before.Latencies.Zip(more.Latencies, (a, b) => a + b) },
-        Problem = more.Problem,
-    };
+    private static RouteReport Sum(RouteReport? before, RouteReport more) =>
+        before is null
+            ? more
+            : new()
+            {
+                Route = more.Route,
+                Statuses = { before.Statuses.Zip(more.Statuses, (a, b) => a + b) },
+                Latencies = { before.Latencies.Zip(more.Latencies, (a, b) => a + b) },
+                Problem = more.Problem,
+            };
 
     private void Sweep(IngressTable? table, Instant now)
     {
         _sweepAt = now + (KeepTime / 10);
-        foreach (var route in _routes.Keys.Except((table?.Routes ?? []).Select(RouteCounter.NameOf).Append("")).ToList())
+        foreach (
+            var route in _routes.Keys.Except((table?.Routes ?? []).Select(RouteCounter.NameOf).Append("")).ToList()
+        )
             _routes.Remove(route);
         foreach (var (service, instances) in _instances)
         {

@@ -15,17 +15,20 @@ internal sealed class AccessLog(GatewayFolder folder)
     /// <summary>With more lines waiting for the disk, further ones are dropped.</summary>
     private const int MaxWaiting = 32_768;
 
-    private const int MaxTextLength = 512, Append = 0x400;
+    private const int MaxTextLength = 512,
+        Append = 0x400;
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _buffer = new();
-    private List<AccessLine> _waiting = [], _spare = [];
+    private List<AccessLine> _waiting = [],
+        _spare = [];
     private bool _mayBeTorn;
 
     /// <summary>The present file, then the earlier one.</summary>
-    public static string[] FilesIn(GatewayFolder folder) => [Path.Combine(folder.Root, "access.log"), Path.Combine(folder.Root, "access.log.1")];
+    public static string[] FilesIn(GatewayFolder folder) =>
+        [Path.Combine(folder.Root, "access.log"), Path.Combine(folder.Root, "access.log.1")];
 
     public void Add(in AccessLine line)
     {
@@ -51,7 +54,9 @@ internal sealed class AccessLog(GatewayFolder folder)
     }
 
     private static ReadOnlySpan<char> Cut(string text) =>
-        text.Length <= MaxTextLength ? text : text.AsSpan(0, MaxTextLength - (char.IsHighSurrogate(text[MaxTextLength - 1]) ? 1 : 0));
+        text.Length <= MaxTextLength
+            ? text
+            : text.AsSpan(0, MaxTextLength - (char.IsHighSurrogate(text[MaxTextLength - 1]) ? 1 : 0));
 
     private void Write(List<AccessLine> lines)
     {

@@ -11,7 +11,10 @@ internal sealed class Attempt(InstanceCounter counter) : HttpTransformer
     /// <summary>The client needs a URL. The pool of an instance ignores its host.</summary>
     public const string Destination = "http://instance";
 
-    private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
+    private static readonly UriCreationOptions AsWritten = new()
+    {
+        DangerousDisablePathAndQueryCanonicalization = true,
+    };
 
     private readonly bool _isFirst = counter.Begin();
     private bool _hasFailed;
@@ -20,7 +23,11 @@ internal sealed class Attempt(InstanceCounter counter) : HttpTransformer
     public long AnsweredAt { get; private set; }
 
     public override async ValueTask TransformRequestAsync(
-        HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+        HttpContext httpContext,
+        HttpRequestMessage proxyRequest,
+        string destinationPrefix,
+        CancellationToken cancellationToken
+    )
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         // To decode the path and encode it again would change it, as with %252F.
@@ -29,7 +36,10 @@ internal sealed class Attempt(InstanceCounter counter) : HttpTransformer
     }
 
     public override async ValueTask<bool> TransformResponseAsync(
-        HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+        HttpContext httpContext,
+        HttpResponseMessage? proxyResponse,
+        CancellationToken cancellationToken
+    )
     {
         var hasBody = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         if (proxyResponse is null)
@@ -38,7 +48,10 @@ internal sealed class Attempt(InstanceCounter counter) : HttpTransformer
         _hasFailed = (int)proxyResponse.StatusCode >= StatusCodes.Status500InternalServerError;
         counter.Answer(_isFirst, _hasFailed);
         // The first event may be long in coming.
-        if (httpContext.Response.ContentType?.StartsWith(RequestKinds.Events, StringComparison.OrdinalIgnoreCase) == true)
+        if (
+            httpContext.Response.ContentType?.StartsWith(RequestKinds.Events, StringComparison.OrdinalIgnoreCase)
+            == true
+        )
             await httpContext.Response.Body.FlushAsync(cancellationToken);
         return hasBody;
     }

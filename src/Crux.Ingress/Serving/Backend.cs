@@ -7,12 +7,17 @@ namespace Crux.Ingress.Serving;
 /// <summary>One instance that a route leads to, with its pool of connections.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="connect">Opens a connection to the entry.</param>
-internal sealed class Backend(RouteEntry first, InstanceCounter counter, Func<RouteEntry, CancellationToken, Task<ConnectionEnd>> connect)
+internal sealed class Backend(
+    RouteEntry first,
+    InstanceCounter counter,
+    Func<RouteEntry, CancellationToken, Task<ConnectionEnd>> connect
+)
 {
     /// <summary>So long an instance is tried last after it took no connection.</summary>
     private const int AvoidMs = 3_000;
 
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(5), IdleLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(5),
+        IdleLimit = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private HttpMessageInvoker? _client;
@@ -27,7 +32,8 @@ internal sealed class Backend(RouteEntry first, InstanceCounter counter, Func<Ro
     public InstanceCounter Counter => counter;
 
     /// <summary>For the access log.</summary>
-    public string Name { get; } = $"{(first.PlacedId.Length > 0 ? first.PlacedId : first.Instance)} on {first.NodeName}";
+    public string Name { get; } =
+        $"{(first.PlacedId.Length > 0 ? first.PlacedId : first.Instance)} on {first.NodeName}";
 
     /// <summary>The requests that it has now.</summary>
     public int Open => Volatile.Read(ref _open);
@@ -77,20 +83,23 @@ internal sealed class Backend(RouteEntry first, InstanceCounter counter, Func<Ro
         _client = null;
     }
 
-    private HttpMessageInvoker CreateClient() => new(new SocketsHttpHandler
-    {
-        ConnectCallback = (_, token) => ConnectAsync(token),
-        PooledConnectionIdleTimeout = IdleLimit,
-        EnableMultipleHttp2Connections = true,
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        AutomaticDecompression = DecompressionMethods.None,
-        ActivityHeadersPropagator = null,
-        // Every byte of a header passes as it is.
-        RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-        ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-    });
+    private HttpMessageInvoker CreateClient() =>
+        new(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = (_, token) => ConnectAsync(token),
+                PooledConnectionIdleTimeout = IdleLimit,
+                EnableMultipleHttp2Connections = true,
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+                AutomaticDecompression = DecompressionMethods.None,
+                ActivityHeadersPropagator = null,
+                // Every byte of a header passes as it is.
+                RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+                ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+            }
+        );
 
     private async ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken)
     {
@@ -105,7 +114,9 @@ internal sealed class Backend(RouteEntry first, InstanceCounter counter, Func<Ro
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
         {
             _isGone = problem is InstanceGoneException;
-            var reason = limit.IsCancellationRequested ? "It did not answer in time." : (problem as Grpc.Core.RpcException)?.Status.Detail;
+            var reason = limit.IsCancellationRequested
+                ? "It did not answer in time."
+                : (problem as Grpc.Core.RpcException)?.Status.Detail;
             throw new NotDeliveredException(reason ?? problem.Message);
         }
     }

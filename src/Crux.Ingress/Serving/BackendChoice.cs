@@ -32,8 +32,9 @@ internal sealed class BackendChoice(Backend[] offered, Backend[] vanished, bool 
         return best is null || best.IsAvoided(nowMs) ? PickVanished(tried, nowMs) ?? best : best;
     }
 
-    private Backend? PickVanished(List<Backend>? tried, long nowMs) => vanished
-        .Where(it => !it.IsGone && !it.IsAvoided(nowMs) && tried?.Contains(it) != true)
-        .Where(it => !isComplete || nowMs - it.Entry.VanishedBootMs < Routes.VanishedMs)
-        .MinBy(it => it.Open);
+    private Backend? PickVanished(List<Backend>? tried, long nowMs) =>
+        vanished
+            .Where(it => !it.IsGone && !it.IsAvoided(nowMs) && tried?.Contains(it) != true)
+            .Where(it => !isComplete || nowMs - it.Entry.VanishedBootMs < Routes.VanishedMs)
+            .MinBy(it => it.Open);
 }

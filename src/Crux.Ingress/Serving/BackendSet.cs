@@ -20,9 +20,14 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
     public BackendChoice Choice => _choice;
 
     /// <summary>The selector names the horde, so that the flock's own service of that name never stands in.</summary>
-    public static HostUse UseOf(string service) => HordeNames.HordeOf(service) is { Length: > 0 } horde
-        ? new() { Caller = HordeNames.Qualify(horde, Caller), Service = $"crux://{horde}/{HordeNames.LocalOf(service)}" }
-        : new() { Caller = Caller, Service = service };
+    public static HostUse UseOf(string service) =>
+        HordeNames.HordeOf(service) is { Length: > 0 } horde
+            ? new()
+            {
+                Caller = HordeNames.Qualify(horde, Caller),
+                Service = $"crux://{horde}/{HordeNames.LocalOf(service)}",
+            }
+            : new() { Caller = Caller, Service = service };
 
     public IEnumerable<InstanceCounter> ListCounters() => _backends.Values.Select(backend => backend.Counter);
 
@@ -35,7 +40,11 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
         _route = route;
         var before = _backends;
         _backends = [];
-        _choice = new(Take(route?.Entries, isOffered: true), Take(route?.Vanished, isOffered: false), route?.Complete ?? false);
+        _choice = new(
+            Take(route?.Entries, isOffered: true),
+            Take(route?.Vanished, isOffered: false),
+            route?.Complete ?? false
+        );
         foreach (var backend in before.Values)
             backend.Update(backend.Entry, isOffered: false);
 
@@ -44,8 +53,12 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
             var taken = new List<Backend>();
             foreach (var entry in entries ?? [])
             {
-                var isKnown = before.TryGetValue((entry.Node, entry.Id), out var known) && known.Entry.PlacedId == entry.PlacedId;
-                var backend = isKnown && before.Remove((entry.Node, entry.Id)) ? known! : new(entry, counters.Of(service, entry.PlacedId), OpenAsync);
+                var isKnown =
+                    before.TryGetValue((entry.Node, entry.Id), out var known) && known.Entry.PlacedId == entry.PlacedId;
+                var backend =
+                    isKnown && before.Remove((entry.Node, entry.Id))
+                        ? known!
+                        : new(entry, counters.Of(service, entry.PlacedId), OpenAsync);
                 backend.Update(entry, isOffered);
                 taken.Add(_backends[(entry.Node, entry.Id)] = backend);
             }

@@ -11,7 +11,8 @@ internal sealed class ClientLimits
     public const int MaxOpen = 1_024;
 
     /// <summary>So many TLS connections may begin at once, and then so many a second. Further ones are reset before their handshake.</summary>
-    public const int HandshakeBurst = 500, HandshakesPerSecond = 100;
+    public const int HandshakeBurst = 500,
+        HandshakesPerSecond = 100;
 
     /// <summary>With more, the addresses that have no connection are forgotten.</summary>
     private const int MaxClients = 65_536;
@@ -27,7 +28,10 @@ internal sealed class ClientLimits
             if (_clients.Count >= MaxClients)
                 _clients.Where(it => it.Value.Open == 0).ToList().ForEach(it => _clients.Remove(it.Key));
             var client = _clients.GetValueOrDefault(key, new(0, HandshakeBurst, nowMs));
-            var handshakes = Math.Min(HandshakeBurst, client.Handshakes + ((nowMs - client.SeenMs) * HandshakesPerSecond / 1e3));
+            var handshakes = Math.Min(
+                HandshakeBurst,
+                client.Handshakes + ((nowMs - client.SeenMs) * HandshakesPerSecond / 1e3)
+            );
             if (client.Open >= MaxOpen || (isTls && handshakes < 1))
                 return false;
             _clients[key] = new(client.Open + 1, handshakes - (isTls ? 1 : 0), nowMs);
@@ -44,7 +48,9 @@ internal sealed class ClientLimits
 
     // One IPv6 client has a whole /64.
     private static IPAddress KeyOf(IPAddress address) =>
-        address.AddressFamily == AddressFamily.InterNetworkV6 ? new([.. address.GetAddressBytes()[..8], .. new byte[8]]) : address;
+        address.AddressFamily == AddressFamily.InterNetworkV6
+            ? new([.. address.GetAddressBytes()[..8], .. new byte[8]])
+            : address;
 
     private readonly record struct Client(int Open, double Handshakes, long SeenMs);
 }

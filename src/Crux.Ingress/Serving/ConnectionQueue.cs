@@ -17,7 +17,9 @@ internal sealed class ConnectionQueue : EndPoint, IConnectionListener
     public bool TryAdd(ConnectionContext connection) => _accepted.Writer.TryWrite(connection);
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
-        await _accepted.Reader.WaitToReadAsync(cancellationToken) ? await _accepted.Reader.ReadAsync(cancellationToken) : null;
+        await _accepted.Reader.WaitToReadAsync(cancellationToken)
+            ? await _accepted.Reader.ReadAsync(cancellationToken)
+            : null;
 
     public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => DisposeAsync();
 
@@ -30,7 +32,9 @@ internal sealed class ConnectionQueue : EndPoint, IConnectionListener
     /// <summary>Each of its endpoints is its own listener.</summary>
     internal sealed class Factory : IConnectionListenerFactory
     {
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-            new((ConnectionQueue)endpoint);
+        public ValueTask<IConnectionListener> BindAsync(
+            EndPoint endpoint,
+            CancellationToken cancellationToken = default
+        ) => new((ConnectionQueue)endpoint);
     }
 }

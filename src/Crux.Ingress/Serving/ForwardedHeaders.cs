@@ -6,7 +6,10 @@ namespace Crux.Ingress.Serving;
 /// <summary>Tells a service who its client is. Only a listed load balancer is believed about that. It does no IO.</summary>
 internal sealed class ForwardedHeaders(IEnumerable<string> proxies)
 {
-    private const string For = "X-Forwarded-For", Scheme = "X-Forwarded-Proto", Host = "X-Forwarded-Host", Real = "X-Real-IP";
+    private const string For = "X-Forwarded-For",
+        Scheme = "X-Forwarded-Proto",
+        Host = "X-Forwarded-Host",
+        Real = "X-Real-IP";
 
     private readonly IPNetwork[] _proxies = [.. proxies.Select(range => IPNetwork.Parse(range))];
 
@@ -24,7 +27,12 @@ internal sealed class ForwardedHeaders(IEnumerable<string> proxies)
     /// <param name="peer">The other end of its connection.</param>
     /// <param name="peerText">The same as text.</param>
     /// <returns>The client's address, and whether the client has used TLS.</returns>
-    public (string Client, bool IsSecure) Rewrite(IHeaderDictionary headers, IPAddress peer, string peerText, bool isTls)
+    public (string Client, bool IsSecure) Rewrite(
+        IHeaderDictionary headers,
+        IPAddress peer,
+        string peerText,
+        bool isTls
+    )
     {
         var (client, isSecure) = (peerText, isTls);
         if (IsProxy(peer))
@@ -53,8 +61,10 @@ internal sealed class ForwardedHeaders(IEnumerable<string> proxies)
         if (name is not [('x' or 'X' or 'f' or 'F' or 'p' or 'P'), ..])
             return false;
         var text = name.Replace('_', '-');
-        return text.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase) || text.Equals(Real, StringComparison.OrdinalIgnoreCase)
-            || text.Equals("Forwarded", StringComparison.OrdinalIgnoreCase) || text.Equals("Proxy", StringComparison.OrdinalIgnoreCase);
+        return text.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase)
+            || text.Equals(Real, StringComparison.OrdinalIgnoreCase)
+            || text.Equals("Forwarded", StringComparison.OrdinalIgnoreCase)
+            || text.Equals("Proxy", StringComparison.OrdinalIgnoreCase);
     }
 
     // From the right, because the client writes the left part itself.

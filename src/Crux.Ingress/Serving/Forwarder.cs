@@ -43,13 +43,21 @@ internal sealed class Forwarder(IHttpForwarder yarp)
             if (error == ForwarderError.None || answeredAt != 0)
                 return new(backend, answeredAt, "");
             var undelivered = FindUndelivered(context.GetForwarderErrorFeature()?.Exception);
-            outcome = new(backend, 0, undelivered is null || backend.IsGone ? outcome.Problem : $"{backend.Name}: {undelivered.Message}");
+            outcome = new(
+                backend,
+                0,
+                undelivered is null || backend.IsGone ? outcome.Problem : $"{backend.Name}: {undelivered.Message}"
+            );
             if (undelivered is null)
                 status = context.RequestAborted.IsCancellationRequested ? ClientLeft : context.Response.StatusCode;
             var isLost = undelivered is not null || error == ForwarderError.Request;
             if (isLost)
                 backend.Avoid(Libc.BootMs);
-            if (!isLost || context.Response.HasStarted || (undelivered is null && !RequestKinds.IsRepeatable(context.Request)))
+            if (
+                !isLost
+                || context.Response.HasStarted
+                || (undelivered is null && !RequestKinds.IsRepeatable(context.Request))
+            )
                 break;
             context.Response.Clear();
         }
@@ -62,7 +70,11 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         problem is null ? null : problem as NotDeliveredException ?? FindUndelivered(problem.InnerException);
 
     private async ValueTask<(ForwarderError Error, long AnsweredAt)> TryAsync(
-        HttpContext context, Backend backend, ForwarderRequestConfig config, bool isGrpc)
+        HttpContext context,
+        Backend backend,
+        ForwarderRequestConfig config,
+        bool isGrpc
+    )
     {
         var began = Stopwatch.GetTimestamp();
         var attempt = new Attempt(backend.Counter);
@@ -76,14 +88,19 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         finally
         {
             backend.Leave();
-            attempt.End(error switch
-            {
-                ForwarderError.None => isGrpc && RequestKinds.HasGrpcFault(context.Response),
-                ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.RequestBodyDestination
-                    or ForwarderError.ResponseHeaders or ForwarderError.ResponseBodyDestination => true,
-                ForwarderError.RequestCanceled => Stopwatch.GetElapsedTime(began) >= Patience,
-                _ => false,
-            });
+            attempt.End(
+                error switch
+                {
+                    ForwarderError.None => isGrpc && RequestKinds.HasGrpcFault(context.Response),
+                    ForwarderError.Request
+                    or ForwarderError.RequestTimedOut
+                    or ForwarderError.RequestBodyDestination
+                    or ForwarderError.ResponseHeaders
+                    or ForwarderError.ResponseBodyDestination => true,
+                    ForwarderError.RequestCanceled => Stopwatch.GetElapsedTime(began) >= Patience,
+                    _ => false,
+                }
+            );
         }
     }
 }

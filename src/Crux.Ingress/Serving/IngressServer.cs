@@ -34,9 +34,15 @@ internal sealed class IngressServer : HttpSide
     /// <summary>Longer than the minute after which load balancers usually close theirs.</summary>
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(75);
 
-    private static readonly List<SslApplicationProtocol> Protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+    private static readonly List<SslApplicationProtocol> Protocols =
+    [
+        SslApplicationProtocol.Http2,
+        SslApplicationProtocol.Http11,
+    ];
 
-    private readonly ConnectionQueue _tls = new(), _http1 = new(), _http2 = new();
+    private readonly ConnectionQueue _tls = new(),
+        _http1 = new(),
+        _http2 = new();
     private readonly SocketConnectionContextFactory _connections = new(new() { IOQueueCount = 0 }, NullLogger.Instance);
     private readonly CancellationTokenSource _ending = new();
     private readonly ClientLimits _limits = new();
@@ -49,7 +55,9 @@ internal sealed class IngressServer : HttpSide
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = folder.Root });
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(Configure);
-        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory, ConnectionQueue.Factory>();
+        builder
+            .Services.RemoveAll<IConnectionListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory, ConnectionQueue.Factory>();
         builder.Services.AddSingleton<IHostLifetime, Unmanaged>().AddHttpForwarder();
         _application = builder.Build();
         _sites = new(dialer, _counters);
@@ -60,7 +68,12 @@ internal sealed class IngressServer : HttpSide
         _running = Task.WhenAll(log.RunAsync(_ending.Token), FollowAsync(node));
     }
 
-    public static async Task<HttpSide> StartAsync(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring)
+    public static async Task<HttpSide> StartAsync(
+        NodeLink node,
+        Dialer dialer,
+        GatewayFolder folder,
+        CancellationToken retiring
+    )
     {
         var server = new IngressServer(node, dialer, folder, retiring);
         await server._application.StartAsync(CancellationToken.None);
@@ -76,7 +89,10 @@ internal sealed class IngressServer : HttpSide
             return;
         try
         {
-            var listener = isTls ? _tls : await StartsHttp2Async(socket) ? _http2 : _http1;
+            var listener =
+                isTls ? _tls
+                : await StartsHttp2Async(socket) ? _http2
+                : _http1;
             var connection = new HandedConnection(_connections.Create(socket));
             connection.Features.Set(client);
             await (listener.TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask());
@@ -100,7 +116,9 @@ internal sealed class IngressServer : HttpSide
     }
 
     private static IPAddress AddressOf(EndPoint? end) =>
-        ((IPEndPoint)end!).Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : ((IPEndPoint)end).Address;
+        ((IPEndPoint)end!).Address is { IsIPv4MappedToIPv6: true } mapped
+            ? mapped.MapToIPv4()
+            : ((IPEndPoint)end).Address;
 
     // Without TLS, only the first bytes tell HTTP/2 from HTTP/1.
     private static async Task<bool> StartsHttp2Async(Socket socket)
@@ -121,14 +139,19 @@ internal sealed class IngressServer : HttpSide
         kestrel.Limits.KeepAliveTimeout = IdleLimit;
         Listen(_http1, HttpProtocols.Http1);
         Listen(_http2, HttpProtocols.Http2);
-        var tls = new TlsHandshakeCallbackOptions { OnConnection = ChooseCertificate, HandshakeTimeout = GreetingLimit };
+        var tls = new TlsHandshakeCallbackOptions
+        {
+            OnConnection = ChooseCertificate,
+            HandshakeTimeout = GreetingLimit,
+        };
         Listen(_tls, HttpProtocols.Http1AndHttp2, listen => listen.UseHttps(tls));
 
-        void Listen(ConnectionQueue connections, HttpProtocols protocols, Action<ListenOptions>? more = null) => kestrel.Listen(connections, listen =>
-        {
-            listen.Protocols = protocols;
-            more?.Invoke(listen);
-        });
+        void Listen(ConnectionQueue connections, HttpProtocols protocols, Action<ListenOptions>? more = null) =>
+            kestrel.Listen(connections, listen =>
+            {
+                listen.Protocols = protocols;
+                more?.Invoke(listen);
+            });
     }
 
     private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(TlsHandshakeCallbackContext context)
@@ -138,13 +161,18 @@ internal sealed class IngressServer : HttpSide
         var name = HostNames.TryNormalize(context.ClientHelloInfo.ServerName ?? "", out var named)
             ? named
             : $"{context.Connection.Features.GetRequiredFeature<ClientConnection>().LocalAddress}";
-        return new(new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = site.Certificates.Find(name, site.Routes.FindHost(name), DateTimeOffset.UtcNow)
-                ?? throw new AuthenticationException("There is no certificate yet."),
-            ApplicationProtocols = Protocols,
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-        });
+        return new(
+            new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = site.Certificates.Find(
+                    name,
+                    site.Routes.FindHost(name),
+                    DateTimeOffset.UtcNow
+                ) ?? throw new AuthenticationException("There is no certificate yet."),
+                ApplicationProtocols = Protocols,
+                EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            }
+        );
     }
 
     private async Task FollowAsync(NodeLink node)

@@ -7,7 +7,10 @@ internal sealed class InstanceCounter(string service, string id)
     /// <summary>A trial does not pass while one of so many first requests has no answer.</summary>
     private const int FirstRequests = 20;
 
-    private long _begun, _finished, _failed, _open;
+    private long _begun,
+        _finished,
+        _failed,
+        _open;
 
     /// <summary>Returns whether it is one of the first requests.</summary>
     public bool Begin()
@@ -34,7 +37,20 @@ internal sealed class InstanceCounter(string service, string id)
     /// <summary>What has happened since the last call; null if nothing.</summary>
     public InstanceCalls? Take()
     {
-        var (finished, failed, open) = (Interlocked.Exchange(ref _finished, 0), Interlocked.Exchange(ref _failed, 0), Volatile.Read(ref _open));
-        return finished + failed + open == 0 ? null : new() { Service = service, Id = id, Finished = finished, Failed = failed, Open = open };
+        var (finished, failed, open) = (
+            Interlocked.Exchange(ref _finished, 0),
+            Interlocked.Exchange(ref _failed, 0),
+            Volatile.Read(ref _open)
+        );
+        return finished + failed + open == 0
+            ? null
+            : new()
+            {
+                Service = service,
+                Id = id,
+                Finished = finished,
+                Failed = failed,
+                Open = open,
+            };
     }
 }

@@ -10,9 +10,12 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
     private const int ScrapBytes = 512;
 
     /// <summary>An instance that has not closed its side by then is reset.</summary>
-    private static readonly TimeSpan CloseLimit = TimeSpan.FromMilliseconds(250), ClosePause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan CloseLimit = TimeSpan.FromMilliseconds(250),
+        ClosePause = TimeSpan.FromMilliseconds(1);
 
-    private volatile bool _isReading, _isWriting, _isBroken;
+    private volatile bool _isReading,
+        _isWriting,
+        _isBroken;
     private int _isDisposed;
 
     public override bool CanRead => true;
@@ -23,7 +26,11 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
 
     public override long Length => throw new NotSupportedException();
 
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -45,7 +52,10 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         _isWriting = true;
         try
@@ -67,9 +77,7 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
@@ -87,7 +95,8 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
     }
 
     // The tunnel may be another connection's by now.
-    private void DemandOpen() => ObjectDisposedException.ThrowIf(Interlocked.CompareExchange(ref _isDisposed, 0, 0) == 1, this);
+    private void DemandOpen() =>
+        ObjectDisposedException.ThrowIf(Interlocked.CompareExchange(ref _isDisposed, 0, 0) == 1, this);
 
     // Returns whether the HTTP client must get an IOException in its place.
     private bool NoteBreak(Exception problem)

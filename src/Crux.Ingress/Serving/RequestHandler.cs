@@ -10,9 +10,16 @@ namespace Crux.Ingress.Serving;
 /// <summary>Answers one request: by itself, or through its route.</summary>
 /// <remarks>Thread-safe. Its own answers say nothing about the flock.</remarks>
 internal sealed class RequestHandler(
-    SiteDriver sites, Forwarder forwarder, Counters counters, AccessLog log, HttpSide server, CancellationToken retiring)
+    SiteDriver sites,
+    Forwarder forwarder,
+    Counters counters,
+    AccessLog log,
+    HttpSide server,
+    CancellationToken retiring
+)
 {
-    public const string HealthPath = "/.crux/health", ChallengePath = "/.well-known/acme-challenge/";
+    public const string HealthPath = "/.crux/health",
+        ChallengePath = "/.well-known/acme-challenge/";
 
     private const int MaxTokenLength = 256;
 
@@ -34,7 +41,12 @@ internal sealed class RequestHandler(
             return;
         }
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
-        var (client, isSecure) = site.Forwarded.Rewrite(request.Headers, connection.Address, connection.Text, connection.IsTls);
+        var (client, isSecure) = site.Forwarded.Rewrite(
+            request.Headers,
+            connection.Address,
+            connection.Text,
+            connection.IsTls
+        );
         var name = RouteTable<ServedRoute>.NameOf(request.Headers.Host.ToString());
         var token = FindToken(site, name, path);
         var isRefused = read is null || site.Routes.IsAmbiguous(name, read.Value);
@@ -48,31 +60,56 @@ internal sealed class RequestHandler(
             await AnswerAsync(context, StatusCodes.Status404NotFound);
         else if (!isSecure && !route.Route.Plain)
             await RedirectAsync(context, name, site.Table.Settings);
-        else if ((outcome = await forwarder.SendAsync(context, route.Backends, site.Timeout)).AnsweredAt == 0 && !context.Response.HasStarted)
+        else if (
+            (outcome = await forwarder.SendAsync(context, route.Backends, site.Timeout)).AnsweredAt == 0
+            && !context.Response.HasStarted
+        )
             await AnswerAsync(context, context.Response.StatusCode);
 
         var status = context.Response.StatusCode;
-        var time = Stopwatch.GetElapsedTime(began, outcome.AnsweredAt != 0 ? outcome.AnsweredAt : Stopwatch.GetTimestamp()).TotalMilliseconds;
+        var time = Stopwatch
+            .GetElapsedTime(began, outcome.AnsweredAt != 0 ? outcome.AnsweredAt : Stopwatch.GetTimestamp())
+            .TotalMilliseconds;
         (route?.Counter ?? counters.Unrouted).Count(status, time, outcome.Problem);
-        log.Add(new(client, request.Method, name, path, status, time, route?.Route.Service ?? "", outcome.Instance?.Name ?? ""));
+        log.Add(
+            new(
+                client,
+                request.Method,
+                name,
+                path,
+                status,
+                time,
+                route?.Route.Service ?? "",
+                outcome.Instance?.Name ?? ""
+            )
+        );
     }
 
     // The answer to a challenge needs only the account's thumbprint, so every node can give it, whichever one is ordering.
     private static string? FindToken(Site site, string name, string path)
     {
-        if (!path.StartsWith(ChallengePath, StringComparison.Ordinal) || site.Table.Thumbprint.Length == 0 || site.FindSecureHost(name) != name)
+        if (
+            !path.StartsWith(ChallengePath, StringComparison.Ordinal)
+            || site.Table.Thumbprint.Length == 0
+            || site.FindSecureHost(name) != name
+        )
             return null;
         var token = path[ChallengePath.Length..];
-        return token.Length is > 0 and <= MaxTokenLength && token.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') ? token : null;
+        return
+            token.Length is > 0 and <= MaxTokenLength && token.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
+            ? token
+            : null;
     }
 
     private static Task RedirectAsync(HttpContext context, string name, TableSettings settings)
     {
         // Any other client has come through something that maps the usual ports.
-        var isDirect = context.Request.Headers.Host.ToString().EndsWith($":{settings.HttpPort}", StringComparison.Ordinal)
+        var isDirect =
+            context.Request.Headers.Host.ToString().EndsWith($":{settings.HttpPort}", StringComparison.Ordinal)
             || settings is { HttpPort: 80, Proxies.Count: 0 };
         var port = isDirect && settings.HttpsPort != 443 ? $":{settings.HttpsPort}" : "";
-        context.Response.Headers.Location = $"https://{name}{port}{context.Request.Path.ToUriComponent()}{context.Request.QueryString}";
+        context.Response.Headers.Location =
+            $"https://{name}{port}{context.Request.Path.ToUriComponent()}{context.Request.QueryString}";
         return AnswerAsync(context, StatusCodes.Status308PermanentRedirect);
     }
 

@@ -12,16 +12,24 @@ internal static class RequestKinds
 
     /// <summary>It needs HTTP/2 all the way. gRPC-Web does not.</summary>
     public static bool IsGrpc(HttpRequest request) =>
-        request.ContentType is { } type && type.StartsWith(Grpc, StringComparison.OrdinalIgnoreCase) && type[Grpc.Length..] is "" or ['+' or ';', ..];
+        request.ContentType is { } type
+        && type.StartsWith(Grpc, StringComparison.OrdinalIgnoreCase)
+        && type[Grpc.Length..] is "" or ['+' or ';', ..];
 
     /// <summary>Whether it is a stream that may be silent for long.</summary>
     public static bool IsStream(HttpRequest request) =>
-        request.Headers.Upgrade.Count > 0 || HttpMethods.IsConnect(request.Method) || IsGrpc(request)
+        request.Headers.Upgrade.Count > 0
+        || HttpMethods.IsConnect(request.Method)
+        || IsGrpc(request)
         || request.Headers.Accept is [{ } accepted] && accepted.StartsWith(Events, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether it does no harm if an instance that may have seen it gets it again.</summary>
     public static bool IsRepeatable(HttpRequest request) =>
-        (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) || HttpMethods.IsOptions(request.Method))
+        (
+            HttpMethods.IsGet(request.Method)
+            || HttpMethods.IsHead(request.Method)
+            || HttpMethods.IsOptions(request.Method)
+        )
         && request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
 
     /// <summary>Whether a gRPC call has ended with a fault of the server: unknown, deadline exceeded, internal, unavailable or data loss.</summary>

@@ -32,7 +32,9 @@ internal readonly record struct RequestPath(string Target, string Judged)
             return new(target, path);
         if (RemoveDotSegments(path) is not { } segments)
             return null;
-        var decoded = segments.Select(segment => Uri.UnescapeDataString(segment).Replace("/", "%2F", StringComparison.Ordinal));
+        var decoded = segments.Select(segment =>
+            Uri.UnescapeDataString(segment).Replace("/", "%2F", StringComparison.Ordinal)
+        );
         return new($"/{string.Join('/', segments)}{target[path.Length..]}", $"/{string.Join('/', decoded)}");
     }
 
@@ -89,5 +91,6 @@ internal readonly record struct RequestPath(string Target, string Judged)
 
     private static string Decode(string path) => Uri.UnescapeDataString(path).Replace('\\', '/');
 
-    private static string WithoutParameters(string path) => string.Join('/', path.Split('/').Select(segment => segment.Split(';')[0]));
+    private static string WithoutParameters(string path) =>
+        string.Join('/', path.Split('/').Select(segment => segment.Split(';')[0]));
 }

@@ -6,7 +6,8 @@ internal sealed class RouteCounter(string route)
 {
     public const int StatusClasses = 5;
 
-    private readonly long[] _statuses = new long[StatusClasses], _latencies = new long[LatencyBuckets.Bounds.Count];
+    private readonly long[] _statuses = new long[StatusClasses],
+        _latencies = new long[LatencyBuckets.Bounds.Count];
     private volatile string _problem = "";
     private volatile bool _hasNews;
 
@@ -30,8 +31,15 @@ internal sealed class RouteCounter(string route)
         if (!_hasNews)
             return null;
         _hasNews = false;
-        return new() { Route = route, Statuses = { Empty(_statuses) }, Latencies = { Empty(_latencies) }, Problem = _problem };
+        return new()
+        {
+            Route = route,
+            Statuses = { Empty(_statuses) },
+            Latencies = { Empty(_latencies) },
+            Problem = _problem,
+        };
     }
 
-    private static IEnumerable<long> Empty(long[] counts) => counts.Select((_, place) => Interlocked.Exchange(ref counts[place], 0));
+    private static IEnumerable<long> Empty(long[] counts) =>
+        counts.Select((_, place) => Interlocked.Exchange(ref counts[place], 0));
 }

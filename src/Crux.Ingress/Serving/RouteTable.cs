@@ -6,8 +6,13 @@ namespace Crux.Ingress.Serving;
 internal sealed class RouteTable<T>(IEnumerable<(string Host, string Path, T Value)> routes)
     where T : class
 {
-    private readonly Dictionary<string, (string Path, T Value)[]> _byHost = routes.GroupBy(route => route.Host).ToDictionary(
-        host => host.Key, host => host.OrderByDescending(route => route.Path.Length).Select(route => (route.Path, route.Value)).ToArray());
+    private readonly Dictionary<string, (string Path, T Value)[]> _byHost = routes
+        .GroupBy(route => route.Host)
+        .ToDictionary(
+            host => host.Key,
+            host =>
+                host.OrderByDescending(route => route.Path.Length).Select(route => (route.Path, route.Value)).ToArray()
+        );
 
     /// <summary>The name in a <c>Host</c> header, as routes spell it.</summary>
     public static string NameOf(string header)
@@ -19,13 +24,16 @@ internal sealed class RouteTable<T>(IEnumerable<(string Host, string Path, T Val
 
     /// <summary>The host of the routes that a name has, which may be a wildcard; null if it has none.</summary>
     public string? FindHost(string name) =>
-        _byHost.ContainsKey(name) ? name : HostNames.WildcardOf(name) is { } wildcard && _byHost.ContainsKey(wildcard) ? wildcard : null;
+        _byHost.ContainsKey(name) ? name
+        : HostNames.WildcardOf(name) is { } wildcard && _byHost.ContainsKey(wildcard) ? wildcard
+        : null;
 
     /// <summary>The routes of exactly this host.</summary>
     public IEnumerable<T> RoutesOf(string host) => _byHost.GetValueOrDefault(host, []).Select(route => route.Value);
 
     /// <param name="path">Decoded, and without dot segments.</param>
-    public T? Find(string name, string path) => FindIn(name, path) ?? (HostNames.WildcardOf(name) is { } wildcard ? FindIn(wildcard, path) : null);
+    public T? Find(string name, string path) =>
+        FindIn(name, path) ?? (HostNames.WildcardOf(name) is { } wildcard ? FindIn(wildcard, path) : null);
 
     /// <summary>Whether a service could take the path for one that another route has, or none.</summary>
     public bool IsAmbiguous(string name, RequestPath path)
@@ -41,7 +49,13 @@ internal sealed class RouteTable<T>(IEnumerable<(string Host, string Path, T Val
     {
         foreach (var (prefix, value) in _byHost.GetValueOrDefault(host, []))
         {
-            if (prefix.Length == 0 || (path.StartsWith(prefix, StringComparison.Ordinal) && (path.Length == prefix.Length || path[prefix.Length] == '/')))
+            if (
+                prefix.Length == 0
+                || (
+                    path.StartsWith(prefix, StringComparison.Ordinal)
+                    && (path.Length == prefix.Length || path[prefix.Length] == '/')
+                )
+            )
                 return value;
         }
         return null;

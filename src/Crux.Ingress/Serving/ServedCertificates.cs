@@ -22,10 +22,18 @@ internal sealed class ServedCertificates
     {
         _choice = new(table.Certificates);
         _authority = table.Authority;
-        _stored = table.Certificates.DistinctBy(it => it.Stored.Reference).ToDictionary(
-            it => it.Stored.Reference, it => before?._stored.GetValueOrDefault(it.Stored.Reference) ?? new(() => Load(it)));
+        _stored = table
+            .Certificates.DistinctBy(it => it.Stored.Reference)
+            .ToDictionary(
+                it => it.Stored.Reference,
+                it => before?._stored.GetValueOrDefault(it.Stored.Reference) ?? new(() => Load(it))
+            );
         var hosts = table.Routes.Select(route => route.Host).Append(Nameless).ToHashSet();
-        _issued = new(before is not null && Equals(before._authority, _authority) ? before._issued.Where(it => hosts.Contains(it.Key)) : []);
+        _issued = new(
+            before is not null && Equals(before._authority, _authority)
+                ? before._issued.Where(it => hosts.Contains(it.Key))
+                : []
+        );
     }
 
     /// <summary>The stored certificate for a name, or else one of the flock's authority; null if that does not exist yet.</summary>
@@ -43,7 +51,9 @@ internal sealed class ServedCertificates
         return issued.Value;
 
         Lazy<SslStreamCertificateContext> Issue(string subject) =>
-            new(() => SslStreamCertificateContext.Create(FlockAuthority.Issue(authority, subject, now), null, offline: true));
+            new(() =>
+                SslStreamCertificateContext.Create(FlockAuthority.Issue(authority, subject, now), null, offline: true)
+            );
     }
 
     private static SslStreamCertificateContext Load(TableCertificate certificate)
@@ -51,6 +61,10 @@ internal sealed class ServedCertificates
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(certificate.Stored.Chain);
         chain.RemoveAt(0);
-        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificate.Stored.Chain, certificate.PrivateKey), chain, offline: true);
+        return SslStreamCertificateContext.Create(
+            X509Certificate2.CreateFromPem(certificate.Stored.Chain, certificate.PrivateKey),
+            chain,
+            offline: true
+        );
     }
 }

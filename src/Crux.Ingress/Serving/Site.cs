@@ -1,7 +1,12 @@
 namespace Crux.Ingress.Serving;
 
 /// <summary>What a gateway has made of one table. Immutable.</summary>
-internal sealed record Site(IngressTable Table, RouteTable<ServedRoute> Routes, ForwardedHeaders Forwarded, ServedCertificates Certificates)
+internal sealed record Site(
+    IngressTable Table,
+    RouteTable<ServedRoute> Routes,
+    ForwardedHeaders Forwarded,
+    ServedCertificates Certificates
+)
 {
     public TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(Table.Settings.TimeoutMs);
 

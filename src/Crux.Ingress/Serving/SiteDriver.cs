@@ -28,7 +28,12 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters)
         _sets = [];
         var routes = table.Routes.Select(route => new ServedRoute(route, SetOf(route), counters.Of(route))).ToList();
         var certificates = new ServedCertificates(table, _site?.Certificates);
-        _site = new(table, new(routes.Select(it => (it.Route.Host, it.Route.Path, it))), new(table.Settings.Proxies), certificates);
+        _site = new(
+            table,
+            new(routes.Select(it => (it.Route.Host, it.Route.Path, it))),
+            new(table.Settings.Proxies),
+            certificates
+        );
         counters.KeepOnly(routes.Select(route => route.Counter));
         foreach (var unused in before.Values)
             unused.Update(null);
@@ -38,7 +43,9 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters)
             var key = string.Join(' ', route.Ports.Prepend(route.Service));
             if (_sets.TryGetValue(key, out var set))
                 return set;
-            set = _sets[key] = before.Remove(key, out var known) ? known : new(route.Service, [.. route.Ports], dialer, counters);
+            set = _sets[key] = before.Remove(key, out var known)
+                ? known
+                : new(route.Service, [.. route.Ports], dialer, counters);
             // Before any request can find it.
             set.Update(facts);
             return set;

@@ -7,7 +7,10 @@ namespace Crux.Ingress.Tables;
 /// <summary>The ingress's records at one revision of group info. Immutable. One that can't be read counts as missing.</summary>
 internal sealed record IngressRecords
 {
-    private static readonly ImmutableSortedDictionary<string, long> NoRevisions = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+    private static readonly ImmutableSortedDictionary<string, long> NoRevisions = ImmutableSortedDictionary.Create<
+        string,
+        long
+    >(StringComparer.Ordinal);
 
     /// <summary>The given and the ordered ones, by their keys.</summary>
     public ImmutableSortedDictionary<string, StoredCertificate> Certificates { get; private init; } =
@@ -24,10 +27,14 @@ internal sealed record IngressRecords
     private ImmutableSortedDictionary<string, long> Revisions { get; init; } = NoRevisions;
 
     public static IngressRecords Of(IEnumerable<InfoEntry> entries) =>
-        entries.Aggregate(new IngressRecords(), (records, entry) => records.With(entry.Key, entry.Value, entry.Revision));
+        entries.Aggregate(new IngressRecords(), (records, entry) =>
+            records.With(entry.Key, entry.Value, entry.Revision)
+        );
 
-    public IngressRecords After(InfoBatch batch) => batch.Writes.Aggregate(
-        this, (records, write) => records.With(write.Key, write.Value is null ? null : new ReadOnlyMemory<byte>?(write.Value), batch.Revision));
+    public IngressRecords After(InfoBatch batch) =>
+        batch.Writes.Aggregate(this, (records, write) =>
+            records.With(write.Key, write.Value is null ? null : new ReadOnlyMemory<byte>?(write.Value), batch.Revision)
+        );
 
     /// <summary>Holds while a key is as these records have it.</summary>
     public InfoCondition Unchanged(string key) => new(key, Revisions.GetValueOrDefault(key));
@@ -47,7 +54,11 @@ internal sealed record IngressRecords
         }
     }
 
-    private static ImmutableSortedDictionary<string, T> Set<T>(ImmutableSortedDictionary<string, T> values, string key, T? value)
+    private static ImmutableSortedDictionary<string, T> Set<T>(
+        ImmutableSortedDictionary<string, T> values,
+        string key,
+        T? value
+    )
         where T : class => value is null ? values.Remove(key) : values.SetItem(key, value);
 
     private IngressRecords With(string key, ReadOnlyMemory<byte>? value, long revision)
@@ -58,10 +69,18 @@ internal sealed record IngressRecords
         var name = key.LastIndexOf('/') + 1;
         return key[..name] switch
         {
-            IngressKeys.Given or IngressKeys.Ordered =>
-                next with { Certificates = Set(Certificates, key, Parse<StoredCertificate>(value, it => it.Version)) },
-            IngressKeys.Orders => next with { Orders = Set(Orders, key[name..], Parse<OrderRecord>(value, it => it.Version)) },
-            _ when key == IngressKeys.Authority => next with { Authority = Parse<StoredCertificate>(value, it => it.Version) },
+            IngressKeys.Given or IngressKeys.Ordered => next with
+            {
+                Certificates = Set(Certificates, key, Parse<StoredCertificate>(value, it => it.Version)),
+            },
+            IngressKeys.Orders => next with
+            {
+                Orders = Set(Orders, key[name..], Parse<OrderRecord>(value, it => it.Version)),
+            },
+            _ when key == IngressKeys.Authority => next with
+            {
+                Authority = Parse<StoredCertificate>(value, it => it.Version),
+            },
             _ when key == IngressKeys.Account => next with { Account = Parse<StoredAccount>(value, it => it.Version) },
             _ => next,
         };

@@ -9,8 +9,12 @@ namespace Crux.Ingress.Tables;
 /// <remarks>One thread calls <see cref="FetchAsync"/>; any may read.</remarks>
 internal sealed class KeyRing(SystemSecrets secrets, IngressTable? table)
 {
-    private readonly ConcurrentDictionary<string, string> _keys =
-        new(TableRules.CertificatesIn(table).DistinctBy(it => it.Stored.Reference).ToDictionary(it => it.Stored.Reference, it => it.PrivateKey));
+    private readonly ConcurrentDictionary<string, string> _keys = new(
+        TableRules
+            .CertificatesIn(table)
+            .DistinctBy(it => it.Stored.Reference)
+            .ToDictionary(it => it.Stored.Reference, it => it.PrivateKey)
+    );
 
     public IReadOnlyDictionary<string, string> Keys => _keys;
 
@@ -20,15 +24,22 @@ internal sealed class KeyRing(SystemSecrets secrets, IngressTable? table)
     /// <summary>Fetches the missing keys, and forgets those that no record names. Returns whether it has got any.</summary>
     public async Task<bool> FetchAsync(IngressRecords records, CancellationToken cancellationToken)
     {
-        var wanted = records.Certificates.Values.Prepend(records.Authority).OfType<StoredCertificate>()
-            .DistinctBy(it => it.Reference).ToDictionary(it => it.Reference);
+        var wanted = records
+            .Certificates.Values.Prepend(records.Authority)
+            .OfType<StoredCertificate>()
+            .DistinctBy(it => it.Reference)
+            .ToDictionary(it => it.Reference);
         foreach (var unused in _keys.Keys.Where(reference => !wanted.ContainsKey(reference)))
             _keys.TryRemove(unused, out _);
         var missing = wanted.Keys.Where(reference => !_keys.ContainsKey(reference)).ToArray();
         string? problem = null;
         // One lost key refuses its whole call. In a random order, the others get through in time.
         Random.Shared.Shuffle(missing);
-        foreach (var references in missing.Chunk(Problem is null ? SystemSecrets.MaxPerRead : 1).Take(SystemSecrets.MaxPerRead))
+        foreach (
+            var references in missing
+                .Chunk(Problem is null ? SystemSecrets.MaxPerRead : 1)
+                .Take(SystemSecrets.MaxPerRead)
+        )
         {
             try
             {

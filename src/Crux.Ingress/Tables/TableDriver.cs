@@ -18,7 +18,8 @@ internal sealed class TableDriver
     /// <summary>Changes within this time make one table.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5), KeyPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5),
+        KeyPeriod = TimeSpan.FromSeconds(2);
 
     private readonly NodeContext _node;
     private readonly GatewayDriver _gateway;
@@ -55,8 +56,9 @@ internal sealed class TableDriver
         {
             if (_table is null)
                 await duties.WatchAsync(stopping).AnyAsync(it => it.Ingress == IngressDuty.Serve, stopping);
-            await Loops.UntilFirstEndsAsync(
-                stopping, ServeAsync, async token => await duties.WatchAsync(token).AnyAsync(it => it.Ingress == IngressDuty.None, token));
+            await Loops.UntilFirstEndsAsync(stopping, ServeAsync, async token =>
+                await duties.WatchAsync(token).AnyAsync(it => it.Ingress == IngressDuty.None, token)
+            );
             stopping.ThrowIfCancellationRequested();
             _term = null;
             Publish(null);
@@ -67,17 +69,22 @@ internal sealed class TableDriver
     private Task ServeAsync(CancellationToken cancellationToken)
     {
         var time = _node.Clock.Time;
-        Wakeup table = new(time), keys = new(time), orders = new(time);
+        Wakeup table = new(time),
+            keys = new(time),
+            orders = new(time);
         var secrets = new SystemSecrets(_node, IngressKeys.App);
         var mirror = new IntentMirror(_node, () => Array.ForEach([table, keys], wakeup => wakeup.Set()));
         var term = _term = new(mirror, new KeyRing(secrets, _table));
-        var orderer = new OrderDriver(_node, secrets, new Lego(Path.Combine(_folder, "lego")), () => (mirror.Current, _table));
+        var orderer = new OrderDriver(_node, secrets, new Lego(Path.Combine(_folder, "lego")), () =>
+            (mirror.Current, _table)
+        );
         return Loops.UntilFirstEndsAsync(
             cancellationToken,
             mirror.RunAsync,
             token => BuildAsync(term, table, orders, token),
             token => FetchKeysAsync(term, keys, table, token),
-            token => orderer.RunAsync(orders, token));
+            token => orderer.RunAsync(orders, token)
+        );
     }
 
     private async Task BuildAsync(Term term, Wakeup due, Wakeup built, CancellationToken cancellationToken)
@@ -85,7 +92,10 @@ internal sealed class TableDriver
         var rules = new TableRules(_node.Facts.Id);
         for (; ; await due.WaitAsync(LookPeriod, cancellationToken))
         {
-            if (term.Mirror.Current is not { } intent || rules.Next(intent, _table, term.Keys.Keys, _node.Clock.Now()) is not { } next)
+            if (
+                term.Mirror.Current is not { } intent
+                || rules.Next(intent, _table, term.Keys.Keys, _node.Clock.Now()) is not { } next
+            )
                 continue;
             // Group info has all of it, so serving need not wait for the disk.
             var hasChanged = !next.Equals(_table);
@@ -116,13 +126,15 @@ internal sealed class TableDriver
     private void Publish(IngressTable? table)
     {
         _table = table;
-        _gateway.Ingress = table is null ? new() : new IngressState
-        {
-            HttpPort = table.Settings.HttpPort,
-            HttpsPort = table.Settings.HttpsPort,
-            Uses = { table.Routes.Select(route => route.Service).Distinct().Select(BackendSet.UseOf) },
-            Table = table.ToByteString(),
-        };
+        _gateway.Ingress = table is null
+            ? new()
+            : new IngressState
+            {
+                HttpPort = table.Settings.HttpPort,
+                HttpsPort = table.Settings.HttpsPort,
+                Uses = { table.Routes.Select(route => route.Service).Distinct().Select(BackendSet.UseOf) },
+                Table = table.ToByteString(),
+            };
     }
 
     private sealed record Term(IntentMirror Mirror, KeyRing Keys);

@@ -16,11 +16,19 @@ internal sealed class TableRules(NodeId self)
 
     /// <summary>Null while the node has never seen a signed <c>ingress</c> statement.</summary>
     /// <param name="keys">The private keys that the node has, by reference. A certificate whose key is missing stays as it was.</param>
-    public IngressTable? Next(IngressIntent source, IngressTable? before, IReadOnlyDictionary<string, string> keys, Instant now)
+    public IngressTable? Next(
+        IngressIntent source,
+        IngressTable? before,
+        IReadOnlyDictionary<string, string> keys,
+        Instant now
+    )
     {
         var (intent, records) = (source.Catalog.Intent, source.Records);
         var isInDoubt = before is not null && IsInDoubt(intent, before, now);
-        var statement = !isInDoubt && intent.IngressList is { } list && source.Catalog.Signatures.CheckList(list) is null ? list.Ingress : null;
+        var statement =
+            !isInDoubt && intent.IngressList is { } list && source.Catalog.Signatures.CheckList(list) is null
+                ? list.Ingress
+                : null;
         if ((statement is null ? before?.Settings : SettingsOf(statement)) is not { } settings)
             return null;
         var earlier = CertificatesIn(before).ToDictionary(certificate => certificate.Key);
@@ -40,24 +48,32 @@ internal sealed class TableRules(NodeId self)
             Draining = intent.Drains.ContainsKey(self),
         };
 
-        TableCertificate? Join(string key, StoredCertificate stored) => keys.TryGetValue(stored.Reference, out var text)
-            ? new() { Key = key, Stored = stored, PrivateKey = text }
-            : earlier.GetValueOrDefault(key);
+        TableCertificate? Join(string key, StoredCertificate stored) =>
+            keys.TryGetValue(stored.Reference, out var text)
+                ? new()
+                {
+                    Key = key,
+                    Stored = stored,
+                    PrivateKey = text,
+                }
+                : earlier.GetValueOrDefault(key);
     }
 
     /// <summary>Whether the table has kept what a new or restored store lacks.</summary>
     public static bool IsOfOtherStore(IntentSnapshot intent, IngressTable table) =>
-        intent.StoreHold is not null || (intent.Proctor?.StoreId ?? 0, intent.Generation) != (table.StoreId, table.StoreGeneration);
+        intent.StoreHold is not null
+        || (intent.Proctor?.StoreId ?? 0, intent.Generation) != (table.StoreId, table.StoreGeneration);
 
-    private static TableSettings SettingsOf(IngressSettings statement) => new()
-    {
-        HttpPort = statement.HttpPort,
-        HttpsPort = statement.HttpsPort,
-        Acme = statement.Acme,
-        Email = statement.Email,
-        Proxies = { statement.Proxies },
-        TimeoutMs = (long)statement.Timeout.TotalMilliseconds,
-    };
+    private static TableSettings SettingsOf(IngressSettings statement) =>
+        new()
+        {
+            HttpPort = statement.HttpPort,
+            HttpsPort = statement.HttpsPort,
+            Acme = statement.Acme,
+            Email = statement.Email,
+            Proxies = { statement.Proxies },
+            TimeoutMs = (long)statement.Timeout.TotalMilliseconds,
+        };
 
     // A lost store must not take the site off the web.
     private bool IsInDoubt(IntentSnapshot intent, IngressTable before, Instant now)

@@ -17,7 +17,9 @@ internal sealed class TableStore(string folder)
             var bytes = File.ReadAllBytes(_path).AsSpan();
             var length = bytes.Length - SHA256.HashSizeInBytes;
             var isWhole = length >= 0 && bytes[length..].SequenceEqual(SHA256.HashData(bytes[..length]));
-            return isWhole && IngressTable.Parser.ParseFrom(bytes[..length]) is { Version: IngressKeys.Version } table ? table : null;
+            return isWhole && IngressTable.Parser.ParseFrom(bytes[..length]) is { Version: IngressKeys.Version } table
+                ? table
+                : null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -9,7 +9,8 @@ public sealed class HordeDocument
     private readonly SignedDocument _signed;
     private volatile string? _verifiedFor;
 
-    private HordeDocument(HordeEntry entry, SignedDocument signed, HordeRecord record) => (Entry, _signed, Record, Signer) = (entry, signed, record, signed.Signer);
+    private HordeDocument(HordeEntry entry, SignedDocument signed, HordeRecord record) =>
+        (Entry, _signed, Record, Signer) = (entry, signed, record, signed.Signer);
 
     /// <summary>As it is stored.</summary>
     public HordeEntry Entry { get; }
@@ -21,12 +22,18 @@ public sealed class HordeDocument
     public Id128 Signer { get; }
 
     public static HordeDocument? Read(HordeEntry entry) =>
-        SignedDocument.TryRead(entry.Value.Memory, out var signed) && SignedBodies.Parse(entry.Value.Memory, HordeRecord.Parser) is { } record
-        && HordeFormat.FindProblem(record) is null ? new(entry, signed, record) : null;
+        SignedDocument.TryRead(entry.Value.Memory, out var signed)
+        && SignedBodies.Parse(entry.Value.Memory, HordeRecord.Parser) is { } record
+        && HordeFormat.FindProblem(record) is null
+            ? new(entry, signed, record)
+            : null;
 
     internal bool IsSignedFor(string flockId)
     {
-        if (_verifiedFor != flockId && _signed.FindProblem(HordeFormat.Kind, flockId, _ => OperatorRole.Operate) is null)
+        if (
+            _verifiedFor != flockId
+            && _signed.FindProblem(HordeFormat.Kind, flockId, _ => OperatorRole.Operate) is null
+        )
             _verifiedFor = flockId;
         return _verifiedFor == flockId;
     }

@@ -14,13 +14,15 @@ public static class HordeKeys
     public const string Contacts = Prefix + "contacts/";
 
     /// <summary>Where a record is stored.</summary>
-    public static string Of(HordeRecord record) => Prefix + record switch
-    {
-        { Node: { } node } => $"nodes/{node.NodeId}",
-        { Grant: { } grant } => $"operators/{record.Horde}/{grant.Name}",
-        { Peering: { } peering } => $"peers/{record.Horde}/{peering.Name}",
-        _ => $"settings/{record.Horde}",
-    };
+    public static string Of(HordeRecord record) =>
+        Prefix
+        + record switch
+        {
+            { Node: { } node } => $"nodes/{node.NodeId}",
+            { Grant: { } grant } => $"operators/{record.Horde}/{grant.Name}",
+            { Peering: { } peering } => $"peers/{record.Horde}/{peering.Name}",
+            _ => $"settings/{record.Horde}",
+        };
 
     public static string ContactsOf(HordeRecord peering) => $"{Contacts}{peering.Horde}/{peering.Peering.Name}";
 }

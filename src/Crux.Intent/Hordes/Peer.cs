@@ -20,7 +20,11 @@ public sealed record Peer(HordeDocument Document, PeerContacts? Contacts, HordeE
         try
         {
             var contacts = PeerContacts.Parser.ParseFrom(stored?.Value ?? ByteString.Empty);
-            return new(document, contacts.Id == document.Record.Peering.Id && PeerContactRules.IsValid(contacts) ? contacts : null, stored);
+            return new(
+                document,
+                contacts.Id == document.Record.Peering.Id && PeerContactRules.IsValid(contacts) ? contacts : null,
+                stored
+            );
         }
         catch (InvalidProtocolBufferException)
         {

@@ -9,6 +9,10 @@ public static class PeerContactRules
     public const int MaxNodes = 2_048;
 
     public static bool IsValid([NotNullWhen(true)] PeerContacts? contacts) =>
-        contacts is { Nodes.Count: <= MaxNodes } && HordeNames.Holds(contacts.Horde) && contacts.Flock.Split('/') is [var bloc, var flock] && NameRules.Holds(bloc) && NameRules.Holds(flock)
+        contacts is { Nodes.Count: <= MaxNodes }
+        && HordeNames.Holds(contacts.Horde)
+        && contacts.Flock.Split('/') is [var bloc, var flock]
+        && NameRules.Holds(bloc)
+        && NameRules.Holds(flock)
         && contacts.Nodes.All(node => HordeFormat.IsId(node.Id) && NetAddress.TryParse(node.Address, out _));
 }

@@ -13,7 +13,8 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     private readonly Lazy<IngressSettings?> _ingress = new(() =>
         Problem is null && Body.Horde.Length == 0 && Body.Source.Contains("ingress", StringComparison.OrdinalIgnoreCase)
             ? KhanList.Read(Body.Source).Ingress
-            : null);
+            : null
+    );
 
     /// <summary>Its <c>ingress</c> statement; null if it has none.</summary>
     public IngressSettings? Ingress => _ingress.Value;
@@ -24,7 +25,8 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     public long Revision { get; init; }
 
     /// <summary>Its services that have a <c>mount</c> line.</summary>
-    public IReadOnlyList<ListedService> WithMounts { get; } = [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
+    public IReadOnlyList<ListedService> WithMounts { get; } =
+    [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
 
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }
@@ -38,7 +40,9 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     }
 
     public static AppliedList Read(Document document) =>
-        document.Parse(ListBody.Parser) is { } body ? Of(body, document) : new("", new ListBody(), [], "it is not a signed list");
+        document.Parse(ListBody.Parser) is { } body
+            ? Of(body, document)
+            : new("", new ListBody(), [], "it is not a signed list");
 
     public static AppliedList Of(ListBody body, Document? document = null)
     {
@@ -52,11 +56,23 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
         var khan = KhanList.Read(body.Source, body.Horde, body.Confined);
         if (khan.Errors is [var error, ..])
             return Unreadable($"this fulcrum finds an error on its line {error.Line}: {error.Message.TrimEnd('.')}");
-        var artifacts = body.Artifacts.Select(artifact => ListFormat.Qualify(body.Horde, artifact)).ToLookup(artifact => ServiceNames.ApiOf(artifact.Instance));
+        var artifacts = body
+            .Artifacts.Select(artifact => ListFormat.Qualify(body.Horde, artifact))
+            .ToLookup(artifact => ServiceNames.ApiOf(artifact.Instance));
         var services = new List<ListedService>();
         foreach (var statement in khan.Services)
         {
-            if (!ListedService.TryCreate(name, document, statement, artifacts[statement.Name].FirstOrDefault(), body, out var service, out var problem))
+            if (
+                !ListedService.TryCreate(
+                    name,
+                    document,
+                    statement,
+                    artifacts[statement.Name].FirstOrDefault(),
+                    body,
+                    out var service,
+                    out var problem
+                )
+            )
                 return Unreadable(problem);
             services.Add(service);
         }

@@ -11,12 +11,19 @@ public static class Confinement
 {
     /// <summary>The services for which it makes a difference.</summary>
     public static IEnumerable<string> Candidates(KhanList list, string horde) =>
-        list.Services.Where(service => horde.Length > 0 || service.Program.Network.IsPrivate).Select(service => service.Name);
+        list
+            .Services.Where(service => horde.Length > 0 || service.Program.Network.IsPrivate)
+            .Select(service => service.Name);
 
     /// <summary>Confines each candidate, unless it runs unconfined and <paramref name="body"/> would not replace its instances.</summary>
     /// <param name="applied">The stored list of that name; null if there is none.</param>
     /// <param name="running">The instance names that it runs, which an update may have changed.</param>
-    public static void Mark(ListBody body, IReadOnlyCollection<string> candidates, ListBody? applied, IEnumerable<string> running)
+    public static void Mark(
+        ListBody body,
+        IReadOnlyCollection<string> candidates,
+        ListBody? applied,
+        IEnumerable<string> running
+    )
     {
         var mayKeep = applied is not null && candidates.Except(applied.Confined).Any();
         var unchanged = mayKeep ? FindUnchanged(body, applied!, [.. running]) : [];
@@ -26,7 +33,8 @@ public static class Confinement
 
     private static HashSet<string> FindUnchanged(ListBody body, ListBody applied, HashSet<string> running)
     {
-        var updated = body.Artifacts.Where(artifact => running.Contains(artifact.Instance))
+        var updated = body
+            .Artifacts.Where(artifact => running.Contains(artifact.Instance))
             .Where(artifact => applied.Artifacts.All(listed => listed.Instance != artifact.Instance));
         var before = applied.Clone();
         // The first artifact of an api counts.
@@ -34,7 +42,9 @@ public static class Confinement
             before.Artifacts.Insert(0, artifact);
         var digests = AppliedList.Of(before).Services.ToDictionary(service => service.Name, service => service.Digest);
         // The body confines nothing yet, so no digest of a confined service is the same.
-        var same = AppliedList.Of(body).Services.Where(service => digests.GetValueOrDefault(service.Name) == service.Digest);
+        var same = AppliedList
+            .Of(body)
+            .Services.Where(service => digests.GetValueOrDefault(service.Name) == service.Digest);
         return [.. same.Select(service => HordeNames.LocalOf(service.Name))];
     }
 }

@@ -7,19 +7,33 @@ namespace Crux.Intent.Lists;
 internal static class ContainerMapper
 {
     /// <summary>What the node must offer for the settings that <see cref="AddTo"/> has added.</summary>
-    public static IEnumerable<NodeSet> NeedsOf(InstanceSpec spec) => NodeNeeds.Of(spec).Select(need =>
-        new NodeSet.Union([.. need.Attributes.Select(key => new NodeSet.Label(key))]) { Text = need.Text });
+    public static IEnumerable<NodeSet> NeedsOf(InstanceSpec spec) =>
+        NodeNeeds
+            .Of(spec)
+            .Select(need => new NodeSet.Union([.. need.Attributes.Select(key => new NodeSet.Label(key))])
+            {
+                Text = need.Text,
+            });
 
     /// <summary>Sets nothing for a list that release 0.2.0 could read, so that its digest stays the same.</summary>
     public static void AddTo(InstanceSpec spec, ProgramSettings program)
     {
-        spec.Ulimits.AddRange(program.Ulimits.OrderBy(limit => limit.Resource, StringComparer.Ordinal)
-            .Select(limit => new UlimitSpec { Resource = limit.Resource, Soft = limit.Soft, Hard = limit.Hard }));
+        spec.Ulimits.AddRange(
+            program
+                .Ulimits.OrderBy(limit => limit.Resource, StringComparer.Ordinal)
+                .Select(limit => new UlimitSpec
+                {
+                    Resource = limit.Resource,
+                    Soft = limit.Soft,
+                    Hard = limit.Hard,
+                })
+        );
         if (spec.Image && Map(program) is var container && container.CalculateSize() > 0)
             spec.Container = container;
     }
 
-    public static OwnerSpec? ToSpec(FileOwner? owner) => owner is { } it ? new() { User = (uint)it.User, Group = (uint)it.Group } : null;
+    public static OwnerSpec? ToSpec(FileOwner? owner) =>
+        owner is { } it ? new() { User = (uint)it.User, Group = (uint)it.Group } : null;
 
     private static ContainerSpec Map(ProgramSettings program)
     {
@@ -42,7 +56,15 @@ internal static class ContainerMapper
                 _ => ImageCheckUse.Never,
             },
             CheckPeriodMs = (int)settings.CheckPeriod.TotalMilliseconds,
-            Mounts = { settings.Mounts.Select(it => new MountSpec { Source = it.Source, Target = it.Target, ReadOnly = it.IsReadOnly }) },
+            Mounts =
+            {
+                settings.Mounts.Select(it => new MountSpec
+                {
+                    Source = it.Source,
+                    Target = it.Target,
+                    ReadOnly = it.IsReadOnly,
+                }),
+            },
             Devices = { settings.Devices.Select(it => new MountSpec { Source = it.Source, Target = it.Target }) },
             FilledVolumes = { settings.FilledVolumes },
             Capabilities = { settings.Capabilities.Order(StringComparer.Ordinal) },

@@ -17,7 +17,8 @@ public sealed class Document(ReadOnlyMemory<byte> raw)
     public ReadOnlyMemory<byte> Raw => raw;
 
     /// <summary>Nobody changes them.</summary>
-    public byte[] Bytes => MemoryMarshal.TryGetArray(raw, out var part) && part.Count == part.Array!.Length ? part.Array : raw.ToArray();
+    public byte[] Bytes =>
+        MemoryMarshal.TryGetArray(raw, out var part) && part.Count == part.Array!.Length ? part.Array : raw.ToArray();
 
     public string Hash => field ??= Convert.ToHexStringLower(SHA256.HashData(raw.Span).AsSpan(0, HashBytes));
 
@@ -30,11 +31,20 @@ public sealed class Document(ReadOnlyMemory<byte> raw)
     public MusterRecord? Published => field ??= MusterRules.TryRead(raw, out _, out var record) ? record : null;
 
     /// <summary>With full names.</summary>
-    public UpdateBody? Update => field ??=
-        Parse(UpdateBody.Parser) is { Artifact: not null } signed && signed.Version == ListFormat.VersionFor(signed.Horde)
-        && new UpdateBody(signed) { Artifact = ListFormat.Qualify(signed.Horde, signed.Artifact), Newest = HordeNames.Qualify(signed.Horde, signed.Newest) } is var body
-
-        && InstanceName.TryParse(body.Artifact.Instance, out _, out _) && InstanceName.TryParse(body.Newest, out _, out _) ? body : null;
+    public UpdateBody? Update =>
+        field ??=
+            Parse(UpdateBody.Parser) is { Artifact: not null } signed
+            && signed.Version == ListFormat.VersionFor(signed.Horde)
+            && new UpdateBody(signed)
+            {
+                Artifact = ListFormat.Qualify(signed.Horde, signed.Artifact),
+                Newest = HordeNames.Qualify(signed.Horde, signed.Newest),
+            }
+                is var body
+            && InstanceName.TryParse(body.Artifact.Instance, out _, out _)
+            && InstanceName.TryParse(body.Newest, out _, out _)
+                ? body
+                : null;
 
     public static Document? Of(ByteString raw) => raw.IsEmpty ? null : new(raw.Memory);
 
@@ -54,5 +64,6 @@ public sealed class Document(ReadOnlyMemory<byte> raw)
     }
 
     /// <summary>The body as a message; null if it is none.</summary>
-    public T? Parse<T>(MessageParser<T> parser) where T : class, IMessage<T> => SignedBodies.Parse(raw, parser);
+    public T? Parse<T>(MessageParser<T> parser)
+        where T : class, IMessage<T> => SignedBodies.Parse(raw, parser);
 }

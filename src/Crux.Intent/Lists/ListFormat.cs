@@ -25,18 +25,20 @@ public static class ListFormat
 
     internal static uint VersionOf(ListBody body) => body.Confined.Count > 0 ? ConfinedVersion : VersionFor(body.Horde);
 
-    internal static ListArtifact Qualify(string horde, ListArtifact artifact) => horde.Length == 0 ? artifact : new(artifact) { Instance = HordeNames.Qualify(horde, artifact.Instance) };
+    internal static ListArtifact Qualify(string horde, ListArtifact artifact) =>
+        horde.Length == 0 ? artifact : new(artifact) { Instance = HordeNames.Qualify(horde, artifact.Instance) };
 
     /// <summary>What a list says of a published program.</summary>
-    public static ListArtifact ArtifactOf(MusterRecord record) => new()
-    {
-        Instance = record.Instance,
-        Checksum = record.Checksum,
-        Exec = record.Exec,
-        Function = record.Function,
-        SelfRegistering = record.SelfRegistering,
-        Arch = record.Arch,
-        Layers = { record.Files },
-        Volumes = { record.Volumes },
-    };
+    public static ListArtifact ArtifactOf(MusterRecord record) =>
+        new()
+        {
+            Instance = record.Instance,
+            Checksum = record.Checksum,
+            Exec = record.Exec,
+            Function = record.Function,
+            SelfRegistering = record.SelfRegistering,
+            Arch = record.Arch,
+            Layers = { record.Files },
+            Volumes = { record.Volumes },
+        };
 }

@@ -17,7 +17,14 @@ internal static class ListedFolders
             return null;
         try
         {
-            return [.. program.Folders.Select(line => new FolderSpec { Path = line.Path, Entries = { EntriesOf(line.Source) } })];
+            return
+            [
+                .. program.Folders.Select(line => new FolderSpec
+                {
+                    Path = line.Path,
+                    Entries = { EntriesOf(line.Source) },
+                }),
+            ];
         }
         catch (InvalidProtocolBufferException)
         {
@@ -28,7 +35,10 @@ internal static class ListedFolders
     }
 
     /// <summary>Comment lines that change with the content.</summary>
-    public static IEnumerable<string> Describe(FolderSpec folder, Func<IMessage, string> hashOf) => folder.Entries.Count <= MaxDescribed
-        ? folder.Entries.Select(entry => $"# {folder.Path}/{entry.Path} is {(entry.HasDirectory ? "a folder" : hashOf(entry))}")
-        : [$"# the {folder.Entries.Count} entries of {folder.Path} are {hashOf(folder)}"];
+    public static IEnumerable<string> Describe(FolderSpec folder, Func<IMessage, string> hashOf) =>
+        folder.Entries.Count <= MaxDescribed
+            ? folder.Entries.Select(entry =>
+                $"# {folder.Path}/{entry.Path} is {(entry.HasDirectory ? "a folder" : hashOf(entry))}"
+            )
+            : [$"# the {folder.Entries.Count} entries of {folder.Path} are {hashOf(folder)}"];
 }

@@ -18,23 +18,41 @@ public sealed record ListedService
     /// <summary>The most other services whose secrets one statement may read. Each version is stored and sent with their manifests.</summary>
     private const int MaxSecretOwners = 8;
 
-    private const int DefaultStopWithinMs = 10_000, DefaultCheckPeriodMs = 5_000;
+    private const int DefaultStopWithinMs = 10_000,
+        DefaultCheckPeriodMs = 5_000;
 
     private readonly Service _written;
     private readonly InstanceSpec _spec;
     private readonly IReadOnlyList<FileTemplate> _templates;
 
     private ListedService(
-        string list, Service written, IReadOnlyList<FileTemplate> templates, IEnumerable<FolderSpec> folders,
-        ListArtifact artifact, ServiceSources sources)
+        string list,
+        Service written,
+        IReadOnlyList<FileTemplate> templates,
+        IEnumerable<FolderSpec> folders,
+        ListArtifact artifact,
+        ServiceSources sources
+    )
     {
         var manifest = sources.Manifest?.Manifest;
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
-        (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
+        (List, Artifact, Sources, _written, _templates, _spec) = (
+            list,
+            artifact,
+            sources,
+            written,
+            templates,
+            mapper.Map(written.Program, artifact)
+        );
         Statement = binder.BindPlacement() with
         {
-            Needs = [.. ImageRules.NeedsOf(artifact), .. NetworkMapper.NeedsOf(written.Program), .. ContainerMapper.NeedsOf(_spec)],
+            Needs =
+            [
+                .. ImageRules.NeedsOf(artifact),
+                .. NetworkMapper.NeedsOf(written.Program),
+                .. ContainerMapper.NeedsOf(_spec),
+            ],
         };
         // Part of both digests, so that a changed folder replaces the instances whatever 'on change' says.
         _spec.Folders.AddRange(folders);
@@ -54,13 +72,18 @@ public sealed record ListedService
         // After the digest: an image's configuration names their content, however they are compressed.
         _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
         ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
-        SecretOwners = [.. mapper.Secrets.Select(name => SecretName.Of(name, Name).Owner).Where(owner => owner != Name).Distinct()];
+        SecretOwners =
+        [
+            .. mapper.Secrets.Select(name => SecretName.Of(name, Name).Owner).Where(owner => owner != Name).Distinct(),
+        ];
         Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? FindSecretProblem();
 
         string HashWithSecrets()
         {
             _spec.Secrets.Clear();
-            _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = ReferenceOf(name) }));
+            _spec.Secrets.AddRange(
+                mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = ReferenceOf(name) })
+            );
             return HashOf(_spec);
         }
     }
@@ -101,7 +124,8 @@ public sealed record ListedService
     public string FilesDigest => _spec.FilesDigest;
 
     /// <summary>Identifies the statement and the manifest that this version comes from.</summary>
-    public string RequestHash => Sources.List?.Hash + Sources.Manifest?.Hash + string.Concat(Sources.Shared.Select(it => it.Hash));
+    public string RequestHash =>
+        Sources.List?.Hash + Sources.Manifest?.Hash + string.Concat(Sources.Shared.Select(it => it.Hash));
 
     public bool IsJob => _spec.Job;
 
@@ -111,44 +135,73 @@ public sealed record ListedService
     public IEnumerable<string> Checksums => ChecksumsOf(_spec);
 
     /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
-    public IEnumerable<Checksum> OwnFiles => Statement.Program.Image is { Length: > 0 } ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse) : [];
+    public IEnumerable<Checksum> OwnFiles =>
+        Statement.Program.Image is { Length: > 0 }
+            ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)
+            : [];
 
     /// <summary>The services that it uses or lists without naming their horde.</summary>
-    public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Group.Length > 0 ? null : selector.Api : name).OfType<string>();
+    public IEnumerable<string> Called =>
+        _spec
+            .Uses.Select(use => use.Service)
+            .Concat(_spec.Listed)
+            .Select(name =>
+                Selector.TryParse(name, out var selector, out _)
+                    ? selector.Group.Length > 0
+                        ? null
+                        : selector.Api
+                    : name
+            )
+            .OfType<string>();
 
     /// <summary>The full names of the services that its templates list, if they are in its horde.</summary>
-    public IEnumerable<string> Listed => _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
+    public IEnumerable<string> Listed =>
+        _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
 
     /// <summary>The services whose changed addresses replace its instances.</summary>
     public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : Listed;
 
     /// <summary>The statement as <c>crux plan</c> compares it.</summary>
     public IEnumerable<string> Lines =>
-    [
-        .. Statement.Lines,
-        .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"),
-        .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}"),
-        .. _spec.Folders.SelectMany(folder => ListedFolders.Describe(folder, HashOf)),
-    ];
+        [
+            .. Statement.Lines,
+            .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"),
+            .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}"),
+            .. _spec.Folders.SelectMany(folder => ListedFolders.Describe(folder, HashOf)),
+        ];
 
-    public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
+    public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) =>
+        spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
 
     /// <summary>The service as its list alone describes it.</summary>
     public static bool TryCreate(
-        string list, Document? document, Service statement, ListArtifact? artifact, ListBody body,
-        [NotNullWhen(true)] out ListedService? service, [NotNullWhen(false)] out string? problem)
+        string list,
+        Document? document,
+        Service statement,
+        ListArtifact? artifact,
+        ListBody body,
+        [NotNullWhen(true)] out ListedService? service,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         (service, problem) = (null, null);
         if (statement.Program.IsInstalled)
             artifact = new ListArtifact { Instance = statement.Instance?.ToString() ?? $"{statement.Name}_0" };
-        if (artifact is null || !InstanceName.TryParse(artifact.Instance, out _, out _) || (statement.Program.Executable ?? artifact.Exec).Length == 0)
+        if (
+            artifact is null
+            || !InstanceName.TryParse(artifact.Instance, out _, out _)
+            || (statement.Program.Executable ?? artifact.Exec).Length == 0
+        )
         {
-            problem = $"'{statement.Name}' on line {statement.Line} has no program: it needs an 'exec' with an absolute path";
+            problem =
+                $"'{statement.Name}' on line {statement.Line} has no program: it needs an 'exec' with an absolute path";
             return false;
         }
         var texts = body.Templates;
-        var templates = statement.Program.Files.Where(file => file.Text is not null || texts.ContainsKey(file.Source))
-            .Select(file => FileTemplate.Of(file, texts.GetValueOrDefault(file.Source, ""), statement)).ToList();
+        var templates = statement
+            .Program.Files.Where(file => file.Text is not null || texts.ContainsKey(file.Source))
+            .Select(file => FileTemplate.Of(file, texts.GetValueOrDefault(file.Source, ""), statement))
+            .ToList();
         if (templates.Count(template => template.Errors.Count == 0) < statement.Program.Files.Count)
         {
             problem = $"a template of '{statement.Name}' is missing, or this fulcrum finds an error in it";
@@ -169,8 +222,10 @@ public sealed record ListedService
     {
         List<Document> shared =
         [
-            .. SecretOwners.Select(owner => others?.FirstOrDefault(document => document?.Manifest?.App == owner))
-                .OfType<Document>().Where(document => document.Manifest!.IsSharedWith(Name)),
+            .. SecretOwners
+                .Select(owner => others?.FirstOrDefault(document => document?.Manifest?.App == owner))
+                .OfType<Document>()
+                .Where(document => document.Manifest!.IsSharedWith(Name)),
         ];
         if (artifact is null && (manifest is null || !ReadsManifest) && shared.Count == 0)
             return this;
@@ -178,18 +233,29 @@ public sealed record ListedService
         var chosen = artifact switch
         {
             null => Artifact,
-            { Published: { } record } => _written.Program.Update.Follows ? ListFormat.Qualify(Horde, ListFormat.ArtifactOf(record)) : null,
-            { Update: { } update } when update.List == Sources.List?.Hash && !_written.Program.IsInstalled => update.Artifact,
+            { Published: { } record } => _written.Program.Update.Follows
+                ? ListFormat.Qualify(Horde, ListFormat.ArtifactOf(record))
+                : null,
+            { Update: { } update } when update.List == Sources.List?.Hash && !_written.Program.IsInstalled =>
+                update.Artifact,
             _ => null,
         };
         return chosen is null || ServiceNames.ApiOf(chosen.Instance) != Name
-            ? this with { Problem = $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'" }
+            ? this with
+            {
+                Problem =
+                    $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'",
+            }
             : new ListedService(List, _written, _templates, _spec.Folders, chosen, sources);
     }
 
     /// <summary>The same with the manifests that it needs of these, which are by service.</summary>
     public ListedService WithPresent(Document? artifact, IReadOnlyDictionary<string, Document> manifests) =>
-        With(artifact, manifests.GetValueOrDefault(Name), SecretOwners.Select(owner => manifests.GetValueOrDefault(owner)));
+        With(
+            artifact,
+            manifests.GetValueOrDefault(Name),
+            SecretOwners.Select(owner => manifests.GetValueOrDefault(owner))
+        );
 
     /// <summary>This program with the count and the nodes of another version. An exclusive one and a sidecar keep their own.</summary>
     public ListedService PlacedAs(ListedService other)
@@ -197,7 +263,10 @@ public sealed record ListedService
         if (Statement.Program.IsExclusive || (Statement.Program.Beside ?? other.Statement.Program.Beside) is not null)
             return this;
         string[] lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)];
-        return this with { Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = lines } };
+        return this with
+        {
+            Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = lines },
+        };
     }
 
     /// <summary>What picket gets for one instance.</summary>
@@ -215,10 +284,13 @@ public sealed record ListedService
         return spec;
     }
 
-    private static string HashOf(IMessage message) => Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));
+    private static string HashOf(IMessage message) =>
+        Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));
 
     private Manifest? ManifestOf(string owner) =>
-        owner == Name ? Sources.Manifest?.Manifest : Sources.Shared.Select(it => it.Manifest).FirstOrDefault(it => it!.App == owner);
+        owner == Name
+            ? Sources.Manifest?.Manifest
+            : Sources.Shared.Select(it => it.Manifest).FirstOrDefault(it => it!.App == owner);
 
     private string ReferenceOf(string secret)
     {

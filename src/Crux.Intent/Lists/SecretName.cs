@@ -6,5 +6,7 @@ public readonly record struct SecretName(string Owner, string Key)
 {
     /// <param name="reader">The full name of the service whose statement has the variable.</param>
     public static SecretName Of(string text, string reader) =>
-        text.Split('/', 2) is [var owner, var key] ? new(HordeNames.Qualify(HordeNames.HordeOf(reader), owner), key) : new(reader, text);
+        text.Split('/', 2) is [var owner, var key]
+            ? new(HordeNames.Qualify(HordeNames.HordeOf(reader), owner), key)
+            : new(reader, text);
 }

@@ -12,13 +12,15 @@ public sealed record ServiceSources(Document? List, Document? Artifact = null, D
     public IEnumerable<Document> All => new[] { List, Artifact, Manifest }.OfType<Document>().Concat(Shared);
 
     /// <summary>Its own and the shared ones.</summary>
-    public IEnumerable<Manifest> Manifests => Shared.Prepend(Manifest).Select(document => document?.Manifest).OfType<Manifest>();
+    public IEnumerable<Manifest> Manifests =>
+        Shared.Prepend(Manifest).Select(document => document?.Manifest).OfType<Manifest>();
 
-    public Release ToRelease() => new()
-    {
-        List = List?.Hash ?? "",
-        Artifact = Artifact?.Hash ?? "",
-        Manifest = Manifest?.Hash ?? "",
-        Shared = { Shared.Select(document => document.Hash) },
-    };
+    public Release ToRelease() =>
+        new()
+        {
+            List = List?.Hash ?? "",
+            Artifact = Artifact?.Hash ?? "",
+            Manifest = Manifest?.Hash ?? "",
+            Shared = { Shared.Select(document => document.Hash) },
+        };
 }

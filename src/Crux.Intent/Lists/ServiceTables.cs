@@ -27,15 +27,25 @@ public static class ServiceTables
         var body = document.Parse(ListBody.Parser)!;
         var khan = KhanList.Read(body.Source);
         var setNames = khan.Sets.Keys.ToList();
-        var table = new ServiceTable { Version = Version, List = document.Hash, Sets = { khan.Sets.Values } };
-        table.Services.AddRange(khan.Services.Select(service => new SignedService
+        var table = new ServiceTable
         {
-            Name = service.Name,
-            Statement = string.Join('\n', service.Lines),
-            Sets = { service.Sets().OfType<NodeSet.Named>().Select(set => setNames.IndexOf(set.Name)).Distinct().Order() },
-            Templates = { service.Program.TemplateSources },
-            Folders = { service.Program.Folders.Select(folder => folder.Source).Distinct() },
-        }));
+            Version = Version,
+            List = document.Hash,
+            Sets = { khan.Sets.Values },
+        };
+        table.Services.AddRange(
+            khan.Services.Select(service => new SignedService
+            {
+                Name = service.Name,
+                Statement = string.Join('\n', service.Lines),
+                Sets =
+                {
+                    service.Sets().OfType<NodeSet.Named>().Select(set => setNames.IndexOf(set.Name)).Distinct().Order(),
+                },
+                Templates = { service.Program.TemplateSources },
+                Folders = { service.Program.Folders.Select(folder => folder.Source).Distinct() },
+            })
+        );
         if (BodiesOf(body, table) is not { } bodies)
             return null;
         foreach (var (service, part) in table.Services.Zip(bodies))
@@ -61,7 +71,10 @@ public static class ServiceTables
         {
             var name = HordeNames.Qualify(body.Horde, entry.Name);
             var raw = signed.WithBody(entry.Signature.Span, part);
-            var own = known.GetValueOrDefault(name) is { } same && same.Raw.Span.SequenceEqual(raw) ? same : new Document(raw);
+            var own =
+                known.GetValueOrDefault(name) is { } same && same.Raw.Span.SequenceEqual(raw)
+                    ? same
+                    : new Document(raw);
             if (own.List.Services is not [var service] || service.Name != name || !services.TryAdd(name, service))
                 return null;
         }
@@ -74,7 +87,12 @@ public static class ServiceTables
     /// so nothing about that service is stored, sent or planned.
     /// </summary>
     /// <param name="mayKeep">False for a service that applying the list again should change, by its full name.</param>
-    internal static ServiceTable KeepSignatures(Document document, ServiceTable table, AppliedList? earlier, Func<string, bool> mayKeep)
+    internal static ServiceTable KeepSignatures(
+        Document document,
+        ServiceTable table,
+        AppliedList? earlier,
+        Func<string, bool> mayKeep
+    )
     {
         var kept = table.Clone();
         if (document.Parse(ListBody.Parser) is not { } body || BodiesOf(body, table) is not { } bodies)
@@ -93,7 +111,9 @@ public static class ServiceTables
     }
 
     private static Dictionary<string, Document> PartsOf(AppliedList? list) =>
-        list?.Table is null ? [] : list.Services.ToDictionary(service => service.Name, service => service.Sources.List!);
+        list?.Table is null
+            ? []
+            : list.Services.ToDictionary(service => service.Name, service => service.Sources.List!);
 
     // These bytes are signed, so every later release must build exactly the same.
     private static List<byte[]>? BodiesOf(ListBody list, ServiceTable table)
@@ -105,7 +125,11 @@ public static class ServiceTables
         foreach (var service in table.Services)
         {
             var hasSets = service.Sets.All(index => index >= 0 && index < table.Sets.Count);
-            if (!hasSets || service.Sets.Distinct().Count() < service.Sets.Count || !service.Templates.All(list.Templates.ContainsKey))
+            if (
+                !hasSets
+                || service.Sets.Distinct().Count() < service.Sets.Count
+                || !service.Templates.All(list.Templates.ContainsKey)
+            )
                 return null;
             if (!service.Folders.All(list.Folders.ContainsKey))
                 return null;

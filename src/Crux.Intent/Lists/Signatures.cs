@@ -20,29 +20,57 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
     /// <summary>Empty for the flock's own group.</summary>
     public string HordeOf(MusterRecord record) => MusterRules.HordeOf(record, flockId);
 
-    public string? CheckList(AppliedList list) => list.Problem ?? Hordes.FindProblem(list.Body.Horde)
-        ?? (list.Document is { } document ? document.FindProblem(ListFormat.Kind, flockId, DeployersOf(list.Name)) : Unsigned);
+    public string? CheckList(AppliedList list) =>
+        list.Problem
+        ?? Hordes.FindProblem(list.Body.Horde)
+        ?? (
+            list.Document is { } document
+                ? document.FindProblem(ListFormat.Kind, flockId, DeployersOf(list.Name))
+                : Unsigned
+        );
 
     /// <summary>For an update or a muster record.</summary>
-    public string? CheckArtifact(Document document) => document switch
-    {
-        { Signed: { } signed, Published: { } record } => MusterRules.FindProblem(signed, record, flockId, Hordes.RolesIn(HordeOf(record), HordeRights.Publish)),
-        { Update: { } update } => document.FindProblem(ListFormat.UpdateKind, flockId, DeployersOf(update.Artifact.Instance)),
-        _ => Unsigned,
-    };
+    public string? CheckArtifact(Document document) =>
+        document switch
+        {
+            { Signed: { } signed, Published: { } record } => MusterRules.FindProblem(
+                signed,
+                record,
+                flockId,
+                Hordes.RolesIn(HordeOf(record), HordeRights.Publish)
+            ),
+            { Update: { } update } => document.FindProblem(
+                ListFormat.UpdateKind,
+                flockId,
+                DeployersOf(update.Artifact.Instance)
+            ),
+            _ => Unsigned,
+        };
 
     /// <summary>For all documents of one version, with what to do.</summary>
     public string? CheckService(ListedService service) =>
-        service.Sources.List is { } list && CheckList(list.List) is { } ofList ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
-        : service.Sources.Artifact is { } artifact && (artifact.Published is { } record && HordeOf(record) != service.Horde ? "it was published in another horde" : CheckArtifact(artifact)) is { } ofArtifact ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
-        : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
+        service.Sources.List is { } list && CheckList(list.List) is { } ofList
+            ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
+        : service.Sources.Artifact is { } artifact
+        && (
+            artifact.Published is { } record && HordeOf(record) != service.Horde
+                ? "it was published in another horde"
+                : CheckArtifact(artifact)
+        )
+            is { } ofArtifact
+            ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
+        : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest
+            ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
         : service.Sources.Shared.Select(CheckShared).FirstOrDefault(problem => problem is not null);
 
-    private string? CheckShared(Document document) => document.Manifest!.App is var owner && CheckManifest(document, owner) is { } problem
-        ? $"nodes refuse the manifest of {owner}: {problem}. An operator must change it, which signs it again"
-        : null;
+    private string? CheckShared(Document document) =>
+        document.Manifest!.App is var owner && CheckManifest(document, owner) is { } problem
+            ? $"nodes refuse the manifest of {owner}: {problem}. An operator must change it, which signs it again"
+            : null;
 
-    private string? CheckManifest(Document document, string service) => document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;
+    private string? CheckManifest(Document document, string service) =>
+        document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;
 
-    private Func<Id128, OperatorRole> DeployersOf(string fullName) => Hordes.RolesIn(HordeNames.HordeOf(fullName), HordeRights.Deploy);
+    private Func<Id128, OperatorRole> DeployersOf(string fullName) =>
+        Hordes.RolesIn(HordeNames.HordeOf(fullName), HordeRights.Deploy);
 }

@@ -27,33 +27,58 @@ public sealed class SpecMapper(ManifestBinder binder)
         return spec;
     }
 
-    private InstanceSpec MapProgram(ProgramSettings program, ListArtifact artifact) => new()
-    {
-        Instance = artifact.Instance,
-        Artifact = artifact.Checksum,
-        Command = { new Template { Parts = { new TemplatePart { Literal = program.Executable ?? (artifact.Exec == ListFormat.ImageExec ? "" : artifact.Exec) } } }, program.Arguments.Select(ToTemplate) },
-        Function = program.Executable is null ? artifact.Function : "",
-        SelfRegistering = program.Executable is null && artifact.SelfRegistering,
-        Environment = { program.Environment.OrderBy(it => it.Name, StringComparer.Ordinal).Select(it => new Variable { Name = it.Name, Value = ToTemplate(it.Value) }) },
-        Ports = { program.Ports.Select(port => new PortSpec { Name = port.Name, Number = port.Number }) },
-        Check = program.Check is { } check ? ToSpec(check) : null,
-        CpuMillis = program.CpuMillis,
-        MemoryBytes = program.MemoryBytes,
-        Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
-        StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
-        Exclusive = program.IsExclusive,
-        Image = artifact.Exec == ListFormat.ImageExec,
-        Volumes = { program.Volumes.Select(volume => ToSpec(volume.Name, volume.Path, program.Container)) },
-        Files = { program.Files.Select(file => ToSpec(file, content: null)) },
-        Uses = { program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }) },
-        Job = program.IsJob,
-        Retries = program.Retries,
-        StartAttempts = program.StartAttempts,
-        MaxProcesses = program.MaxProcesses,
-        StopSignal = program.StopSignal,
-        EnvoyKeys = { program.EnvoyKeys },
-        Beside = program.Beside is null ? null : new() { Service = program.Beside, Volumes = { program.SharedVolumes.Select(ToSpec) } },
-    };
+    private InstanceSpec MapProgram(ProgramSettings program, ListArtifact artifact) =>
+        new()
+        {
+            Instance = artifact.Instance,
+            Artifact = artifact.Checksum,
+            Command =
+            {
+                new Template
+                {
+                    Parts =
+                    {
+                        new TemplatePart
+                        {
+                            Literal = program.Executable
+                                ?? (artifact.Exec == ListFormat.ImageExec ? "" : artifact.Exec),
+                        },
+                    },
+                },
+                program.Arguments.Select(ToTemplate),
+            },
+            Function = program.Executable is null ? artifact.Function : "",
+            SelfRegistering = program.Executable is null && artifact.SelfRegistering,
+            Environment =
+            {
+                program
+                    .Environment.OrderBy(it => it.Name, StringComparer.Ordinal)
+                    .Select(it => new Variable { Name = it.Name, Value = ToTemplate(it.Value) }),
+            },
+            Ports = { program.Ports.Select(port => new PortSpec { Name = port.Name, Number = port.Number }) },
+            Check = program.Check is { } check ? ToSpec(check) : null,
+            CpuMillis = program.CpuMillis,
+            MemoryBytes = program.MemoryBytes,
+            Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
+            StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
+            Exclusive = program.IsExclusive,
+            Image = artifact.Exec == ListFormat.ImageExec,
+            Volumes = { program.Volumes.Select(volume => ToSpec(volume.Name, volume.Path, program.Container)) },
+            Files = { program.Files.Select(file => ToSpec(file, content: null)) },
+            Uses =
+            {
+                program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }),
+            },
+            Job = program.IsJob,
+            Retries = program.Retries,
+            StartAttempts = program.StartAttempts,
+            MaxProcesses = program.MaxProcesses,
+            StopSignal = program.StopSignal,
+            EnvoyKeys = { program.EnvoyKeys },
+            Beside = program.Beside is null
+                ? null
+                : new() { Service = program.Beside, Volumes = { program.SharedVolumes.Select(ToSpec) } },
+        };
 
     /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>
     public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
@@ -74,35 +99,67 @@ public sealed class SpecMapper(ManifestBinder binder)
         return spec;
     }
 
-    private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
+    private static string? SecretOf(TemplatePart part) =>
+        part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal)
+            ? part.Variable[TemplateText.SecretPrefix.Length..]
+            : null;
 
     private static VolumeSpec ToSpec(string volume, string path, ContainerSettings container) =>
-        new() { Name = volume, Path = path, ReadOnly = container.ReadOnlyVolumes.Contains(volume) };
+        new()
+        {
+            Name = volume,
+            Path = path,
+            ReadOnly = container.ReadOnlyVolumes.Contains(volume),
+        };
 
-    private static VolumeSpec ToSpec(SharedVolume volume) => new() { Name = volume.Name, Path = volume.Path, ReadOnly = volume.IsReadOnly };
+    private static VolumeSpec ToSpec(SharedVolume volume) =>
+        new()
+        {
+            Name = volume.Name,
+            Path = volume.Path,
+            ReadOnly = volume.IsReadOnly,
+        };
 
     private static FileSpec ToSpec(FileLine file, Template? content)
     {
-        var spec = new FileSpec { Path = file.Path, Content = content, Owner = ContainerMapper.ToSpec(file.Owner) };
+        var spec = new FileSpec
+        {
+            Path = file.Path,
+            Content = content,
+            Owner = ContainerMapper.ToSpec(file.Owner),
+        };
         if (file.Mode is { } mode)
             spec.Mode = (uint)mode;
         return spec;
     }
 
-    private CheckSpec ToSpec(HealthCheck check) => new()
-    {
-        Kind = Enum.Parse<CheckKind>(check.Kind, ignoreCase: true),
-        Port = check.Port,
-        Path = check.Path,
-        Command = { check.Command.Select(ToTemplate) },
-        PeriodMs = (int)check.Period.TotalMilliseconds,
-        TimeoutMs = (int)check.Timeout.TotalMilliseconds,
-        MaxFailures = check.Failures,
-    };
+    private CheckSpec ToSpec(HealthCheck check) =>
+        new()
+        {
+            Kind = Enum.Parse<CheckKind>(check.Kind, ignoreCase: true),
+            Port = check.Port,
+            Path = check.Path,
+            Command = { check.Command.Select(ToTemplate) },
+            PeriodMs = (int)check.Period.TotalMilliseconds,
+            TimeoutMs = (int)check.Timeout.TotalMilliseconds,
+            MaxFailures = check.Failures,
+        };
 
     private Template ToTemplate(TemplateText text)
     {
-        var template = new Template { Parts = { binder.Bind(text).Parts.Select(part => part.IsVariable ? new TemplatePart { Variable = part.Text } : new TemplatePart { Literal = part.Text }) } };
+        var template = new Template
+        {
+            Parts =
+            {
+                binder
+                    .Bind(text)
+                    .Parts.Select(part =>
+                        part.IsVariable
+                            ? new TemplatePart { Variable = part.Text }
+                            : new TemplatePart { Literal = part.Text }
+                    ),
+            },
+        };
         Secrets.UnionWith(template.Parts.Select(SecretOf).OfType<string>());
         return template;
     }

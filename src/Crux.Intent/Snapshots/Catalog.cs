@@ -30,7 +30,8 @@ public sealed record Catalog
     public ImmutableSortedDictionary<string, ServiceVersions> Services { get; private init; }
 
     /// <summary>What should run.</summary>
-    public IEnumerable<ListedService> Effective => Services.Values.Select(service => service.Effective).OfType<ListedService>();
+    public IEnumerable<ListedService> Effective =>
+        Services.Values.Select(service => service.Effective).OfType<ListedService>();
 
     /// <summary>Like <see cref="Services"/>, but also with the versions in hordes that can't be trusted now. Their files and secrets must stay.</summary>
     public IEnumerable<ServiceVersions> Stored => Services.Values.Select(service => service.Untrusted ?? service);
@@ -44,10 +45,16 @@ public sealed record Catalog
         if (intent.Hordes != Intent.Hordes || (_hasRepeatedNames && intent.Lists != Intent.Lists))
             return new Catalog(intent, Signatures);
 
-        var names = new SortedSet<string>(batch.Writes.SelectMany(write => ServicesOf(write.Key)), StringComparer.Ordinal);
-        names.UnionWith(batch.Writes.SelectMany(write => ReadersOf(write.Key, Intent).Concat(ReadersOf(write.Key, intent))));
+        var names = new SortedSet<string>(
+            batch.Writes.SelectMany(write => ServicesOf(write.Key)),
+            StringComparer.Ordinal
+        );
+        names.UnionWith(
+            batch.Writes.SelectMany(write => ReadersOf(write.Key, Intent).Concat(ReadersOf(write.Key, intent)))
+        );
         var listed = new Dictionary<string, ListedService?>();
-        var lists = batch.Writes.Select(write => IntentKeys.Split(write.Key))
+        var lists = batch
+            .Writes.Select(write => IntentKeys.Split(write.Key))
             .Where(key => key.Folder is IntentKeys.Lists or IntentKeys.Tables);
         foreach (var list in lists.Select(key => key.Name).Distinct())
         {
@@ -56,7 +63,9 @@ public sealed record Catalog
         }
         names.UnionWith(listed.Keys);
         // A sidecar's mounts bind its main service.
-        var sidecars = listed.Values.Select(it => it?.Statement.Program).Where(it => it is { Beside: not null, HasStorage: true });
+        var sidecars = listed
+            .Values.Select(it => it?.Statement.Program)
+            .Where(it => it is { Beside: not null, HasStorage: true });
         names.UnionWith(sidecars.Select(it => it!.Beside!));
 
         var resolver = new VersionResolver(intent, Signatures);
@@ -73,27 +82,40 @@ public sealed record Catalog
     }
 
     /// <summary>A document that a service's request or any rollout has.</summary>
-    public Document? Find(ServiceVersions service, string hash) => new VersionResolver(Intent, Signatures).Find(service.Requested, hash);
+    public Document? Find(ServiceVersions service, string hash) =>
+        new VersionResolver(Intent, Signatures).Find(service.Requested, hash);
 
     /// <summary>Another version of a service; null if a document is missing or can't be read.</summary>
     public ListedService? Resolve(ServiceVersions service, Release? release) =>
         new VersionResolver(Intent, Signatures).Resolve(service.Requested, release);
 
-    private static IEnumerable<string> ServicesOf(string key) => IntentKeys.Split(key) switch
-    {
-        (IntentKeys.Restarts or IntentKeys.Updates or IntentKeys.Rollouts or IntentKeys.Jobs or IntentKeys.JobRequests, var name) => [name],
-        (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
-        (IntentKeys.Volumes or IntentKeys.Mounts, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
-        (IntentKeys.Moves, var name) => VolumeId.TryParse($"{name}.any", out var id) ? [id.Service] : [],
-        // The horde may be the flock's own group.
-        _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key.Split('/') is [_, _, var horde, var api, _] =>
-            [api, HordeNames.Qualify(horde, api)],
-        _ => [],
-    };
+    private static IEnumerable<string> ServicesOf(string key) =>
+        IntentKeys.Split(key) switch
+        {
+            (
+                IntentKeys.Restarts
+                    or IntentKeys.Updates
+                    or IntentKeys.Rollouts
+                    or IntentKeys.Jobs
+                    or IntentKeys.JobRequests,
+                var name
+            ) => [name],
+            (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
+            (IntentKeys.Volumes or IntentKeys.Mounts, var name) => VolumeId.TryParse(name, out var id)
+                ? [id.Service]
+                : [],
+            (IntentKeys.Moves, var name) => VolumeId.TryParse($"{name}.any", out var id) ? [id.Service] : [],
+            // The horde may be the flock's own group.
+            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal)
+                    && key.Split('/') is [_, _, var horde, var api, _] => [api, HordeNames.Qualify(horde, api)],
+            _ => [],
+        };
 
     // No other service depends on a manifest: one without permission never has it among its sources.
     private static IEnumerable<string> ReadersOf(string key, IntentSnapshot intent) =>
-        IntentKeys.Split(key) is (ManifestKeys.Current, var app) ? intent.Manifests.GetValueOrDefault(app)?.Manifest?.AllowedServices ?? [] : [];
+        IntentKeys.Split(key) is (ManifestKeys.Current, var app)
+            ? intent.Manifests.GetValueOrDefault(app)?.Manifest?.AllowedServices ?? []
+            : [];
 
     // Adds the services that differ, with null for a dropped one. False if more than these may be concerned.
     private bool TryCompare(AppliedList? before, AppliedList? after, Dictionary<string, ListedService?> listed)

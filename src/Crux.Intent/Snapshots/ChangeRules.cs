@@ -12,7 +12,11 @@ public static class ChangeRules
     private const int MaxNamed = 10;
 
     /// <param name="findPresent">The version of a service that should run now; null for a new service.</param>
-    public static List<Objection> Check(IntentSnapshot intent, AppliedList list, Func<string, ListedService?> findPresent)
+    public static List<Objection> Check(
+        IntentSnapshot intent,
+        AppliedList list,
+        Func<string, ListedService?> findPresent
+    )
     {
         var objections = CheckDropped(intent.Lists.GetValueOrDefault(list.Name), list).ToList();
         var storage = new StorageRules(intent, list);
@@ -25,12 +29,18 @@ public static class ChangeRules
         return objections;
     }
 
-    private static IEnumerable<Objection> CheckChanged(ListedService service, ListedService? present, StorageRules storage)
+    private static IEnumerable<Objection> CheckChanged(
+        ListedService service,
+        ListedService? present,
+        StorageRules storage
+    )
     {
         var name = HordeNames.LocalOf(service.Name);
         Schedule?[] schedules = [service.Statement.Schedule, service.Statement.Program.Snapshots.Schedule];
         var unlikeCron = schedules.Select(schedule => schedule?.FindDifferenceFromCron()).OfType<string>();
-        return storage.Check(service, present).Concat(unlikeCron.Select(text => new Objection(name, $"{name}: {text}")));
+        return storage
+            .Check(service, present)
+            .Concat(unlikeCron.Select(text => new Objection(name, $"{name}: {text}")));
     }
 
     // A mistyped name and a file of the same name from another folder both look like a wish to stop services.
@@ -40,13 +50,15 @@ public static class ChangeRules
         var name = HordeNames.LocalOf(list.Name);
         if (dropped.Count > 0 && dropped.Count == old!.Services.Count)
         {
-            var text = $"The list '{name}' runs {NamesOf(dropped)}, and this file has none of that. "
+            var text =
+                $"The list '{name}' runs {NamesOf(dropped)}, and this file has none of that. "
                 + $"If it is another list, rename its file. If all of it should stop, add {Objection.RemoveOrphans}.";
             yield return new("", text, Objection.RemoveOrphans);
         }
         else if (dropped.FindAll(it => it.Statement.Program.HasStorage) is [_, ..] withData)
         {
-            var text = $"This would stop {NamesOf(withData)}, with stored data, because the list '{name}' lacks that now. "
+            var text =
+                $"This would stop {NamesOf(withData)}, with stored data, because the list '{name}' lacks that now. "
                 + $"Check the names. If it is meant, add {Objection.RemoveOrphans}; the data is kept.";
             yield return new("", text, Objection.RemoveOrphans);
         }

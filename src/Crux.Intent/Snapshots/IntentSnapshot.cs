@@ -22,7 +22,8 @@ public sealed record IntentSnapshot
     public ImmutableSortedDictionary<string, AppliedList> Lists { get; init; } = Maps.ByName<AppliedList>();
 
     /// <summary>The names of the nodes to drain.</summary>
-    public ImmutableSortedDictionary<NodeId, string> Drains { get; init; } = ImmutableSortedDictionary<NodeId, string>.Empty;
+    public ImmutableSortedDictionary<NodeId, string> Drains { get; init; } =
+        ImmutableSortedDictionary<NodeId, string>.Empty;
 
     public ImmutableSortedDictionary<NodeId, ExpectedNode> Nodes { get; init; } = Maps.ByNode<ExpectedNode>();
 
@@ -98,7 +99,8 @@ public sealed record IntentSnapshot
     /// As the lists alone describe them; <see cref="Catalog"/> has what runs.
     /// Applying refuses a second service of one name; should the store hold one all the same, the first counts.
     /// </summary>
-    public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
+    public IEnumerable<ListedService> Services =>
+        Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
 
     /// <summary>The list that has the flock's <c>ingress</c> statement; null if none has.</summary>
     public AppliedList? IngressList => Lists.Values.FirstOrDefault(list => list.Ingress is not null);
@@ -107,19 +109,23 @@ public sealed record IntentSnapshot
 
     /// <summary>Whether a key is part of the intent.</summary>
     public static bool Covers(string key) =>
-        key.StartsWith(IntentKeys.Prefix, StringComparison.Ordinal) || key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal)
-        || key.StartsWith(ManifestKeys.Current, StringComparison.Ordinal) || key == IntentKeys.Reserve;
+        key.StartsWith(IntentKeys.Prefix, StringComparison.Ordinal)
+        || key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal)
+        || key.StartsWith(ManifestKeys.Current, StringComparison.Ordinal)
+        || key == IntentKeys.Reserve;
 
     /// <summary>0 if the key does not exist.</summary>
     public long RevisionOf(string key) => Entries.GetValueOrDefault(key)?.Revision ?? 0;
 
     /// <summary>Whether a key came from a backup, and has not been written since.</summary>
-    public bool IsRestored(string key) => RevisionOf(key) is > 0 and var revision && revision < Generations.FirstRevisionOf(Generation);
+    public bool IsRestored(string key) =>
+        RevisionOf(key) is > 0 and var revision && revision < Generations.FirstRevisionOf(Generation);
 
     /// <summary>Whether a service was restarted after an instance was assigned.</summary>
     /// <param name="known">The revision of the last restart at that time, which may be that of another store.</param>
     public bool HasRestarted(string service, long known) =>
-        Restarts.TryGetValue(service, out var last) && (last > known || (last < known && !IsRestored(IntentKeys.Restarts + service)));
+        Restarts.TryGetValue(service, out var last)
+        && (last > known || (last < known && !IsRestored(IntentKeys.Restarts + service)));
 
     /// <summary>The builds of a service that were reverted, also before it was deleted.</summary>
     public RevertRecord RevertsOf(string service) =>
@@ -134,9 +140,13 @@ public sealed record IntentSnapshot
         return After(changed.Concat(removed), listing.Revision);
     }
 
-    public IntentSnapshot After(InfoBatch batch) => After(
-        batch.Writes.Select(write => (write.Key, write.Value is null ? null : new InfoEntry(write.Key, write.Value, batch.Revision))),
-        batch.Revision);
+    public IntentSnapshot After(InfoBatch batch) =>
+        After(
+            batch.Writes.Select(write =>
+                (write.Key, write.Value is null ? null : new InfoEntry(write.Key, write.Value, batch.Revision))
+            ),
+            batch.Revision
+        );
 
     public IntentSnapshot With(AppliedList list) => this with { Lists = Lists.SetItem(list.Name, list) };
 
@@ -144,10 +154,15 @@ public sealed record IntentSnapshot
     public IEnumerable<ListedService> Bound(AppliedList list) =>
         list.Services.Select(service => service.WithPresent(artifact: null, Manifests));
 
-    private static ImmutableSortedDictionary<string, T> Empty<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
+    private static ImmutableSortedDictionary<string, T> Empty<T>() =>
+        ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
 
     private static ImmutableSortedDictionary<TKey, T> Set<TKey, T>(
-        ImmutableSortedDictionary<TKey, T> values, TKey key, InfoEntry? entry, Func<InfoEntry, T> read)
+        ImmutableSortedDictionary<TKey, T> values,
+        TKey key,
+        InfoEntry? entry,
+        Func<InfoEntry, T> read
+    )
         where TKey : notnull => entry is null ? values.Remove(key) : values.SetItem(key, read(entry));
 
     private static Document ReadDocument(InfoEntry entry) => new(entry.Value);
@@ -168,7 +183,9 @@ public sealed record IntentSnapshot
     }
 
     private bool Holds(InfoEntry entry) =>
-        Entries.GetValueOrDefault(entry.Key) is { } own && own.Revision == entry.Revision && own.Value.Span.SequenceEqual(entry.Value.Span);
+        Entries.GetValueOrDefault(entry.Key) is { } own
+        && own.Revision == entry.Revision
+        && own.Value.Span.SequenceEqual(entry.Value.Span);
 
     private IntentSnapshot After(IEnumerable<(string Key, InfoEntry? Entry)> changes, long revision)
     {
@@ -190,10 +207,19 @@ public sealed record IntentSnapshot
         if (Entries.GetValueOrDefault(IntentKeys.Lists + name) is not { } entry)
             return this with { Lists = Lists.Remove(name) };
         var document = new Document(entry.Value);
-        var table = Entries.GetValueOrDefault(IntentKeys.Tables + name) is { } stored ? Parse<ServiceTable>(stored) : null;
-        var list = (table is null ? null : ServiceTables.Split(document, table, Lists.GetValueOrDefault(name))) ?? document.List;
+        var table = Entries.GetValueOrDefault(IntentKeys.Tables + name) is { } stored
+            ? Parse<ServiceTable>(stored)
+            : null;
+        var list = (table is null ? null : ServiceTables.Split(document, table, Lists.GetValueOrDefault(name)))
+            ?? document.List;
         if (list.Name != name)
-            list = list with { Name = name, Services = [], Table = null, Problem = list.Problem ?? "it was signed under another name" };
+            list = list with
+            {
+                Name = name,
+                Services = [],
+                Table = null,
+                Problem = list.Problem ?? "it was signed under another name",
+            };
         return With(list with { Revision = entry.Revision });
     }
 
@@ -202,9 +228,14 @@ public sealed record IntentSnapshot
         var (folder, name) = IntentKeys.Split(key);
         return folder switch
         {
-            IntentKeys.Drains when NodeId.TryParse(name, out var node) =>
-                this with { Drains = Set(Drains, node, entry, it => Encoding.UTF8.GetString(it.Value.Span)) },
-            IntentKeys.Nodes when NodeId.TryParse(name, out var node) => this with { Nodes = Set(Nodes, node, entry, Parse<ExpectedNode>) },
+            IntentKeys.Drains when NodeId.TryParse(name, out var node) => this with
+            {
+                Drains = Set(Drains, node, entry, it => Encoding.UTF8.GetString(it.Value.Span)),
+            },
+            IntentKeys.Nodes when NodeId.TryParse(name, out var node) => this with
+            {
+                Nodes = Set(Nodes, node, entry, Parse<ExpectedNode>),
+            },
             IntentKeys.Restarts => this with { Restarts = Set(Restarts, name, entry, it => it.Revision) },
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
@@ -220,22 +251,27 @@ public sealed record IntentSnapshot
             IntentKeys.Reverts => this with { Reverts = Set(Reverts, name, entry, Parse<RevertRecord>) },
             IntentKeys.StopOrders => this with { StopOrders = Set(StopOrders, key, entry, Parse<StopOrder>) },
             ManifestKeys.Current => this with { Manifests = Set(Manifests, name, entry, ReadDocument) },
-            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) =>
-                this with { Published = Set(Published, key, entry, ReadDocument) },
-            _ when key.StartsWith(HordeKeys.Prefix, StringComparison.Ordinal) =>
-                this with { Hordes = Hordes.With(key, entry?.Value.ToArray(), entry?.Revision ?? 0) },
+            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) => this with
+            {
+                Published = Set(Published, key, entry, ReadDocument),
+            },
+            _ when key.StartsWith(HordeKeys.Prefix, StringComparison.Ordinal) => this with
+            {
+                Hordes = Hordes.With(key, entry?.Value.ToArray(), entry?.Revision ?? 0),
+            },
             _ => WithSingle(key, entry),
         };
     }
 
-    private IntentSnapshot WithSingle(string key, InfoEntry? entry) => key switch
-    {
-        IntentKeys.Proctor => this with { Proctor = entry is null ? null : Parse<ProctorRecord>(entry) },
-        IntentKeys.NodeHold => this with { NodeHold = entry is null ? null : Parse<HoldRecord>(entry) },
-        IntentKeys.StoreHold => this with { StoreHold = entry is null ? null : Parse<HoldRecord>(entry) },
-        IntentKeys.Epoch => this with { Epoch = ParseEpoch(entry?.Value ?? default) },
-        _ => this,
-    };
+    private IntentSnapshot WithSingle(string key, InfoEntry? entry) =>
+        key switch
+        {
+            IntentKeys.Proctor => this with { Proctor = entry is null ? null : Parse<ProctorRecord>(entry) },
+            IntentKeys.NodeHold => this with { NodeHold = entry is null ? null : Parse<HoldRecord>(entry) },
+            IntentKeys.StoreHold => this with { StoreHold = entry is null ? null : Parse<HoldRecord>(entry) },
+            IntentKeys.Epoch => this with { Epoch = ParseEpoch(entry?.Value ?? default) },
+            _ => this,
+        };
 
     private static ulong ParseEpoch(ReadOnlyMemory<byte> digits) =>
         ulong.TryParse(digits.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0;
@@ -247,6 +283,9 @@ public sealed record IntentSnapshot
             return next;
         var ids = VolumeIds.GetValueOrDefault(id.Service) ?? ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
         ids = entry is null ? ids.Remove(name) : ids.Add(name);
-        return next with { VolumeIds = ids.IsEmpty ? VolumeIds.Remove(id.Service) : VolumeIds.SetItem(id.Service, ids) };
+        return next with
+        {
+            VolumeIds = ids.IsEmpty ? VolumeIds.Remove(id.Service) : VolumeIds.SetItem(id.Service, ids),
+        };
     }
 }

@@ -35,7 +35,8 @@ public sealed class ListChange
     public IEnumerable<Document> ChangedDocuments => DocumentsOf(List).Except(DocumentsOf(_old));
 
     /// <summary>The services that the list no longer has.</summary>
-    public IEnumerable<string> Dropped => (_old?.Services ?? []).Select(it => it.Name).Except((List?.Services ?? []).Select(it => it.Name));
+    public IEnumerable<string> Dropped =>
+        (_old?.Services ?? []).Select(it => it.Name).Except((List?.Services ?? []).Select(it => it.Name));
 
     private string OrderKey => $"{IntentKeys.StopOrders}list-{Name}";
 
@@ -48,7 +49,9 @@ public sealed class ListChange
         if (table is not null && document.Parse(ListBody.Parser) is { } body)
         {
             var old = intent.Lists.GetValueOrDefault(HordeNames.Qualify(body.Horde, body.Name));
-            var kept = ServiceTables.KeepSignatures(document, table, old, service => RunsAsListed(intent, old!, service));
+            var kept = ServiceTables.KeepSignatures(document, table, old, service =>
+                RunsAsListed(intent, old!, service)
+            );
             list = ServiceTables.Split(document, kept, old);
         }
         list ??= document.List;
@@ -57,19 +60,28 @@ public sealed class ListChange
 
     /// <summary>Whether the same list is stored, and applying it again would change nothing.</summary>
     public bool ChangesNothing(Signatures signatures) =>
-        _old is not null && _old.Body.Equals(List?.Body) && signatures.CheckList(_old) is null
+        _old is not null
+        && _old.Body.Equals(List?.Body)
+        && signatures.CheckList(_old) is null
         && _old.Services.All(service => RunsAsListed(_before, _old, service.Name));
 
     /// <param name="allowsStop">Whether instances of the covered services may stop without a replacement.</param>
     public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)
     {
-        List<InfoWrite> writes = [new(IntentKeys.Lists + Name, List?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, [])];
+        List<InfoWrite> writes =
+        [
+            new(IntentKeys.Lists + Name, List?.Document?.Raw.ToArray()),
+            new(IntentKeys.ListsLock, []),
+        ];
         if (List?.Table is not null || _before.RevisionOf(IntentKeys.Tables + Name) > 0)
             writes.Add(new(IntentKeys.Tables + Name, List?.Table?.ToByteArray()));
         if (allowsStop)
             writes.Add(AllowStops());
         // An order that proctor has not finished was meant for the earlier list, and must not cover this one.
-        else if (_before.StopOrders.GetValueOrDefault(OrderKey) is { } order && (order.Nodes.Count == 0 || List is null))
+        else if (
+            _before.StopOrders.GetValueOrDefault(OrderKey) is { } order
+            && (order.Nodes.Count == 0 || List is null)
+        )
             writes.Add(new(OrderKey, null));
 
         var marks = _before.Restarts.Keys.Except(After.Services.Select(service => service.Name));
@@ -86,7 +98,9 @@ public sealed class ListChange
         var documents = ChangedDocuments.ToHashSet();
         var earlier = (_old?.Services ?? []).ToDictionary(service => service.Name);
         var changed = services
-            .Where(service => documents.Contains(service.Sources.List!) && MayDiffer(service, earlier.GetValueOrDefault(service.Name)))
+            .Where(service =>
+                documents.Contains(service.Sources.List!) && MayDiffer(service, earlier.GetValueOrDefault(service.Name))
+            )
             .ToList();
         var coversAll = changed.Count == 0 && !Dropped.Any();
         return [.. (coversAll ? services : changed).Select(service => service.Name)];
@@ -100,34 +114,52 @@ public sealed class ListChange
     {
         var names = Dropped.ToHashSet();
         var dropped = (_old?.Services ?? []).Where(service => names.Contains(service.Name)).ToList();
-        var images = dropped.Where(service => service.Statement.Program is { HasStorage: true, Image: [not ('.' or '/'), ..] })
+        var images = dropped
+            .Where(service => service.Statement.Program is { HasStorage: true, Image: [not ('.' or '/'), ..] })
             .Select(service => new InfoWrite(IntentKeys.LastImages + service.Name, LastImageOf(service).ToByteArray()));
 
         // As after 'docker compose down', such a job runs again when its list returns. The lock fails a late write of proctor.
-        var jobs = dropped.Where(service => service.Statement is { Schedule: null, Program.RerunsOnChange: true })
+        var jobs = dropped
+            .Where(service => service.Statement is { Schedule: null, Program.RerunsOnChange: true })
             .Select(job => new InfoWrite(IntentKeys.Jobs + job.Name, null))
             .ToList();
         return jobs.Count == 0 ? [.. images] : [new(IntentKeys.RolloutsLock, []), .. jobs, .. images];
     }
 
     private static LastImage LastImageOf(ListedService service) =>
-        new() { Version = 1, Image = service.Statement.Program.Image, Checksum = service.Artifact.Checksum };
+        new()
+        {
+            Version = 1,
+            Image = service.Statement.Program.Image,
+            Checksum = service.Artifact.Checksum,
+        };
 
     // In a list without a table, all services share one document. A named set may have changed outside the statement.
     private bool MayDiffer(ListedService service, ListedService? old) =>
-        old is null || old.Digest != service.Digest || !old.Lines.SequenceEqual(service.Lines)
-        || service.Statement.Sets().OfType<NodeSet.Named>().Any() || !RunsAsListed(_before, _old!, service.Name);
+        old is null
+        || old.Digest != service.Digest
+        || !old.Lines.SequenceEqual(service.Lines)
+        || service.Statement.Sets().OfType<NodeSet.Named>().Any()
+        || !RunsAsListed(_before, _old!, service.Name);
 
-    private static IEnumerable<Document> DocumentsOf(AppliedList? list) => (list?.Services ?? []).Select(service => service.Sources.List!);
+    private static IEnumerable<Document> DocumentsOf(AppliedList? list) =>
+        (list?.Services ?? []).Select(service => service.Sources.List!);
 
     // After an update, a revert or a refusal, applying the same statement again is a change.
     private static bool RunsAsListed(IntentSnapshot intent, AppliedList list, string name)
     {
-        if (intent.Updates.GetValueOrDefault(name)?.Update is { } update
-            && (update.List == list.Document?.Hash || list.Services.Any(it => it.Name == name && it.Sources.List?.Hash == update.List)))
+        if (
+            intent.Updates.GetValueOrDefault(name)?.Update is { } update
+            && (
+                update.List == list.Document?.Hash
+                || list.Services.Any(it => it.Name == name && it.Sources.List?.Hash == update.List)
+            )
+        )
         {
             return false;
         }
-        return intent.Rollouts.GetValueOrDefault(name)?.Record is null or { Overruled: false, Refusal: "", Requested.Artifact: "" };
+        return intent.Rollouts.GetValueOrDefault(name)?.Record
+            is null
+                or { Overruled: false, Refusal: "", Requested.Artifact: "" };
     }
 }

@@ -12,13 +12,24 @@ public static class ListChecks
         if (intent.Bound(list).Select(service => service.Problem).OfType<string>().FirstOrDefault() is { } problem)
             return $"{problem}.";
         var names = list.Services.Select(service => service.Name).ToHashSet();
-        if (list.Services.FirstOrDefault(service => service.Statement.Program.Beside is { } main && !names.Contains(main)) is { } alone)
+        if (
+            list.Services.FirstOrDefault(service =>
+                service.Statement.Program.Beside is { } main && !names.Contains(main)
+            ) is
+            { } alone
+        )
             return $"'{alone.Name}' runs beside '{alone.Statement.Program.Beside}', which is not in this list. Put both into one list.";
-        if (intent.Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
+        if (
+            intent.Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is
+            { } taken
+        )
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
         if (RouteClaims.FindConflict(intent, list) is { } claimed)
             return claimed;
-        var all = intent.With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);
+        var all = intent
+            .With(list)
+            .Services.Where(service => service.Horde == list.Body.Horde)
+            .ToDictionary(service => service.Name);
         var statements = all.Values.Select(service => service.Statement).ToList();
         if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
             return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
@@ -34,12 +45,21 @@ public static class ListChecks
         var dangling =
             from service in intent.Services
             where service.Horde == horde
-            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
+            from other in service
+                .Statement.PlacedAfter()
+                .Union(service.Statement.After.Select(it => it.Service))
+                .Union(service.Called)
+                .Append(service.Statement.Program.Envoy)
+                .OfType<string>()
             where !known.Contains(other) && !known.Contains(HordeNames.Qualify(horde, other))
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
-        var unserved = intent.Services.Where(service => service.Horde == horde && service.Statement.Program.Routes.Count > 0).Take(1)
+        var unserved = intent
+            .Services.Where(service => service.Horde == horde && service.Statement.Program.Routes.Count > 0)
+            .Take(1)
             .Where(_ => intent.IngressList is null)
-            .Select(service => $"'{service.Name}' has a route, and no node serves routes. Add a line such as 'ingress on all' to a list of the flock.");
+            .Select(service =>
+                $"'{service.Name}' has a route, and no node serves routes. Add a line such as 'ingress on all' to a list of the flock."
+            );
         var borrowed =
             from service in intent.Services
             where horde.Length > 0 && service.Horde == horde
@@ -53,11 +73,12 @@ public static class ListChecks
     /// <summary>One warning for each template that lists a service which has no address on its node.</summary>
     public static IEnumerable<string> FindUnpublished(this IntentSnapshot intent, string horde = "")
     {
-        var hidden = intent.Services.Where(service => service.Statement.Program.Network.IsPrivate && !service.Artifact.SelfRegistering)
+        var hidden = intent
+            .Services.Where(service => service.Statement.Program.Network.IsPrivate && !service.Artifact.SelfRegistering)
             .Where(service => service.Statement.Program.Network.Ports.All(port => port.Published is null))
-            .Select(service => service.Name).ToHashSet();
-        return
-            from service in intent.Services
+            .Select(service => service.Name)
+            .ToHashSet();
+        return from service in intent.Services
             where hidden.Count > 0 && service.Horde == horde
             from other in service.Listed.Where(hidden.Contains).Distinct()
             select $"A template of '{service.Name}' lists '{other}', which has a private network and publishes no port. "
@@ -67,10 +88,10 @@ public static class ListChecks
     /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
     public static IEnumerable<string> FindPortClashes(this IntentSnapshot intent, string horde = "")
     {
-        var owners = intent.Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name)))
+        var owners = intent
+            .Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name)))
             .ToLookup(it => it.port, it => it.Name);
-        return
-            from service in intent.Services
+        return from service in intent.Services
             where service.Horde == horde
             where !service.Statement.Program.Network.IsPrivate
             from use in service.Statement.Program.Uses

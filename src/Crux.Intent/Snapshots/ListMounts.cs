@@ -32,7 +32,10 @@ public static class ListMounts
         select main;
 
     private static bool SharesData(MountLine one, MountLine other) =>
-        !one.IsShared && !other.IsShared && (one.IsStorage || other.IsStorage) && MountLine.Overlap(one.Source, other.Source);
+        !one.IsShared
+        && !other.IsShared
+        && (one.IsStorage || other.IsStorage)
+        && MountLine.Overlap(one.Source, other.Source);
 
     private static IReadOnlyList<ListedService> WithMounts(IntentSnapshot intent, ListedService service) =>
         intent.Lists.GetValueOrDefault(service.List)?.WithMounts ?? [];

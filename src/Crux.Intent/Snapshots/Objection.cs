@@ -20,7 +20,11 @@ public sealed record Objection(string Service, string Text, string Flag = "")
     /// <summary>The refusal for the objections that these flags leave; null if they leave none.</summary>
     public static string? FindRefusal(IEnumerable<Objection> objections, ICollection<string> flags)
     {
-        var texts = objections.Where(it => it.Flag.Length == 0 || !flags.Contains(it.Flag)).Select(it => it.Text).Take(MaxNamed).ToList();
+        var texts = objections
+            .Where(it => it.Flag.Length == 0 || !flags.Contains(it.Flag))
+            .Select(it => it.Text)
+            .Take(MaxNamed)
+            .ToList();
         return texts.Count == 0 ? null : $"Nothing was changed. {string.Join(' ', texts)}";
     }
 }

@@ -22,25 +22,33 @@ public static class RolloutRecords
         public Release? Effective => record.IsBackwards ? record.Previous : record.Target;
 
         /// <summary>The hashes of the documents that it needs.</summary>
-        public IEnumerable<string> Documents => new[] { record.Target, record.Previous }.SelectMany(it => new[] { it, it?.Placement }).OfType<Release>()
-            .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }.Concat(it.Shared)).Where(hash => hash.Length > 0);
+        public IEnumerable<string> Documents =>
+            new[] { record.Target, record.Previous }
+                .SelectMany(it => new[] { it, it?.Placement })
+                .OfType<Release>()
+                .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }.Concat(it.Shared))
+                .Where(hash => hash.Length > 0);
 
         /// <summary>The builds that were reverted. A record of release 0.2.0 knows only of its present rollout.</summary>
-        public IEnumerable<string> RevertedBuilds => record.IsBackwards && record.Current.From != record.Current.To
-            ? record.Reverted.Prepend(record.Current.To).Distinct()
-            : record.Reverted;
+        public IEnumerable<string> RevertedBuilds =>
+            record.IsBackwards && record.Current.From != record.Current.To
+                ? record.Reverted.Prepend(record.Current.To).Distinct()
+                : record.Reverted;
 
-        public RevertRecord Reverts => new()
-        {
-            Version = StoredRollout.Version,
-            Reverted = { record.RevertedBuilds },
-            Kept = record.IsBackwards ? record.Current.From : record.Current.To,
-        };
+        public RevertRecord Reverts =>
+            new()
+            {
+                Version = StoredRollout.Version,
+                Reverted = { record.RevertedBuilds },
+                Kept = record.IsBackwards ? record.Current.From : record.Current.To,
+            };
 
         /// <summary>Why it runs with an earlier manifest than the newest: "reverted" or "refused". Null if it does not.</summary>
         public string? OldManifestCause =>
             record is { Requested: { } newest, Effective: { } running } && HasOtherManifests(running, newest)
-                ? record.Refusal.Length > 0 ? "refused" : "reverted"
+                ? record.Refusal.Length > 0
+                    ? "refused"
+                    : "reverted"
                 : null;
 
         /// <summary>Call it before <see cref="RolloutRecord.Current"/> is replaced by a rollout to <paramref name="next"/>.</summary>
@@ -55,7 +63,11 @@ public static class RolloutRecords
         {
             (record.Overruled, record.Paused, record.Refusal) = (true, false, "");
             (record.Current.Phase, record.Current.EndedUnixMs) = (RolloutPhase.Reverting, 0);
-            (record.Current.Reason, record.Current.FailedId, record.Current.FailedNode) = (failure.Reason, failure.Id, failure.Node);
+            (record.Current.Reason, record.Current.FailedId, record.Current.FailedNode) = (
+                failure.Reason,
+                failure.Id,
+                failure.Node
+            );
         }
 
         /// <summary>Carries out a <see cref="ControlRequest"/>, or returns why it can't be.</summary>
@@ -70,7 +82,10 @@ public static class RolloutRecords
                         record.Revert(new RolloutFailure("an operator asked for it"));
                     return null;
                 case "pause" or "resume" or "promote" when record.IsGuarded:
-                    (record.Paused, record.Wave) = (request.Action == "pause", record.Wave + (request.Action == "promote" ? 1 : 0));
+                    (record.Paused, record.Wave) = (
+                        request.Action == "pause",
+                        record.Wave + (request.Action == "promote" ? 1 : 0)
+                    );
                     return null;
                 default:
                     return $"{request.Service} has no update to {request.Action}. See 'crux update status {request.Service}'.";

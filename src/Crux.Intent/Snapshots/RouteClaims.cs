@@ -16,7 +16,10 @@ public sealed class RouteClaims
     /// <summary>Why a list's routes or its <c>ingress</c> statement can't be applied with the other lists; null if they can.</summary>
     public static string? FindConflict(IntentSnapshot intent, AppliedList list)
     {
-        if (list.Ingress is not null && intent.Lists.Values.FirstOrDefault(it => it.Name != list.Name && it.Ingress is not null) is { } other)
+        if (
+            list.Ingress is not null
+            && intent.Lists.Values.FirstOrDefault(it => it.Name != list.Name && it.Ingress is not null) is { } other
+        )
             return $"The list '{other.Name}' already has an 'ingress' statement, and a flock has one. Change it there.";
         var own = RoutesOf(list.Services).ToList();
         if (own.Count == 0)
@@ -24,7 +27,8 @@ public sealed class RouteClaims
         var claims = new RouteClaims();
         foreach (var (service, route) in RoutesOf(intent.Services.Where(service => service.List != list.Name)))
             claims.Add(service.Name, route);
-        return own.Select(it => FindMissingPort(it.Service, it.Route) ?? claims.Add(it.Service.Name, it.Route)).FirstOrDefault(it => it is not null);
+        return own.Select(it => FindMissingPort(it.Service, it.Route) ?? claims.Add(it.Service.Name, it.Route))
+            .FirstOrDefault(it => it is not null);
     }
 
     /// <summary>Says so if a change removes the <c>ingress</c> statement while services still have routes; otherwise null.</summary>
@@ -34,7 +38,8 @@ public sealed class RouteClaims
             return null;
         var routed = RoutesOf(after.Services).Select(it => it.Service.Name).Distinct().ToList();
         var others = routed.Count > 1 ? $" and {routed.Count - 1} more" : "";
-        return routed.Count == 0 ? null
+        return routed.Count == 0
+            ? null
             : $"Nothing was changed. Without the 'ingress' statement of '{list.Name}', no node serves the routes of {Describe(routed[0])}{others}. "
                 + "Apply the list with only that statement, or add --allow-stop.";
     }
@@ -46,7 +51,10 @@ public sealed class RouteClaims
             return $"The route {route.Host}{route.Path} belongs to {Describe(owner)}. Remove it there first.";
         var horde = HordeNames.HordeOf(service);
         var wildcard = HostNames.WildcardOf(route.Host);
-        var related = new[] { route.Host, wildcard }.OfType<string>().Where(_hosts.ContainsKey).Select(host => (Host: host, Service: _hosts[host]))
+        var related = new[] { route.Host, wildcard }
+            .OfType<string>()
+            .Where(_hosts.ContainsKey)
+            .Select(host => (Host: host, Service: _hosts[host]))
             .Concat(_below.GetValueOrDefault(route.Host)?.Values.AsEnumerable() ?? []);
         if (related.FirstOrDefault(it => HordeNames.HordeOf(it.Service) != horde) is ({ } host, { } other))
             return $"The route {route.Text} is refused, because {Describe(other)} has {host}, and a host name belongs to one horde. Choose another.";
@@ -58,8 +66,9 @@ public sealed class RouteClaims
         return null;
     }
 
-    private static IEnumerable<(ListedService Service, RouteLine Route)> RoutesOf(IEnumerable<ListedService> services) =>
-        services.SelectMany(service => service.Statement.Program.Routes.Select(route => (service, route)));
+    private static IEnumerable<(ListedService Service, RouteLine Route)> RoutesOf(
+        IEnumerable<ListedService> services
+    ) => services.SelectMany(service => service.Statement.Program.Routes.Select(route => (service, route)));
 
     private static string? FindMissingPort(ListedService service, RouteLine route) =>
         service is { Statement.Program.Ports.Count: 0, Artifact.SelfRegistering: false }
@@ -67,5 +76,7 @@ public sealed class RouteClaims
             : null;
 
     private static string Describe(string service) =>
-        HordeNames.HordeOf(service) is { Length: > 0 } horde ? $"'{HordeNames.LocalOf(service)}' of the horde '{horde}'" : $"'{service}'";
+        HordeNames.HordeOf(service) is { Length: > 0 } horde
+            ? $"'{HordeNames.LocalOf(service)}' of the horde '{horde}'"
+            : $"'{service}'";
 }

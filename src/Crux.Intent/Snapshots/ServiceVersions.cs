@@ -9,7 +9,12 @@ namespace Crux.Intent.Snapshots;
 /// <param name="Effective">Null if it can't be read. The service's instances are then left alone.</param>
 /// <param name="Previous">The way back; null if there is none.</param>
 public sealed record ServiceVersions(
-    ListedService Listed, ListedService Requested, RolloutRecord? Record, ListedService? Effective, ListedService? Previous)
+    ListedService Listed,
+    ListedService Requested,
+    RolloutRecord? Record,
+    ListedService? Effective,
+    ListedService? Previous
+)
 {
     public string Name => Requested.Name;
 
@@ -20,5 +25,6 @@ public sealed record ServiceVersions(
     public IEnumerable<ListedService> Runnable => new[] { Effective, Previous }.OfType<ListedService>();
 
     /// <summary>Whether proctor has yet to take the request into the record.</summary>
-    public bool HasRequest => Record is null ? Effective is { IsJob: false } : !Record.Requested.Equals(Requested.Sources.ToRelease());
+    public bool HasRequest =>
+        Record is null ? Effective is { IsJob: false } : !Record.Requested.Equals(Requested.Sources.ToRelease());
 }

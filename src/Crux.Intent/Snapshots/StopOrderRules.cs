@@ -16,7 +16,8 @@ public static class StopOrderRules
     public static bool Covers(this StopOrder order, ListedService service) =>
         order.Version == Version && (order.List == service.List || order.Services.Contains(service.Name));
 
-    public static bool Covers(this StopOrder order, NodeId node) => order.Nodes.Count == 0 || order.Nodes.Contains(node.ToString());
+    public static bool Covers(this StopOrder order, NodeId node) =>
+        order.Nodes.Count == 0 || order.Nodes.Contains(node.ToString());
 
     /// <summary>Whether an operator has given <c>--allow-stop</c> for the service's newest request.</summary>
     public static bool AllowsStop(this IntentSnapshot intent, ListedService service) =>

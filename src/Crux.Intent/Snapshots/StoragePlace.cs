@@ -12,11 +12,22 @@ internal sealed record StoragePlace(string Source, string Target, bool MayHoldDa
     {
         var program = service.Program;
         var owner = HordeNames.LocalOf(program.Beside ?? service.Name);
-        var volumes = program.AllVolumes.Select(it => new StoragePlace($"{owner} {it.Name}", it.Path, true, $"the volume {owner}.0.{it.Name}"));
-        var mounts = program.Container.Mounts.Select(it => new StoragePlace(it.Source, it.Target, !it.IsReadOnly, $"the mount {it.Source}"));
+        var volumes = program.AllVolumes.Select(it => new StoragePlace(
+            $"{owner} {it.Name}",
+            it.Path,
+            true,
+            $"the volume {owner}.0.{it.Name}"
+        ));
+        var mounts = program.Container.Mounts.Select(it => new StoragePlace(
+            it.Source,
+            it.Target,
+            !it.IsReadOnly,
+            $"the mount {it.Source}"
+        ));
         return [.. volumes, .. mounts];
     }
 
     /// <summary>Whether a path in the container is this one, or below it.</summary>
-    public bool Covers(string path) => Target.Length > 0 && $"{path}/".StartsWith($"{Target}/", StringComparison.Ordinal);
+    public bool Covers(string path) =>
+        Target.Length > 0 && $"{path}/".StartsWith($"{Target}/", StringComparison.Ordinal);
 }

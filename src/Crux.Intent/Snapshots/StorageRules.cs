@@ -7,13 +7,16 @@ namespace Crux.Intent.Snapshots;
 /// <summary>Finds the changes of a service that would start it on other data than it has, or give that data a second writer.</summary>
 public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
 {
-    private const string SwitchAdvice = $"Undo that change, or add {Objection.SwitchVolumes}; the present data is kept either way.";
+    private const string SwitchAdvice =
+        $"Undo that change, or add {Objection.SwitchVolumes}; the present data is kept either way.";
 
     /// <summary>By service, the volumes and mounts that may hold data. A volume has no path.</summary>
-    private ILookup<string, (VolumeId Id, string Path)> Stored => field ??= intent.Volumes.Concat(intent.Mounts)
-        .Where(it => it.Value.Created)
-        .Select(it => (Id: VolumeId.TryParse(it.Key, out var id) ? id : default, it.Value.Path))
-        .ToLookup(it => it.Id.Service);
+    private ILookup<string, (VolumeId Id, string Path)> Stored =>
+        field ??= intent
+            .Volumes.Concat(intent.Mounts)
+            .Where(it => it.Value.Created)
+            .Select(it => (Id: VolumeId.TryParse(it.Key, out var id) ? id : default, it.Value.Path))
+            .ToLookup(it => it.Id.Service);
 
     /// <param name="present">Null if no list runs the service now.</param>
     public IEnumerable<Objection> Check(ListedService service, ListedService? present)
@@ -36,17 +39,23 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         if (service.IsJob || program.FindUncovered(service.Artifact.Volumes).FirstOrDefault() is not { } path)
             return null;
         var owner = program.Beside is { } main ? $" of {HordeNames.LocalOf(main)}" : "";
-        var name = program.AllVolumes.Any(volume => volume.Name == "data") ? $"data{program.AllVolumes.Count() + 1}" : "data";
-        return Object(service, $"The image of {NameOf(service)} keeps data in {path}, which the next update would discard. "
-            + $"To keep it, add the line: volume {name}{owner} at \"{path}\" from image. If it may go, add: tmpfs \"{path}\".");
+        var name = program.AllVolumes.Any(volume => volume.Name == "data")
+            ? $"data{program.AllVolumes.Count() + 1}"
+            : "data";
+        return Object(
+            service,
+            $"The image of {NameOf(service)} keeps data in {path}, which the next update would discard. "
+                + $"To keep it, add the line: volume {name}{owner} at \"{path}\" from image. If it may go, add: tmpfs \"{path}\"."
+        );
     }
 
     private static string NameOf(ListedService service) => HordeNames.LocalOf(service.Name);
 
-    private static Objection Object(ListedService service, string text, string flag = "") => new(NameOf(service), text, flag);
+    private static Objection Object(ListedService service, string text, string flag = "") =>
+        new(NameOf(service), text, flag);
 
-    private static bool IsSingle(Service service) => service.On is null
-        && (service.Max <= 1 || service is { Count: Count.Number { Value: <= 1 }, Min: <= 1 });
+    private static bool IsSingle(Service service) =>
+        service.On is null && (service.Max <= 1 || service is { Count: Count.Number { Value: <= 1 }, Min: <= 1 });
 
     private string? FindSwitch(ListedService present, ListedService next)
     {
@@ -72,14 +81,15 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
 
     // A read-only mount is configuration, which people put into a data directory on purpose.
     private static IEnumerable<string> CoveringPaths(ProgramSettings program) =>
-    [
-        .. program.AllVolumes.Select(volume => volume.Path),
-        .. program.Container.Mounts.Where(mount => !mount.IsReadOnly).Select(mount => mount.Target),
-        .. program.Container.Tmpfs.Select(tmpfs => tmpfs.Path),
-    ];
+        [
+            .. program.AllVolumes.Select(volume => volume.Path),
+            .. program.Container.Mounts.Where(mount => !mount.IsReadOnly).Select(mount => mount.Target),
+            .. program.Container.Tmpfs.Select(tmpfs => tmpfs.Path),
+        ];
 
     // A main service declares the volumes of its sidecars, and does not use them itself.
-    private bool IsOfDroppedSidecar(StoragePlace place, ListedService main) => place.Target.Length == 0
+    private bool IsOfDroppedSidecar(StoragePlace place, ListedService main) =>
+        place.Target.Length == 0
         && (intent.Lists.GetValueOrDefault(list.Name)?.Services ?? [])
             .Where(it => it.Statement.Program.Beside == main.Name && list.Services.All(kept => kept.Name != it.Name))
             .Any(sidecar => StoragePlace.Of(sidecar.Statement).Exists(theirs => theirs.Source == place.Source));
@@ -91,7 +101,8 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var volumes = service.Statement.Program.Volumes.Select(volume => volume.Name);
         var wanted = volumes.Concat(intent.With(list).MountsOf(service).Select(mount => mount.Name)).ToHashSet();
         var left = stored.FindAll(it => !wanted.Contains(it.Id.Name));
-        var hasAll = volumes.Concat(service.Statement.Program.StorageMounts.Select(mount => mount.Name))
+        var hasAll = volumes
+            .Concat(service.Statement.Program.StorageMounts.Select(mount => mount.Name))
             .All(name => stored.Exists(it => it.Id.Name == name));
         // Data that was given up earlier is no reason, as long as the service gets what it had last.
         return left.Count == 0 || (hasAll && left.Count < stored.Count)
@@ -104,8 +115,12 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var statement = service.Statement;
         var stored = Stored[service.Name].ToList();
         // An instance that was applied a moment ago may have data that the store does not know of yet.
-        var mayHaveData = stored.Count > 0 || present?.Statement is { Count: Count.Number { Value: 1 }, Program.HasStorage: true };
-        var hasHadOne = mayHaveData && stored.TrueForAll(it => it.Id.Index == 0) && (present is null || IsSingle(present.Statement));
+        var mayHaveData =
+            stored.Count > 0 || present?.Statement is { Count: Count.Number { Value: 1 }, Program.HasStorage: true };
+        var hasHadOne =
+            mayHaveData
+            && stored.TrueForAll(it => it.Id.Index == 0)
+            && (present is null || IsSingle(present.Statement));
         // An envoy brings a new member up to date itself.
         if (!hasHadOne || IsSingle(statement) || statement.Program.Envoy is not null)
             return null;
@@ -113,12 +128,16 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var mount = intent.With(list).MountsOf(service).FirstOrDefault(it => it.IsStorage);
         if (mount is not null && statement is { On: null, Apart.Count: 0 })
         {
-            return Object(service, $"Several instances of {NameOf(service)} would write to {mount.Source} at once, which destroys a database. "
-                + "If that is safe here, and every node that consents to the path has the same files, add 'shared' to the mount.");
+            return Object(
+                service,
+                $"Several instances of {NameOf(service)} would write to {mount.Source} at once, which destroys a database. "
+                    + "If that is safe here, and every node that consents to the path has the same files, add 'shared' to the mount."
+            );
         }
         if (mount is null && statement.Program.Volumes.Count == 0)
             return null;
-        var text = $"Each further instance of {NameOf(service)} would serve empty storage of its own under the same name. "
+        var text =
+            $"Each further instance of {NameOf(service)} would serve empty storage of its own under the same name. "
             + $"If that is meant, add {Objection.SwitchVolumes}.";
         return Object(service, text, Objection.SwitchVolumes);
     }
@@ -132,7 +151,10 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
             from mount in service.Statement.Program.StorageMounts
             from other in intent.Lists.Values.Where(it => it.Name != list.Name).SelectMany(it => it.WithMounts)
             where other.Horde == service.Horde && other.Statement.Program.Image == service.Statement.Program.Image
-            where other.Statement.Program.StorageMounts.Any(theirs => theirs.Source == mount.Source && theirs.Target == mount.Target)
+            where
+                other.Statement.Program.StorageMounts.Any(theirs =>
+                    theirs.Source == mount.Source && theirs.Target == mount.Target
+                )
             select $"{NameOf(service)} would run the same image on {mount.Source} as {NameOf(other)} does, which destroys a database. "
                 + $"Delete the list '{HordeNames.LocalOf(other.List)}' first, or add 'shared' to the mount if two writers are safe.";
         return twins.Select(text => Object(service, text)).FirstOrDefault();
@@ -143,7 +165,8 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var last = intent.LastImages.GetValueOrDefault(service.Name);
         if (last is null || last.Image != service.Statement.Program.Image || last.Checksum == service.Artifact.Checksum)
             return null;
-        var text = $"{last.Image} now names another image than the one with which {NameOf(service)} wrote its data. "
+        var text =
+            $"{last.Image} now names another image than the one with which {NameOf(service)} wrote its data. "
             + $"Name the earlier version, or add {Objection.Pull} to upgrade.";
         return Stored[service.Name].Any() ? Object(service, text, Objection.Pull) : null;
     }

@@ -14,7 +14,9 @@ public sealed record StoredRollout(RolloutRecord? Record, long Revision)
         try
         {
             var record = RolloutRecord.Parser.ParseFrom(entry.Value.Span);
-            var isValid = record is { Version: Version, Requested: not null, Target: not null, Current: not null } && record.Hosts.All(host => host.Id.Length == NodeId.SizeBytes);
+            var isValid =
+                record is { Version: Version, Requested: not null, Target: not null, Current: not null }
+                && record.Hosts.All(host => host.Id.Length == NodeId.SizeBytes);
             return new(isValid ? record : null, entry.Revision);
         }
         catch (InvalidProtocolBufferException)

@@ -6,13 +6,16 @@ namespace Crux.Intent.Snapshots;
 /// <param name="signatures">With the hordes of <paramref name="intent"/>.</param>
 public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures)
 {
-    private ILookup<(string Horde, string Api), Document> Published => field ??= intent.Published.Values
-        .Where(document => document.Published is not null)
-        .ToLookup(document => (signatures.HordeOf(document.Published!), document.Published!.Api));
+    private ILookup<(string Horde, string Api), Document> Published =>
+        field ??= intent
+            .Published.Values.Where(document => document.Published is not null)
+            .ToLookup(document => (signatures.HordeOf(document.Published!), document.Published!.Api));
 
     public ServiceVersions VersionsOf(ListedService listed)
     {
-        var basis = intent.Updates.GetValueOrDefault(listed.Name)?.Update is { } update ? TiedTo(listed, update) : listed;
+        var basis = intent.Updates.GetValueOrDefault(listed.Name)?.Update is { } update
+            ? TiedTo(listed, update)
+            : listed;
         var requested = basis.WithPresent(ChooseArtifact(basis), intent.Manifests);
         // A job has no rollout: each run uses what is requested.
         var stored = listed.IsJob ? null : intent.Rollouts.GetValueOrDefault(listed.Name);
@@ -26,12 +29,14 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
 
     /// <summary>The service as the document describes it that an update names. An update that release 0.2.0 has stored names the whole list.</summary>
     public ListedService TiedTo(ListedService listed, UpdateBody update) =>
-        intent.Lists.GetValueOrDefault(listed.List) is { Table: not null, Document: { } whole } && update.List == whole.Hash
+        intent.Lists.GetValueOrDefault(listed.List) is { Table: not null, Document: { } whole }
+        && update.List == whole.Hash
             ? whole.List.Services.FirstOrDefault(service => service.Name == listed.Name) ?? listed
             : listed;
 
     public Document? Find(ListedService requested, string hash) =>
-        requested.Sources.All.FirstOrDefault(document => document.Hash == hash) ?? intent.Documents.GetValueOrDefault(hash);
+        requested.Sources.All.FirstOrDefault(document => document.Hash == hash)
+        ?? intent.Documents.GetValueOrDefault(hash);
 
     /// <summary>Null if a document is missing or can't be read.</summary>
     public ListedService? Resolve(ListedService requested, Release? release)
@@ -43,9 +48,16 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
         var artifact = Find(requested, release.Artifact);
         if (release.Artifact.Length > 0 && artifact is null)
             return null;
-        var listed = Find(requested, release.List)?.List.Services.FirstOrDefault(service => service.Name == requested.Name);
-        var service = listed?.With(artifact, Find(requested, release.Manifest), release.Shared.Select(hash => Find(requested, hash)));
-        return Resolve(requested, release.Placement) is { Problem: null } placement ? service?.PlacedAs(placement) : service;
+        var listed = Find(requested, release.List)
+            ?.List.Services.FirstOrDefault(service => service.Name == requested.Name);
+        var service = listed?.With(
+            artifact,
+            Find(requested, release.Manifest),
+            release.Shared.Select(hash => Find(requested, hash))
+        );
+        return Resolve(requested, release.Placement) is { Problem: null } placement
+            ? service?.PlacedAs(placement)
+            : service;
     }
 
     private static ListedService? Usable(ListedService? service) => service is { Problem: null } ? service : null;
@@ -55,13 +67,20 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
     private Document? ChooseArtifact(ListedService listed)
     {
         var list = listed.Sources.List?.Hash;
-        var update = intent.Updates.GetValueOrDefault(listed.Name) is { Update: { } body } found && body.List == list ? found : null;
+        var update =
+            intent.Updates.GetValueOrDefault(listed.Name) is { Update: { } body } found && body.List == list
+                ? found
+                : null;
         if (!listed.Statement.Program.Update.Follows)
             return update;
         var known = InstanceName.Parse(HordeNames.LocalOf(update?.Update?.Newest ?? listed.Instance));
         var rollout = intent.Rollouts.GetValueOrDefault(listed.Name)?.Record;
         // Only a build that is newer than a reverted one takes its place.
-        var least = intent.RevertsOf(listed.Name).Reverted.Select(name => InstanceName.Parse(HordeNames.LocalOf(name))).Append(known).Max()!;
+        var least = intent
+            .RevertsOf(listed.Name)
+            .Reverted.Select(name => InstanceName.Parse(HordeNames.LocalOf(name)))
+            .Append(known)
+            .Max()!;
         var newer = Published[(listed.Horde, HordeNames.LocalOf(listed.Name))]
             .Where(record => NameOf(record).CompareTo(least) > 0)
             .OrderByDescending(NameOf)
@@ -69,7 +88,8 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
         // What was followed stays, even if its publisher is no operator any more.
         var last = rollout?.Requested;
         var followed = last is not null && last.List == list ? intent.Documents.GetValueOrDefault(last.Artifact) : null;
-        var isNewest = followed?.Published is not null && NameOf(followed).CompareTo(newer is null ? known : NameOf(newer)) > 0;
+        var isNewest =
+            followed?.Published is not null && NameOf(followed).CompareTo(newer is null ? known : NameOf(newer)) > 0;
         return isNewest ? followed : newer ?? update;
     }
 

@@ -7,7 +7,8 @@ public abstract record Count
     public virtual IEnumerable<NodeSet> Sets => [];
 
     /// <summary>Whether its value depends on the nodes.</summary>
-    public bool CountsNodes => this is Percent or Size || (this is Arithmetic sum && (sum.Left.CountsNodes || sum.Right.CountsNodes));
+    public bool CountsNodes =>
+        this is Percent or Size || (this is Arithmetic sum && (sum.Left.CountsNodes || sum.Right.CountsNodes));
 
     /// <summary>A whole number.</summary>
     public sealed record Number(int Value) : Count;

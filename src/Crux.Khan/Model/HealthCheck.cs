@@ -6,7 +6,13 @@ namespace Crux.Khan.Model;
 /// <param name="Path">The path of an <c>http</c> check.</param>
 /// <param name="Command">The command of an <c>exec</c> check.</param>
 /// <param name="Period">Zero if the line doesn't say.</param>
-public sealed record HealthCheck(string Kind, string Port, string Path, IReadOnlyList<TemplateText> Command, TimeSpan Period)
+public sealed record HealthCheck(
+    string Kind,
+    string Port,
+    string Path,
+    IReadOnlyList<TemplateText> Command,
+    TimeSpan Period
+)
 {
     /// <summary>How long one check may take; zero if the line doesn't say.</summary>
     public TimeSpan Timeout { get; init; }

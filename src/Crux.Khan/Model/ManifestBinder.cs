@@ -15,26 +15,37 @@ public sealed class ManifestBinder(Service service, IReadOnlyDictionary<string, 
     public SortedDictionary<string, string> Used { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The statement with its count and its node sets filled in.</summary>
-    public Service BindPlacement() => service with
-    {
-        Count = Bind(service.Count),
-        On = service.On is null ? null : Bind(service.On),
-        Where = [.. service.Where.Select(Bind)],
-        Preferences = [.. service.Preferences.Select(it => it.Set is null ? it : it with { Set = Bind(it.Set) })],
-    };
+    public Service BindPlacement() =>
+        service with
+        {
+            Count = Bind(service.Count),
+            On = service.On is null ? null : Bind(service.On),
+            Where = [.. service.Where.Select(Bind)],
+            Preferences = [.. service.Preferences.Select(it => it.Set is null ? it : it with { Set = Bind(it.Set) })],
+        };
 
     /// <summary>The text with each <c>${manifest.KEY}</c> as a literal, so that a value is never read as a template. The envoy's keys stay variables.</summary>
-    public TemplateText Bind(TemplateText text) => new([.. text.Parts.Select(part =>
-        part.IsVariable && part.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal) && part.Text[TemplateText.ManifestPrefix.Length..] is var key && !service.Program.EnvoyKeys.Contains(key)
-            ? (Read(key), false)
-            : part)]);
+    public TemplateText Bind(TemplateText text) =>
+        new([
+            .. text.Parts.Select(part =>
+                part.IsVariable
+                && part.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal)
+                && part.Text[TemplateText.ManifestPrefix.Length..] is var key
+                && !service.Program.EnvoyKeys.Contains(key)
+                    ? (Read(key), false)
+                    : part
+            ),
+        ]);
 
     private Count Bind(Count count)
     {
         switch (count)
         {
             case Count.Manifest { Key: var key }:
-                if (!int.TryParse(Read(key).Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > KhanList.MaxCount)
+                if (
+                    !int.TryParse(Read(key).Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                    || number > KhanList.MaxCount
+                )
                     Report(key, $"is not a count from 0 to {KhanList.MaxCount}");
                 return new Count.Number(number);
             case Count.Size size:
@@ -54,7 +65,11 @@ public sealed class ManifestBinder(Service service, IReadOnlyDictionary<string, 
         var parts = set.Parts.Select(Bind).ToList();
         return _sets[set] = set switch
         {
-            NodeSet.Comparison { ManifestKey: { } key } comparison => comparison with { Values = ValuesOf(key, comparison.Operator), ManifestKey = null },
+            NodeSet.Comparison { ManifestKey: { } key } comparison => comparison with
+            {
+                Values = ValuesOf(key, comparison.Operator),
+                ManifestKey = null,
+            },
             _ when parts.SequenceEqual(set.Parts, ReferenceEqualityComparer.Instance) => set,
             NodeSet.Complement complement => complement with { Inner = parts[0] },
             NodeSet.Union union => union with { Sets = parts },
@@ -80,5 +95,7 @@ public sealed class ManifestBinder(Service service, IReadOnlyDictionary<string, 
         return Used[key] = value ?? "";
     }
 
-    private void Report(string key, string problem) => Problem ??= $"'{service.Name}' reads manifest.{key}, which {problem}. Run 'crux manifest set {service.Name} {key}=VALUE'";
+    private void Report(string key, string problem) =>
+        Problem ??=
+            $"'{service.Name}' reads manifest.{key}, which {problem}. Run 'crux manifest set {service.Name} {key}=VALUE'";
 }

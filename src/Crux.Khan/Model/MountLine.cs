@@ -38,9 +38,12 @@ public sealed record MountLine(string Source, string Target, bool IsReadOnly)
 
     /// <summary>Whether a name has the form of a <see cref="Name"/>.</summary>
     public static bool IsName(string name) =>
-        name.StartsWith("mount-", StringComparison.Ordinal) && name.Split('-')[^1] is { Length: 2 * HashBytes } hash && hash.All(char.IsAsciiHexDigitLower);
+        name.StartsWith("mount-", StringComparison.Ordinal)
+        && name.Split('-')[^1] is { Length: 2 * HashBytes } hash
+        && hash.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Whether two absolute paths are the same, or one is below the other.</summary>
     public static bool Overlap(string one, string other) =>
-        $"{one}/".StartsWith($"{other}/", StringComparison.Ordinal) || other.StartsWith($"{one}/", StringComparison.Ordinal);
+        $"{one}/".StartsWith($"{other}/", StringComparison.Ordinal)
+        || other.StartsWith($"{one}/", StringComparison.Ordinal);
 }

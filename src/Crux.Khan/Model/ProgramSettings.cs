@@ -94,13 +94,15 @@ public sealed record ProgramSettings
     public IReadOnlyList<SharedVolume> SharedVolumes { get; init; } = [];
 
     /// <summary>Its own volumes and the shared ones.</summary>
-    public IEnumerable<(string Name, string Path)> AllVolumes => Volumes.Concat(SharedVolumes.Select(volume => (volume.Name, volume.Path)));
+    public IEnumerable<(string Name, string Path)> AllVolumes =>
+        Volumes.Concat(SharedVolumes.Select(volume => (volume.Name, volume.Path)));
 
     /// <summary>Files to render, each with the path of its template.</summary>
     public IReadOnlyList<FileLine> Files { get; init; } = [];
 
     /// <summary>The paths of those templates, each once.</summary>
-    public IEnumerable<string> TemplateSources => Files.Where(file => file.Text is null).Select(file => file.Source).Distinct();
+    public IEnumerable<string> TemplateSources =>
+        Files.Where(file => file.Text is null).Select(file => file.Source).Distinct();
 
     /// <summary>Folders to copy, each with its path beside the list.</summary>
     public IReadOnlyList<(string Path, string Source)> Folders { get; init; } = [];
@@ -136,7 +138,9 @@ public sealed record ProgramSettings
             .. Container.Tmpfs.Select(tmpfs => tmpfs.Path),
             .. Folders.Select(folder => folder.Path),
         ];
-        return declared.Where(path => !chosen.Exists(outer => $"{path}/".StartsWith($"{outer}/", StringComparison.Ordinal)));
+        return declared.Where(path =>
+            !chosen.Exists(outer => $"{path}/".StartsWith($"{outer}/", StringComparison.Ordinal))
+        );
     }
 
     /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>

@@ -18,7 +18,13 @@ public sealed record Schedule(string Cron, string Zone = "UTC")
         }
         catch (Exception problem) when (problem is FormatException or ArgumentException or MissingSeedException)
         {
-            return problem is CronFormatException ? problem.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal) : "It is not a cron expression.";
+            return problem is CronFormatException
+                ? problem.Message.Replace(
+                    "The given cron expression has an invalid format. ",
+                    "",
+                    StringComparison.Ordinal
+                )
+                : "It is not a cron expression.";
         }
     }
 
@@ -38,7 +44,12 @@ public sealed record Schedule(string Cron, string Zone = "UTC")
     public DateTimeOffset? NextAfter(DateTimeOffset time, TimeZoneInfo zone)
     {
         var fields = Cron.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
-        return CronExpression.Parse(string.Join(' ', fields), fields.Length == FieldsWithSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard).GetNextOccurrence(time, zone);
+        return CronExpression
+            .Parse(
+                string.Join(' ', fields),
+                fields.Length == FieldsWithSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard
+            )
+            .GetNextOccurrence(time, zone);
     }
 
     /// <inheritdoc/>

@@ -64,14 +64,19 @@ public sealed record Service
     public IReadOnlyList<string> PlacedAfter()
     {
         var near = Preferences.Select(preference => preference.Near).Append(Program.Beside).OfType<string>();
-        return [.. near.Union(Sets().OfType<NodeSet.NodesOf>().Select(set => set.Service)).Order(StringComparer.Ordinal)];
+        return
+        [
+            .. near.Union(Sets().OfType<NodeSet.NodesOf>().Select(set => set.Service)).Order(StringComparer.Ordinal),
+        ];
     }
 
     /// <summary>Every set that the statement uses, with all of its parts, each once.</summary>
     public IEnumerable<NodeSet> Sets()
     {
         var seen = new HashSet<NodeSet>(ReferenceEqualityComparer.Instance);
-        var own = Where.Concat(Count.Sets).Concat(Preferences.Select(preference => preference.Set).Append(On).OfType<NodeSet>());
+        var own = Where
+            .Concat(Count.Sets)
+            .Concat(Preferences.Select(preference => preference.Set).Append(On).OfType<NodeSet>());
         var open = new Stack<NodeSet>(own);
         while (open.TryPop(out var set))
         {

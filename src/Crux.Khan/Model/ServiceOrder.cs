@@ -13,10 +13,15 @@ public static class ServiceOrder
     /// <summary>Names that depend on each other in a cycle, for placement or for <c>after</c>, the first one repeated at the end; null if there is no cycle.</summary>
     public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services) =>
         FindCycle(services, service => service.PlacedAfter())
-        ?? FindCycle(services, service => service.After.Select(it => it.Service).Append(service.Program.Beside).OfType<string>());
+        ?? FindCycle(services, service =>
+            service.After.Select(it => it.Service).Append(service.Program.Beside).OfType<string>()
+        );
 
     /// <summary>The same for any kind of dependency.</summary>
-    public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services, Func<Service, IEnumerable<string>> needs)
+    public static IReadOnlyList<string>? FindCycle(
+        IReadOnlyList<Service> services,
+        Func<Service, IEnumerable<string>> needs
+    )
     {
         var blocked = Sort(services, needs).Blocked;
         if (blocked.Count == 0)
@@ -30,13 +35,23 @@ public static class ServiceOrder
         return [.. path.Skip(path.IndexOf(name)), name];
     }
 
-    private static (List<Service> Ordered, List<Service> Blocked) Sort(IReadOnlyList<Service> services, Func<Service, IEnumerable<string>> needs)
+    private static (List<Service> Ordered, List<Service> Blocked) Sort(
+        IReadOnlyList<Service> services,
+        Func<Service, IEnumerable<string>> needs
+    )
     {
         var known = services.Select(service => service.Name).ToHashSet();
-        var edges = services.SelectMany(service => needs(service).Distinct().Where(known.Contains).Select(need => (Need: need, Service: service))).ToList();
+        var edges = services
+            .SelectMany(service =>
+                needs(service).Distinct().Where(known.Contains).Select(need => (Need: need, Service: service))
+            )
+            .ToList();
         var dependents = edges.ToLookup(edge => edge.Need, edge => edge.Service);
         var waiting = edges.CountBy(edge => edge.Service.Name).ToDictionary();
-        var ready = new PriorityQueue<Service, string>(services.Where(it => !waiting.ContainsKey(it.Name)).Select(it => (it, it.Name)), StringComparer.Ordinal);
+        var ready = new PriorityQueue<Service, string>(
+            services.Where(it => !waiting.ContainsKey(it.Name)).Select(it => (it, it.Name)),
+            StringComparer.Ordinal
+        );
         var ordered = new List<Service>();
         while (ready.TryDequeue(out var next, out _))
         {
@@ -47,6 +62,13 @@ public static class ServiceOrder
                     ready.Enqueue(dependent, dependent.Name);
             }
         }
-        return (ordered, [.. services.Where(it => waiting.GetValueOrDefault(it.Name) > 0).OrderBy(it => it.Name, StringComparer.Ordinal)]);
+        return (
+            ordered,
+            [
+                .. services
+                    .Where(it => waiting.GetValueOrDefault(it.Name) > 0)
+                    .OrderBy(it => it.Name, StringComparer.Ordinal),
+            ]
+        );
     }
 }

@@ -4,5 +4,6 @@ namespace Crux.Khan.Model;
 public sealed record TemplateText(IReadOnlyList<(string Text, bool IsVariable)> Parts)
 {
     /// <summary>How the variables start that come from the service's manifest.</summary>
-    public const string ManifestPrefix = "manifest.", SecretPrefix = "secret.";
+    public const string ManifestPrefix = "manifest.",
+        SecretPrefix = "secret.";
 }

@@ -20,7 +20,9 @@ internal sealed class AllowedNodes
             Restrict($"on {service.On.Text}", sets.Evaluate(service.On));
         foreach (var set in service.Where)
             Restrict($"where {set.Text}", sets.Evaluate(set));
-        foreach (var set in service.Needs.Where(set => new BitArray(sets.Evaluate(set)).Not().And(_allowed).HasAnySet()))
+        foreach (
+            var set in service.Needs.Where(set => new BitArray(sets.Evaluate(set)).Not().And(_allowed).HasAnySet())
+        )
             Restrict(set.Text, sets.Evaluate(set));
         Counted = SetEvaluator.SizeOf(_allowed);
         foreach (var key in service.Apart.Where(key => key != "node"))

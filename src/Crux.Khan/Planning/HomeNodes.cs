@@ -20,14 +20,23 @@ internal sealed class HomeNodes
     public bool IsOpen => _homes.Count == 0;
 
     /// <summary>Null if the service has no such mount, or its statement asks for a node for each instance.</summary>
-    public static HomeNodes? Of(ServiceInput input, NodeTable nodes, SetEvaluator sets, Func<string, IEnumerable<int>> nodesOf)
+    public static HomeNodes? Of(
+        ServiceInput input,
+        NodeTable nodes,
+        SetEvaluator sets,
+        Func<string, IEnumerable<int>> nodesOf
+    )
     {
         if (input is not { SharedPaths: { } paths, Service: { On: null, Apart.Count: 0 } service })
             return null;
 
         var homes = new HomeNodes(paths, nodes);
         // A node that is away still counts, so the instance waits for it.
-        foreach (var (node, rule) in paths.Homes.Where(it => !nodes.Has(it.Node) || Meets(service, nodes.IndexOf(it.Node), sets)))
+        foreach (
+            var (node, rule) in paths.Homes.Where(it =>
+                !nodes.Has(it.Node) || Meets(service, nodes.IndexOf(it.Node), sets)
+            )
+        )
         {
             homes._homes.Add(node);
             homes._rule = nodes.Has(node) ? rule : $"{rule}, which is away";
@@ -35,7 +44,9 @@ internal sealed class HomeNodes
 
         // Nothing has run on the path yet, so the plans of this moment decide.
         var planned = input.Present.Select(slot => nodes.IndexOf(slot.Node)).Concat(paths.Users.SelectMany(nodesOf));
-        var willing = planned.Where(node => Meets(service, node, sets) && input.Refusals.All(it => it.Node != nodes[node].Id));
+        var willing = planned.Where(node =>
+            Meets(service, node, sets) && input.Refusals.All(it => it.Node != nodes[node].Id)
+        );
         foreach (var node in willing.Take(1))
             homes.Settle(node);
         return homes;
@@ -54,5 +65,6 @@ internal sealed class HomeNodes
     public string? FindBar(int node) => IsOpen || _homes.Contains(_nodes[node].Id) ? null : _rule;
 
     // A statement whose 'where' excludes a node means the path of another node.
-    private static bool Meets(Service service, int node, SetEvaluator sets) => service.Where.All(set => sets.Evaluate(set)[node]);
+    private static bool Meets(Service service, int node, SetEvaluator sets) =>
+        service.Where.All(set => sets.Evaluate(set)[node]);
 }

@@ -13,9 +13,15 @@ internal sealed class IndexChoice
     {
         _wanted = wanted;
         // Storage and the results of jobs belong to their index.
-        if (input.Service.Program is { IsJob: true } or { HasStorage: true } || input.Present.All(slot => slot.Index < wanted))
+        if (
+            input.Service.Program is { IsJob: true } or { HasStorage: true }
+            || input.Present.All(slot => slot.Index < wanted)
+        )
             return;
-        var present = input.Present.Select(slot => slot.Index).Distinct().OrderBy(index => (input.Broken.Contains(index), index));
+        var present = input
+            .Present.Select(slot => slot.Index)
+            .Distinct()
+            .OrderBy(index => (input.Broken.Contains(index), index));
         _chosen = [.. present.Union(Enumerable.Range(0, wanted)).Take(wanted)];
     }
 

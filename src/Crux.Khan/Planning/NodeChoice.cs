@@ -1,13 +1,20 @@
 namespace Crux.Khan.Planning;
 
 /// <summary>Chooses the nodes for the new instances of one service.</summary>
-internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNodes allowed, Occupancy occupancy, HomeNodes? homes = null)
+internal sealed class NodeChoice(
+    ServiceInput input,
+    NodeTable nodes,
+    AllowedNodes allowed,
+    Occupancy occupancy,
+    HomeNodes? homes = null
+)
 {
     /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
     private const int MaxScans = 8;
 
-    private readonly Dictionary<int, string> _refusals =
-        input.Refusals.Where(it => nodes.Has(it.Node)).ToDictionary(it => nodes.IndexOf(it.Node), it => it.Reason);
+    private readonly Dictionary<int, string> _refusals = input
+        .Refusals.Where(it => nodes.Has(it.Node))
+        .ToDictionary(it => nodes.IndexOf(it.Node), it => it.Reason);
 
     /// <summary>The nodes that may get a new instance.</summary>
     public IEnumerable<int> Candidates => Enumerable.Range(0, nodes.Count).Where(IsCandidate);
@@ -23,7 +30,9 @@ internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNod
         if (_refusals.Count > 0 && _refusals.TryGetValue(node, out var reason))
             return $"refused by the node: {reason}";
         var disk = nodes[node].Disk;
-        return disk.IsFull ? "its disk is full" : disk.FreeBytes < input.Service.Program.DiskBytes ? "not enough free disk" : null;
+        return disk.IsFull ? "its disk is full"
+            : disk.FreeBytes < input.Service.Program.DiskBytes ? "not enough free disk"
+            : null;
     }
 
     /// <summary>The best node for each further instance, which it occupies. It ends when no node can take one.</summary>
@@ -46,11 +55,14 @@ internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNod
     private bool IsCandidate(int node) => allowed.Contains(node) && FindBar(node) is null;
 
     private bool IsPreferred(int node) =>
-        IsCandidate(node) && !nodes[node].Disk.IsLow && (input.Avoided.Count == 0 || !input.Avoided.Contains(nodes[node].Id));
+        IsCandidate(node)
+        && !nodes[node].Disk.IsLow
+        && (input.Avoided.Count == 0 || !input.Avoided.Contains(nodes[node].Id));
 
     private IEnumerable<int> Place(int count, Func<int, bool> isOpen)
     {
-        var picker = count <= MaxScans ? null : new NodePicker(Enumerable.Range(0, nodes.Count).Where(isOpen), nodes, occupancy);
+        var picker =
+            count <= MaxScans ? null : new NodePicker(Enumerable.Range(0, nodes.Count).Where(isOpen), nodes, occupancy);
         while ((picker is null ? PlaceByScan(isOpen) : picker.Place()) is { } node)
             yield return node;
     }

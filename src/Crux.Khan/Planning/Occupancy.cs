@@ -37,7 +37,8 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
     public (int OnNode, int Dislike, int OnRack, int Load) RankOf(int node) =>
         (OnNode(node), _prefers ? -(_scores ??= Score())[node] : 0, _onRack[nodes.RackOf[node]], nodes.Load[node]);
 
-    private int OnNode(int node) => _onRack[nodes.RackOf[node]] > 0 && _onNode.TryGetValue(node, out var count) ? count : 0;
+    private int OnNode(int node) =>
+        _onRack[nodes.RackOf[node]] > 0 && _onNode.TryGetValue(node, out var count) ? count : 0;
 
     private void Change(int node, int sign)
     {
@@ -61,7 +62,13 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
             var near = preference.Near is null ? [] : sets.NodesOf(preference.Near).ToHashSet();
             var nearRacks = near.Select(node => nodes[node].Rack).Where(rack => rack.Length > 0).ToHashSet();
             for (var node = 0; node < nodes.Count; node++)
-                scores[node] += preference.Weight * (members?[node] == true || near.Contains(node) ? 2 : nearRacks.Contains(nodes[node].Rack) ? 1 : 0);
+                scores[node] +=
+                    preference.Weight
+                    * (
+                        members?[node] == true || near.Contains(node) ? 2
+                        : nearRacks.Contains(nodes[node].Rack) ? 1
+                        : 0
+                    );
         }
         return scores;
     }

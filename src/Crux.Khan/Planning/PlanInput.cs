@@ -6,7 +6,11 @@ namespace Crux.Khan.Planning;
 /// <param name="Services">With distinct names, in any order.</param>
 /// <param name="Nodes">In any order.</param>
 /// <param name="Present">Where instances are now. Of several slots with one service and index, the first that is still allowed is kept.</param>
-public sealed record PlanInput(IReadOnlyList<Service> Services, IReadOnlyList<PlanNode> Nodes, IReadOnlyList<Slot> Present)
+public sealed record PlanInput(
+    IReadOnlyList<Service> Services,
+    IReadOnlyList<PlanNode> Nodes,
+    IReadOnlyList<Slot> Present
+)
 {
     /// <summary>What the present instances of an earlier statement reserve. The others reserve what their statement says.</summary>
     public IReadOnlyDictionary<Slot, ProgramSettings> Outdated { get; init; } = new Dictionary<Slot, ProgramSettings>();

@@ -5,7 +5,14 @@ namespace Crux.Khan.Planning;
 /// <summary>A node as the planner sees it.</summary>
 /// <param name="CpuMillis">What its instances may reserve in all, in thousandths of a core.</param>
 /// <param name="MemoryBytes">The same for memory.</param>
-public sealed record PlanNode(NodeId Id, string Name, string Rack, int CpuMillis, long MemoryBytes, IReadOnlyDictionary<string, string> Attributes)
+public sealed record PlanNode(
+    NodeId Id,
+    string Name,
+    string Rack,
+    int CpuMillis,
+    long MemoryBytes,
+    IReadOnlyDictionary<string, string> Attributes
+)
 {
     /// <summary>A draining node is in no set, so nothing is planned on it.</summary>
     public bool IsDraining { get; init; }
@@ -17,11 +24,12 @@ public sealed record PlanNode(NodeId Id, string Name, string Rack, int CpuMillis
     public int MaxInstances { get; init; } = int.MaxValue;
 
     /// <summary>The value of an attribute, the built-in ones included; null if the node lacks it.</summary>
-    public string? ValueOf(string key) => key switch
-    {
-        "name" or "node" => Name,
-        "rack" => Rack.Length > 0 ? Rack : null,
-        "memory" => MemoryBytes.ToString(CultureInfo.InvariantCulture),
-        _ => Attributes.GetValueOrDefault(key),
-    };
+    public string? ValueOf(string key) =>
+        key switch
+        {
+            "name" or "node" => Name,
+            "rack" => Rack.Length > 0 ? Rack : null,
+            "memory" => MemoryBytes.ToString(CultureInfo.InvariantCulture),
+            _ => Attributes.GetValueOrDefault(key),
+        };
 }

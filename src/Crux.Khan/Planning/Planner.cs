@@ -15,12 +15,15 @@ public static class Planner
         var present = input.Present.ToLookup(slot => slot.Service);
         var refusals = input.Refusals.ToLookup(refusal => refusal.Service, refusal => (refusal.Node, refusal.Reason));
         var bound = input.Bound.ToLookup(it => it.Slot.Service);
-        var services = ServiceOrder.ForPlanning(input.Services).Select(service => new ServiceInput(service, [.. present[service.Name]])
-        {
-            Outdated = input.Outdated,
-            Refusals = [.. refusals[service.Name]],
-            Bound = [.. bound[service.Name]],
-        }).ToList();
+        var services = ServiceOrder
+            .ForPlanning(input.Services)
+            .Select(service => new ServiceInput(service, [.. present[service.Name]])
+            {
+                Outdated = input.Outdated,
+                Refusals = [.. refusals[service.Name]],
+                Bound = [.. bound[service.Name]],
+            })
+            .ToList();
 
         // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
         foreach (var service in services)

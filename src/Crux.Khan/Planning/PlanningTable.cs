@@ -43,7 +43,9 @@ public sealed class PlanningTable
         var horde = HordeNames.HordeOf(service);
         var used = _usedByHorde.GetValueOrDefault(horde);
         var known = reservations.Where(it => _nodes.Has(it.Node)).ToList();
-        foreach (var (reservation, sign) in ReservedBy(service).Select(it => (it, -1)).Concat(known.Select(it => (it, 1))))
+        foreach (
+            var (reservation, sign) in ReservedBy(service).Select(it => (it, -1)).Concat(known.Select(it => (it, 1)))
+        )
         {
             _nodes.Reserve(_nodes.IndexOf(reservation.Node), reservation.Program, sign);
             used = used.Plus(reservation.Program, sign);
@@ -76,6 +78,9 @@ public sealed class PlanningTable
             return int.MaxValue;
         var used = _usedByHorde.GetValueOrDefault(HordeNames.HordeOf(input.Service.Name));
         // A lowered quota must not keep a running instance from moving.
-        return Math.Max(input.Present.DistinctBy(slot => slot.Index).Count(), quota.RoomFor(input.Service.Program, used));
+        return Math.Max(
+            input.Present.DistinctBy(slot => slot.Index).Count(),
+            quota.RoomFor(input.Service.Program, used)
+        );
     }
 }

@@ -14,7 +14,9 @@ public static class RuleAdvice
     /// <param name="services">The names of all services.</param>
     public static IEnumerable<string> For(Service service, IReadOnlyList<PlanNode> nodes, IEnumerable<string> services)
     {
-        var ofSets = service.Sets().Select(set => set is NodeSet.NodesOf other ? ForService(other.Service, services) : For(set, nodes));
+        var ofSets = service
+            .Sets()
+            .Select(set => set is NodeSet.NodesOf other ? ForService(other.Service, services) : For(set, nodes));
         return ofSets.Concat(service.Apart.Select(key => ForKey(key, nodes))).OfType<string>().Distinct();
     }
 
@@ -24,12 +26,13 @@ public static class RuleAdvice
 
     private static IEnumerable<NodeSet> WithParts(NodeSet set) => set.Parts.SelectMany(WithParts).Prepend(set);
 
-    private static string? For(NodeSet set, IReadOnlyList<PlanNode> nodes) => set switch
-    {
-        NodeSet.Label label => ForKey(label.Key, nodes),
-        NodeSet.Comparison comparison => ForKey(comparison.Key, nodes) ?? ForValue(comparison, nodes),
-        _ => null,
-    };
+    private static string? For(NodeSet set, IReadOnlyList<PlanNode> nodes) =>
+        set switch
+        {
+            NodeSet.Label label => ForKey(label.Key, nodes),
+            NodeSet.Comparison comparison => ForKey(comparison.Key, nodes) ?? ForValue(comparison, nodes),
+            _ => null,
+        };
 
     private static string? ForService(string name, IEnumerable<string> services) =>
         services.Contains(name) ? null : $"No list runs '{name}'.{Suggest(name, services)}";
@@ -38,7 +41,11 @@ public static class RuleAdvice
     {
         if (nodes.Any(node => node.ValueOf(key) is not null))
             return null;
-        var known = nodes.SelectMany(node => node.Attributes.Keys).Union(BuiltIn).Where(other => other != key).Order(StringComparer.Ordinal);
+        var known = nodes
+            .SelectMany(node => node.Attributes.Keys)
+            .Union(BuiltIn)
+            .Where(other => other != key)
+            .Order(StringComparer.Ordinal);
         return $"No node has the attribute '{key}'.{Suggest(key, known)}";
     }
 
@@ -46,10 +53,16 @@ public static class RuleAdvice
     {
         if (comparison.Operator is not ("==" or "in"))
             return null;
-        var values = nodes.Select(node => node.ValueOf(comparison.Key)).OfType<string>().Distinct().Order(StringComparer.Ordinal).ToList();
+        var values = nodes
+            .Select(node => node.ValueOf(comparison.Key))
+            .OfType<string>()
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToList();
         if (comparison.Values.FirstOrDefault(value => !values.Contains(value)) is not { } unknown)
             return null;
-        var advice = values.Count <= MaxNamed ? $" The nodes have {string.Join(", ", values)}." : Suggest(unknown, values);
+        var advice =
+            values.Count <= MaxNamed ? $" The nodes have {string.Join(", ", values)}." : Suggest(unknown, values);
         return $"No node has {comparison.Key} '{unknown}'.{advice}";
     }
 

@@ -40,5 +40,6 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>What the present instances reserve, one for each index.</summary>
     public IReadOnlyList<Reservation> Reserved => [.. Present.DistinctBy(slot => slot.Index).Select(ReservationOf)];
 
-    internal Reservation ReservationOf(Slot slot) => new(slot.Node, Outdated.GetValueOrDefault(slot, Service.Program)) { Index = slot.Index };
+    internal Reservation ReservationOf(Slot slot) =>
+        new(slot.Node, Outdated.GetValueOrDefault(slot, Service.Program)) { Index = slot.Index };
 }

@@ -7,7 +7,13 @@ namespace Crux.Khan.Planning;
 /// <param name="Slots">Those that have a node, by index.</param>
 /// <param name="Rules">How many nodes each rule removed, in the order in which they apply.</param>
 /// <param name="Rebalanced">How many of the slots were moved by rebalancing.</param>
-public sealed record ServicePlan(Service Service, int Wanted, IReadOnlyList<Slot> Slots, IReadOnlyList<(string Rule, int Removed)> Rules, int Rebalanced)
+public sealed record ServicePlan(
+    Service Service,
+    int Wanted,
+    IReadOnlyList<Slot> Slots,
+    IReadOnlyList<(string Rule, int Removed)> Rules,
+    int Rebalanced
+)
 {
     /// <summary>The present instances that have no place in it, by index. Those beyond a fixed count are not among them.</summary>
     public IReadOnlyList<Misplacement> Misplaced { get; init; } = [];

@@ -32,10 +32,17 @@ internal sealed class ServicePlanner
         _occupancy = new Occupancy(_service, nodes, _sets);
         _choice = new NodeChoice(input, nodes, _allowed, _occupancy, HomeNodes.Of(input, nodes, _sets, nodesOf));
         _bound = (_service.Program.HasStorage ? input.Bound : [])
-            .DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
+            .DistinctBy(it => it.Slot.Index)
+            .OrderBy(it => it.Slot.Index)
+            .ToDictionary(it => it.Slot.Index);
         _wanted = _service.On is not null
             ? _allowed.Counted
-            : (int)Math.Clamp(_sets.Evaluate(_service.Count, _allowed.Counted, _service.Within), _service.Min, _service.Max);
+            : (int)
+                Math.Clamp(
+                    _sets.Evaluate(_service.Count, _allowed.Counted, _service.Within),
+                    _service.Min,
+                    _service.Max
+                );
         _indexes = new IndexChoice(input, _wanted);
     }
 
@@ -46,7 +53,8 @@ internal sealed class ServicePlanner
     /// Whether any indexes will do. When a lost node shrinks a percentage, the instances that are left then simply stay.
     /// Storage and the results of jobs belong to their index, so those count from 0 without a gap.
     /// </summary>
-    private bool AllowsGaps => _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, HasStorage: false });
+    private bool AllowsGaps =>
+        _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, HasStorage: false });
 
     // To move an exclusive instance interrupts its service. Clients know a fixed port by the address of its node.
     private bool MayRebalance =>
@@ -54,11 +62,14 @@ internal sealed class ServicePlanner
         && !_service.Program.FixedPorts.Any();
 
     /// <summary>The indexes of present instances that have no node yet. Their replacements take them over.</summary>
-    private IEnumerable<int> Displaced => _input.Present.Select(slot => slot.Index).Where(index => !_placed.ContainsKey(index)).Order();
+    private IEnumerable<int> Displaced =>
+        _input.Present.Select(slot => slot.Index).Where(index => !_placed.ContainsKey(index)).Order();
 
     public ServicePlan Plan()
     {
-        var present = _bound.Values.Select(it => it.Slot).Where(slot => _nodes.Has(slot.Node))
+        var present = _bound
+            .Values.Select(it => it.Slot)
+            .Where(slot => _nodes.Has(slot.Node))
             .Concat(_input.Present.Where(slot => !_bound.ContainsKey(slot.Index)));
         var moves = 0;
         if (_service.On is null)
@@ -90,9 +101,13 @@ internal sealed class ServicePlanner
     }
 
     // It keeps the order among the slots of one index.
-    private IEnumerable<Slot> ByNeed(IEnumerable<Slot> present) => present.GroupBy(slot => slot.Index)
-        .OrderBy(slots => (slots.All(slot => _input.Expendable.Contains(slot.Node)), _input.Broken.Contains(slots.Key), slots.Key))
-        .SelectMany(slots => slots);
+    private IEnumerable<Slot> ByNeed(IEnumerable<Slot> present) =>
+        present
+            .GroupBy(slot => slot.Index)
+            .OrderBy(slots =>
+                (slots.All(slot => _input.Expendable.Contains(slot.Node)), _input.Broken.Contains(slots.Key), slots.Key)
+            )
+            .SelectMany(slots => slots);
 
     private void Keep(IEnumerable<Slot> present)
     {
@@ -152,13 +167,16 @@ internal sealed class ServicePlanner
     private IEnumerable<int> FreeIndexes()
     {
         var indexes = AllowsGaps ? Displaced.ToList().Concat(Enumerable.Range(0, int.MaxValue)) : _indexes.All;
-        return indexes.Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index) && !_input.Pinned.Contains(index));
+        return indexes.Where(index =>
+            !_placed.ContainsKey(index) && !_bound.ContainsKey(index) && !_input.Pinned.Contains(index)
+        );
     }
 
     private List<Misplacement> FindMisplaced()
     {
         var served = _service.On is null ? [] : _placed.Values.ToHashSet();
-        var misplaced = _input.Present.DistinctBy(slot => slot.Index)
+        var misplaced = _input
+            .Present.DistinctBy(slot => slot.Index)
             .Where(slot => !_placed.ContainsKey(slot.Index) && !served.Contains(_nodes.IndexOf(slot.Node)))
             .Where(slot => _service.CountsNodes || _indexes.Contains(slot.Index))
             .OrderBy(slot => slot.Index)
@@ -176,10 +194,18 @@ internal sealed class ServicePlanner
         var node = _nodes.IndexOf(slot.Node);
         var rule = _allowed.FindRule(node);
         if (withOthers is not null && rule is not null)
-            return new(slot, withOthers.Contains(node) ? MisplacementKind.LeftBehind : MisplacementKind.NodeRemoved, rule);
+            return new(
+                slot,
+                withOthers.Contains(node) ? MisplacementKind.LeftBehind : MisplacementKind.NodeRemoved,
+                rule
+            );
         var isSurplus = _service.On is null && (AllowsGaps ? _placed.Count == _wanted : !_indexes.Contains(slot.Index));
         if (!isSurplus)
-            return new(slot, MisplacementKind.NoOtherNode, rule ?? _occupancy.FindObstacle(node) ?? "no node can take it");
+            return new(
+                slot,
+                MisplacementKind.NoOtherNode,
+                rule ?? _occupancy.FindObstacle(node) ?? "no node can take it"
+            );
         return rule is null
             ? new(slot, MisplacementKind.BeyondCount, $"the count is {_wanted} with today's nodes")
             : new(slot, MisplacementKind.NodeRemoved, rule);
@@ -196,7 +222,10 @@ internal sealed class ServicePlanner
             if (moves == maxMoves || settled.Contains(node))
                 continue;
             _occupancy.Remove(node);
-            var best = candidates.Where(other => _occupancy.FindObstacle(other) is null).Prepend(node).MinBy(_occupancy.RankOf);
+            var best = candidates
+                .Where(other => _occupancy.FindObstacle(other) is null)
+                .Prepend(node)
+                .MinBy(_occupancy.RankOf);
             _occupancy.Add(_placed[index] = best);
             if (best == node)
                 settled.Add(node);
@@ -211,20 +240,30 @@ internal sealed class ServicePlanner
         if (!MayRebalance || _placed.Count < 2)
             return false;
         var used = _placed.Values.ToHashSet();
-        return used.Count < _placed.Count && _choice.Preferred.Any(node => !used.Contains(node) && _occupancy.FindObstacle(node) is null);
+        return used.Count < _placed.Count
+            && _choice.Preferred.Any(node => !used.Contains(node) && _occupancy.FindObstacle(node) is null);
     }
 
     private void ExplainShortfall()
     {
         var served = _service.On is null ? [] : _placed.Values.ToHashSet();
-        var obstacles = Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !served.Contains(node))
-            .Select(node => _placed.Count >= Room ? "the horde's quota is used up"
+        var obstacles = Enumerable
+            .Range(0, _nodes.Count)
+            .Where(node => _allowed.Contains(node) && !served.Contains(node))
+            .Select(node =>
+                _placed.Count >= Room ? "the horde's quota is used up"
                 : _input.Pinned.Count > 0 ? "moving an exclusive instance interrupts it, and nobody has asked for that"
-                : _choice.FindBar(node) ?? _occupancy.FindObstacle(node));
+                : _choice.FindBar(node) ?? _occupancy.FindObstacle(node)
+            );
         _allowed.Rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
-        var held = _bound.Where(it => _service.On is null && it.Key < _wanted && !_placed.ContainsKey(it.Key))
-            .Select(it => it.Value.Rule + (_nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();
+        var held = _bound
+            .Where(it => _service.On is null && it.Key < _wanted && !_placed.ContainsKey(it.Key))
+            .Select(it => it.Value.Rule + (_nodes.Has(it.Value.Slot.Node) ? "" : ", which is away"))
+            .Take(MaxVolumesNamed)
+            .ToList();
         if (held.Count > 0)
-            _allowed.Rules.Add((string.Join("; ", held), Math.Max(1, _nodes.Count - _allowed.Rules.Sum(rule => rule.Removed))));
+            _allowed.Rules.Add(
+                (string.Join("; ", held), Math.Max(1, _nodes.Count - _allowed.Rules.Sum(rule => rule.Removed)))
+            );
     }
 }

@@ -23,26 +23,38 @@ internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int
         return known[set] = set switch
         {
             NodeSet.Chosen chosen => Filter(node => chosen.Contains(nodes[node].Id)),
-            NodeSet.Label label => nodes.Recall(label.Key, () => Filter(node => nodes[node].ValueOf(label.Key) is not null)),
-            NodeSet.Comparison comparison =>
-                nodes.Recall(KeyOf(comparison), () => Filter(node => Holds(comparison, nodes[node].ValueOf(comparison.Key)))),
+            NodeSet.Label label => nodes.Recall(label.Key, () =>
+                Filter(node => nodes[node].ValueOf(label.Key) is not null)
+            ),
+            NodeSet.Comparison comparison => nodes.Recall(KeyOf(comparison), () =>
+                Filter(node => Holds(comparison, nodes[node].ValueOf(comparison.Key)))
+            ),
             NodeSet.NodesOf other => Filter(NodesOf(other.Service).ToHashSet().Contains),
             NodeSet.Complement complement => new BitArray(Evaluate(complement.Inner)).Not().And(Active),
-            NodeSet.Union union => union.Sets.Aggregate(new BitArray(nodes.Count), (sum, part) => sum.Or(Evaluate(part))),
+            NodeSet.Union union => union.Sets.Aggregate(new BitArray(nodes.Count), (sum, part) =>
+                sum.Or(Evaluate(part))
+            ),
             // An intersection; a named set has one part, and 'all' has none.
             _ => set.Parts.Aggregate(new BitArray(Active), (common, part) => common.And(Evaluate(part))),
         };
     }
 
     /// <param name="allowed">The number of nodes that a percentage refers to.</param>
-    public long Evaluate(Count count, int allowed, NodeSet? within) => count switch
-    {
-        Count.Number number => number.Value,
-        Count.Percent percent => (((long)allowed * percent.Value) + 99) / 100,
-        Count.Size size => SizeOf(within is null ? Evaluate(size.Set) : new BitArray(Evaluate(size.Set)).And(Evaluate(within))),
-        Count.Arithmetic sum => Math.Clamp(Apply(Evaluate(sum.Left, allowed, within), sum.Operator, Evaluate(sum.Right, allowed, within)), int.MinValue, int.MaxValue),
-        _ => throw new ArgumentException("Unknown kind of count.", nameof(count)),
-    };
+    public long Evaluate(Count count, int allowed, NodeSet? within) =>
+        count switch
+        {
+            Count.Number number => number.Value,
+            Count.Percent percent => (((long)allowed * percent.Value) + 99) / 100,
+            Count.Size size => SizeOf(
+                within is null ? Evaluate(size.Set) : new BitArray(Evaluate(size.Set)).And(Evaluate(within))
+            ),
+            Count.Arithmetic sum => Math.Clamp(
+                Apply(Evaluate(sum.Left, allowed, within), sum.Operator, Evaluate(sum.Right, allowed, within)),
+                int.MinValue,
+                int.MaxValue
+            ),
+            _ => throw new ArgumentException("Unknown kind of count.", nameof(count)),
+        };
 
     public static int SizeOf(BitArray members)
     {
@@ -52,15 +64,21 @@ internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int
     }
 
     private static string KeyOf(NodeSet.Comparison comparison) =>
-        string.Concat(comparison.Values.Prepend(comparison.Operator).Prepend(comparison.Key).Select(part => $" {part.Length}:{part}"));
+        string.Concat(
+            comparison
+                .Values.Prepend(comparison.Operator)
+                .Prepend(comparison.Key)
+                .Select(part => $" {part.Length}:{part}")
+        );
 
-    private static long Apply(long left, char operation, long right) => operation switch
-    {
-        '+' => left + right,
-        '-' => left - right,
-        '*' => left * right,
-        _ => right == 0 ? 0 : left / right,
-    };
+    private static long Apply(long left, char operation, long right) =>
+        operation switch
+        {
+            '+' => left + right,
+            '-' => left - right,
+            '*' => left * right,
+            _ => right == 0 ? 0 : left / right,
+        };
 
     public static bool Holds(NodeSet.Comparison comparison, string? value)
     {
@@ -81,7 +99,9 @@ internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int
     }
 
     // NaN makes every comparison false.
-    private static double Number(string text) => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
+    private static double Number(string text) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
 
-    private BitArray Filter(Func<int, bool> holds) => new BitArray([.. Enumerable.Range(0, nodes.Count).Select(holds)]).And(Active);
+    private BitArray Filter(Func<int, bool> holds) =>
+        new BitArray([.. Enumerable.Range(0, nodes.Count).Select(holds)]).And(Active);
 }

@@ -33,15 +33,22 @@ internal static class SidecarPlanner
         var where = $"beside {HordeNames.LocalOf(service.Program.Beside!)}";
         var rules = refused.DistinctBy(it => it.Slot.Node).CountBy(it => it.Reason).Select(it => (it.Key, it.Value));
         var used = wanted.DistinctBy(slot => slot.Node).Count();
-        return new ServicePlan(service, wanted.Count, [.. slots.OrderBy(slot => slot.Index)], [(where, nodes.Count - used), .. rules], 0)
+        return new ServicePlan(
+            service,
+            wanted.Count,
+            [.. slots.OrderBy(slot => slot.Index)],
+            [(where, nodes.Count - used), .. rules],
+            0
+        )
         {
             Misplaced = [.. refused.Where(it => present.Contains(it.Slot))],
             AllowedNodes = used,
         };
 
         // A main instance that stays on a draining node keeps its sidecar. That node itself then checks what the sidecar needs.
-        string? FindBar(int node) => slots.Count >= room
-            ? "the horde's quota is used up"
-            : (nodes.Active[node] ? allowed.FindRule(node) : null) ?? choice.FindBar(node);
+        string? FindBar(int node) =>
+            slots.Count >= room
+                ? "the horde's quota is used up"
+                : (nodes.Active[node] ? allowed.FindRule(node) : null) ?? choice.FindBar(node);
     }
 }

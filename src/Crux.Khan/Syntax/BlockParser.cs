@@ -7,7 +7,9 @@ namespace Crux.Khan.Syntax;
 /// <param name="head">What the statement's first line has said.</param>
 public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
-    private const int MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
+    private const int MaxVariables = 256,
+        MaxCores = 1_024,
+        MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
     private const long MinDiskBytes = 1 << 20;
     private const string RestartUnhealthy = "restart unhealthy";
@@ -16,9 +18,40 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 
     public static readonly string[] Settings =
     [
-        "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
-        "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "stop-first", "processes", "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
+        "exec",
+        "args",
+        "image",
+        "port",
+        "check",
+        "env",
+        "volume",
+        "file",
+        "files",
+        "on",
+        "uses",
+        "cpu",
+        "memory",
+        "disk",
+        "restart",
+        "retry",
+        "stop",
+        "exclusive",
+        "update",
+        "deadline",
+        "watch",
+        "follow",
+        "envoy",
+        "network",
+        "drain",
+        "stop-first",
+        "processes",
+        "ulimit",
+        "route",
+        "snapshot",
+        "before",
+        "rerun",
+        .. ContainerParser.Settings,
+        .. HostParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -35,10 +68,20 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     {
         var open = tokens.Take();
         if (!isChecked && tokens.Errors.Count == 0)
-            tokens.Report(open, "Only a 'run' statement has a block.", "Remove the block, or put a 'run' line before it.");
+            tokens.Report(
+                open,
+                "Only a 'run' statement has a block.",
+                "Remove the block, or put a 'run' line before it."
+            );
         for (tokens.SkipLineEnds(); !tokens.TryTake("}"); tokens.SkipLineEnds())
         {
-            if (tokens.IsDone || tokens.Next.Is("run") || tokens.Next.Is("let") || tokens.Next.Is("once") || tokens.Next.Is("every"))
+            if (
+                tokens.IsDone
+                || tokens.Next.Is("run")
+                || tokens.Next.Is("let")
+                || tokens.Next.Is("once")
+                || tokens.Next.Is("every")
+            )
             {
                 tokens.Report(open, "This block is not closed.", "Add a line with } after its last setting.");
                 break;
@@ -49,7 +92,11 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         foreach (var use in _values.PortUses.Where(use => !_network.PortNames.Contains(use.Text)))
         {
             var meant = Spelling.Closest(use.Text, _network.PortNames);
-            tokens.Report(use, $"The block declares no port {use.Quoted}.", meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?");
+            tokens.Report(
+                use,
+                $"The block declares no port {use.Quoted}.",
+                meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?"
+            );
         }
         foreach (var use in _values.VolumeUses.Where(use => _program.AllVolumes.All(volume => volume.Name != use.Text)))
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
@@ -64,17 +111,29 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     {
         var word = tokens.Next;
         if (_program.IsJob && (word.Is("restart") || word.Is("update") || word.Is("watch") || word.Is("envoy")))
-            throw new SyntaxException(word, $"A job has no {word.Quoted} setting.", "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement.");
+            throw new SyntaxException(
+                word,
+                $"A job has no {word.Quoted} setting.",
+                "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement."
+            );
         if (!_program.IsJob && word.Is("retry"))
-            throw new SyntaxException(word, "Only a job has 'retry'.", "Use 'restart on-failure', or start the statement with 'once'.");
-        var setting = Array.Find(Settings, word.Is) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
+            throw new SyntaxException(
+                word,
+                "Only a job has 'retry'.",
+                "Use 'restart on-failure', or start the statement with 'once'."
+            );
+        var setting = Array.Find(Settings, word.Is)
+            ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
         if (_program.Beside is not null && SidecarChecker.FindRefusal(setting) is { } advice)
             throw new SyntaxException(word, $"A sidecar has no {word.Quoted} setting.", advice);
         tokens.Take();
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
-        if (!_seen.Add(setting) && !ContainerParser.Repeatable.Contains(setting)
-            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route" or "host"))
+        if (
+            !_seen.Add(setting)
+            && !ContainerParser.Repeatable.Contains(setting)
+            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route" or "host")
+        )
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
@@ -98,8 +157,20 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             RestartUnhealthy => _program with { RestartUnhealthyAfter = UnhealthyTime() },
             "watch" => _program with { Update = _program.Update with { Watch = WatchTime() } },
             "restart" => WithAttempts(_program with { Restart = Restart() }),
-            "processes" => _program with { MaxProcesses = _values.Whole(1, ProgramSettings.MostProcesses, "a number of processes", "processes 100") },
-            "stop" when tokens.TryTake("signal") => _program with { StopSignal = _resources.Signal("stop signal INT within 30s"), StopWithin = tokens.Next.Is("within") ? StopWithin() : default },
+            "processes" => _program with
+            {
+                MaxProcesses = _values.Whole(
+                    1,
+                    ProgramSettings.MostProcesses,
+                    "a number of processes",
+                    "processes 100"
+                ),
+            },
+            "stop" when tokens.TryTake("signal") => _program with
+            {
+                StopSignal = _resources.Signal("stop signal INT within 30s"),
+                StopWithin = tokens.Next.Is("within") ? StopWithin() : default,
+            },
             "stop" => _program with { StopWithin = StopWithin() },
             "stop-first" => _program with { IsStopFirst = true },
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
@@ -110,21 +181,38 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
             "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
-            "deadline" when _program.IsJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
-            "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
+            "deadline" when _program.IsJob => _program with
+            {
+                RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d"),
+            },
+            "deadline" => _program with
+            {
+                Update = _program.Update with
+                {
+                    Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d"),
+                },
+            },
             "follow" => _program with { Update = _program.Update with { Follows = true } },
             "envoy" => _program with { Envoy = _values.ServiceName(EnvoyExample).Api, EnvoyKeys = EnvoyKeys() },
             _ => _program with { IsExclusive = true },
         };
         if (!tokens.AtLineEnd && !tokens.Next.Is("}"))
-            throw new SyntaxException(tokens.Next, $"Expected the end of the line, found {tokens.Next.Quoted}.", "Put each setting on its own line, with no semicolon or comma.");
+            throw new SyntaxException(
+                tokens.Next,
+                $"Expected the end of the line, found {tokens.Next.Quoted}.",
+                "Put each setting on its own line, with no semicolon or comma."
+            );
     }
 
     private ProgramSettings WithArguments(Token word, ProgramSettings program)
     {
         var arguments = _values.Templates(ExecExample);
         if (arguments.Count > 0 && program.Arguments.Count > 0)
-            throw new SyntaxException(word, "Both 'exec' and 'args' give arguments.", "Put them all on one of the two lines.");
+            throw new SyntaxException(
+                word,
+                "Both 'exec' and 'args' give arguments.",
+                "Put them all on one of the two lines."
+            );
         return arguments.Count > 0 ? program with { Arguments = arguments } : program;
     }
 
@@ -133,9 +221,17 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         var token = tokens.Next;
         var path = _values.PlainString("the program's path in quotes", ExecExample);
         if (path.Length == 0 || (path[0] != '/' && path.Split('/').Contains("..")))
-            throw new SyntaxException(token, $"{token.Quoted} can't be a program.", "Write an absolute path, or a path inside what was published.");
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} can't be a program.",
+                "Write an absolute path, or a path inside what was published."
+            );
         if (path.Contains(" -", StringComparison.Ordinal))
-            throw new SyntaxException(token, "No shell splits this string, so all of it would be taken as the program's path.", $"Quote each argument by itself: {ExecExample}");
+            throw new SyntaxException(
+                token,
+                "No shell splits this string, so all of it would be taken as the program's path.",
+                $"Quote each argument by itself: {ExecExample}"
+            );
         return path;
     }
 
@@ -143,19 +239,37 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     {
         const string Example = "check http \"/\" on http every 5s";
         var kind = Array.Find(CheckKinds, tokens.TryTake)
-            ?? throw tokens.Unexpected("'http', 'tcp', 'grpc', 'exec', 'image' or 'none'", Example, [.. CheckKinds, "image", "none"]);
+            ?? throw tokens.Unexpected(
+                "'http', 'tcp', 'grpc', 'exec', 'image' or 'none'",
+                Example,
+                [.. CheckKinds, "image", "none"]
+            );
         var check = new HealthCheck(kind, "", "", [], TimeSpan.Zero);
         if (kind == "exec")
         {
             const string CommandExample = "check exec \"./ok.sh\"";
-            check = check with { Command = [_values.Template("a program in quotes", CommandExample), .. _values.Templates(CommandExample)] };
+            check = check with
+            {
+                Command =
+                [
+                    _values.Template("a program in quotes", CommandExample),
+                    .. _values.Templates(CommandExample),
+                ],
+            };
         }
         else
         {
             var pathToken = tokens.Next;
-            var path = kind != "http" ? "" : tokens.Next.Is("on") ? "/" : _values.PlainString("a path in quotes", Example);
+            var path =
+                kind != "http" ? ""
+                : tokens.Next.Is("on") ? "/"
+                : _values.PlainString("a path in quotes", Example);
             if (kind == "http" && (path is not ['/', ..] || path.Any(c => c is <= ' ' or > '~')))
-                throw new SyntaxException(pathToken, $"{pathToken.Quoted} is not the path of a URL.", "Start it with /, and percent-encode spaces and characters outside ASCII.");
+                throw new SyntaxException(
+                    pathToken,
+                    $"{pathToken.Quoted} is not the path of a URL.",
+                    "Start it with /, and percent-encode spaces and characters outside ASCII."
+                );
             tokens.Expect("on", Example);
             _values.PortUses.Add(tokens.Expect(TokenKind.Word, "the name of a port", Example));
             check = check with { Path = path, Port = _values.PortUses[^1].Text };
@@ -165,15 +279,23 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         return check with
         {
             Period = _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h"),
-            Timeout = tokens.TryTake("timeout") ? _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), "from 1s to 1m") : default,
-            Failures = tokens.TryTake("failures") ? _values.Whole(1, MaxRetries, "a number of failures", $"{Example} timeout 3s failures 5") : 0,
+            Timeout = tokens.TryTake("timeout")
+                ? _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), "from 1s to 1m")
+                : default,
+            Failures = tokens.TryTake("failures")
+                ? _values.Whole(1, MaxRetries, "a number of failures", $"{Example} timeout 3s failures 5")
+                : 0,
         };
     }
 
     private ProgramSettings Rerun(Token word)
     {
         if (!_program.IsJob)
-            throw new SyntaxException(word, "Only a job has 'rerun'.", "Remove it, or start the statement with 'once'.");
+            throw new SyntaxException(
+                word,
+                "Only a job has 'rerun'.",
+                "Remove it, or start the statement with 'once'."
+            );
         tokens.Expect("on", "rerun on change");
         tokens.Expect("change", "rerun on change");
         return _program with { RerunsOnChange = true };
@@ -186,9 +308,18 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         if (_program.Environment.Any(variable => variable.Name == name.Text))
             throw new SyntaxException(name, $"The block already sets {name.Quoted}.", "Remove one of the two lines.");
         if (_program.Environment.Count == MaxVariables)
-            throw new SyntaxException(name, $"A service has at most {MaxVariables} environment variables.", "Remove some.");
+            throw new SyntaxException(
+                name,
+                $"A service has at most {MaxVariables} environment variables.",
+                "Remove some."
+            );
         tokens.Expect("=", Example);
-        return (name.Text, tokens.Next.Kind == TokenKind.Number ? new TemplateText([(tokens.Take().Text, false)]) : _values.Template("a value in quotes", Example, mayBeSecret: true));
+        return (
+            name.Text,
+            tokens.Next.Kind == TokenKind.Number
+                ? new TemplateText([(tokens.Take().Text, false)])
+                : _values.Template("a value in quotes", Example, mayBeSecret: true)
+        );
     }
 
     private List<string> EnvoyKeys()
@@ -203,23 +334,33 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     {
         var number = tokens.Expect(TokenKind.Number, "a number of cores", "cpu 0.5");
         var (text, millisPerUnit) = number.Text.EndsWith('m') ? (number.Text[..^1], 1) : (number.Text, 1_000);
-        return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) && value * millisPerUnit is >= 10 and <= MaxCores * 1_000
+        return
+            double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
+            && value * millisPerUnit is >= 10 and <= MaxCores * 1_000
             ? (int)Math.Round(value * millisPerUnit)
-            : throw new SyntaxException(number, $"{number.Quoted} can't be a number of cores.", $"Write one from 0.01 to {MaxCores} with a decimal point, such as 0.5, or thousandths, such as 500m.");
+            : throw new SyntaxException(
+                number,
+                $"{number.Quoted} can't be a number of cores.",
+                $"Write one from 0.01 to {MaxCores} with a decimal point, such as 0.5, or thousandths, such as 500m."
+            );
     }
 
     private long Memory()
     {
         var number = tokens.Next;
         var bytes = _values.Size();
-        return bytes >= MinMemoryBytes ? bytes : throw new SyntaxException(number, "No program starts in so little memory.", "Give it at least 4MiB.");
+        return bytes >= MinMemoryBytes
+            ? bytes
+            : throw new SyntaxException(number, "No program starts in so little memory.", "Give it at least 4MiB.");
     }
 
     private long Disk()
     {
         var number = tokens.Next;
         var bytes = _values.Size();
-        return bytes >= MinDiskBytes ? bytes : throw new SyntaxException(number, "That reserves next to nothing.", "Write at least 1MiB.");
+        return bytes >= MinDiskBytes
+            ? bytes
+            : throw new SyntaxException(number, "That reserves next to nothing.", "Write at least 1MiB.");
     }
 
     private TimeSpan UnhealthyTime()
@@ -235,11 +376,21 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         : tokens.TryTake("on-failure") ? RestartRule.OnFailure
         : tokens.TryTake("never") ? RestartRule.Never
         : throw tokens.Unexpected(
-            "'always', 'on-failure', 'never' or 'unhealthy'", "restart on-failure", "always", "on-failure", "never", "unhealthy");
+            "'always', 'on-failure', 'never' or 'unhealthy'",
+            "restart on-failure",
+            "always",
+            "on-failure",
+            "never",
+            "unhealthy"
+        );
 
-    private ProgramSettings WithAttempts(ProgramSettings program) => program.Restart == RestartRule.OnFailure && tokens.TryTake("attempts")
-        ? program with { StartAttempts = _values.Whole(1, MaxRetries, "a number of attempts", "restart on-failure attempts 3") }
-        : program;
+    private ProgramSettings WithAttempts(ProgramSettings program) =>
+        program.Restart == RestartRule.OnFailure && tokens.TryTake("attempts")
+            ? program with
+            {
+                StartAttempts = _values.Whole(1, MaxRetries, "a number of attempts", "restart on-failure attempts 3"),
+            }
+            : program;
 
     private TimeSpan StopWithin()
     {

@@ -5,13 +5,27 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the settings of one block that only a container can have.</summary>
 public sealed class ContainerParser(TokenReader tokens)
 {
-    private const int MaxOfAKind = 32, MaxUserNameLength = 32, MaxId = 65_535;
+    private const int MaxOfAKind = 32,
+        MaxUserNameLength = 32,
+        MaxId = 65_535;
     private const long MinSizeBytes = 4096;
 
     public static readonly string[] Settings =
     [
-        "user", "workdir", "tmpfs", "shm", "init", "seccomp", "mount", "device", "capability", "file-capabilities",
-        "read-only", "drop-capabilities", "folder", "file-links",
+        "user",
+        "workdir",
+        "tmpfs",
+        "shm",
+        "init",
+        "seccomp",
+        "mount",
+        "device",
+        "capability",
+        "file-capabilities",
+        "read-only",
+        "drop-capabilities",
+        "folder",
+        "file-links",
     ];
 
     /// <summary>The settings that a block may have several times.</summary>
@@ -47,7 +61,10 @@ public sealed class ContainerParser(TokenReader tokens)
             "capability" => before with { Capabilities = [.. before.Capabilities, Capability(before)] },
             "read-only" => before with { IsReadOnly = true },
             "drop-capabilities" => before with { DroppedCapabilities = _rights.DroppedCapabilities() },
-            "folder" => before with { FileFolders = [.. before.FileFolders, Target(tokens.Next, Absolute("folder \"/etc/app\""))] },
+            "folder" => before with
+            {
+                FileFolders = [.. before.FileFolders, Target(tokens.Next, Absolute("folder \"/etc/app\""))],
+            },
             "file-links" => before with { HasFileLinks = FileLinks(word) },
             _ => ImageCheck(before),
         };
@@ -59,35 +76,55 @@ public sealed class ContainerParser(TokenReader tokens)
     {
         foreach (var (at, path) in _targets)
         {
-            if (program.AllVolumes.Any(volume => volume.Path == path) || program.Folders.Any(folder => folder.Path == path))
-                tokens.Report(at, $"A volume or a folder is at {at.Quoted} too.", "Change or remove one of the two lines.");
+            if (
+                program.AllVolumes.Any(volume => volume.Path == path)
+                || program.Folders.Any(folder => folder.Path == path)
+            )
+                tokens.Report(
+                    at,
+                    $"A volume or a folder is at {at.Quoted} too.",
+                    "Change or remove one of the two lines."
+                );
             if (program.Files.FirstOrDefault(file => Hides(program.Container, path, file.Path))?.Path is { } hidden)
                 tokens.Report(at, $"{at.Quoted} would hide the file {hidden}.", "Put the file somewhere else.");
         }
         if (_fileLinks is { } line && program is { Container.HasFileLinks: false, ChangeSignal: not null })
-            tokens.Report(line, "Without links, the program would not see a changed file.", "Remove this line, or the one with 'on change'.");
+            tokens.Report(
+                line,
+                "Without links, the program would not see a changed file.",
+                "Remove this line, or the one with 'on change'."
+            );
     }
 
     // A file can be in a 'folder', and can be mounted into a tmpfs.
     private static bool Hides(ContainerSettings container, string target, string file)
     {
-        var holdsFiles = container.FileFolders.Contains(target) || (container.HasFileLinks is false && container.Tmpfs.Any(it => it.Path == target));
+        var holdsFiles =
+            container.FileFolders.Contains(target)
+            || (container.HasFileLinks is false && container.Tmpfs.Any(it => it.Path == target));
         return IsWithin(file, target) && (file == target || !holdsFiles);
     }
 
-    private static bool IsWithin(string inner, string outer) => $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);
+    private static bool IsWithin(string inner, string outer) =>
+        $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);
 
     private static bool IsUserName(string name) =>
-        name.Length is > 0 and <= MaxUserNameLength && name[0] != '-' && (name.All(char.IsAsciiDigit)
-            ? int.TryParse(name, provider: null, out var id) && id <= MaxId
-            : name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'));
+        name.Length is > 0 and <= MaxUserNameLength
+        && name[0] != '-'
+        && (
+            name.All(char.IsAsciiDigit)
+                ? int.TryParse(name, provider: null, out var id) && id <= MaxId
+                : name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.')
+        );
 
     private string User()
     {
         const string Example = "user \"1000:1000\"";
         var (token, user) = (tokens.Next, _values.PlainString("a user in quotes", Example));
         var advice = $"Write USER or USER:GROUP, each a name in the image or a number up to {MaxId}: {Example}";
-        return user.Split(':', 2).All(IsUserName) ? user : throw new SyntaxException(token, $"{token.Quoted} is not a user.", advice);
+        return user.Split(':', 2).All(IsUserName)
+            ? user
+            : throw new SyntaxException(token, $"{token.Quoted} is not a user.", advice);
     }
 
     private string Directory()
@@ -128,11 +165,21 @@ public sealed class ContainerParser(TokenReader tokens)
             else
             {
                 var example = $"mount \"{source}\" at \"{target}\" read-only";
-                throw tokens.Unexpected("'at', 'read-only', 'shared', 'snapshot' or the end of the line", example, "read-only", "shared", "snapshot");
+                throw tokens.Unexpected(
+                    "'at', 'read-only', 'shared', 'snapshot' or the end of the line",
+                    example,
+                    "read-only",
+                    "shared",
+                    "snapshot"
+                );
             }
         }
         if (mount is { IsSaved: true, IsStorage: false })
-            throw new SyntaxException(first, "A mount that is read-only or shared can't have snapshots.", "Remove 'snapshot', and back it up where it is kept.");
+            throw new SyntaxException(
+                first,
+                "A mount that is read-only or shared can't have snapshots.",
+                "Remove 'snapshot', and back it up where it is kept."
+            );
         return mount;
     }
 
@@ -142,28 +189,43 @@ public sealed class ContainerParser(TokenReader tokens)
     {
         var (token, source) = Place();
         if (source.Contains('"', StringComparison.Ordinal))
-            throw new SyntaxException(token, "A node can't consent to a path with a quote in it.", "Rename it, or name the directory above.");
+            throw new SyntaxException(
+                token,
+                "A node can't consent to a path with a quote in it.",
+                "Rename it, or name the directory above."
+            );
         var (at, target) = tokens.TryTake("at") ? Place() : (token, source);
         return (source, Target(at, target));
 
         (Token, string) Place()
         {
             var (place, path) = (tokens.Next, Absolute(example));
-            return isDevice == path.StartsWith("/dev/", StringComparison.Ordinal) || (!isDevice && IsWithin(path, "/dev/shm"))
+            return
+                isDevice == path.StartsWith("/dev/", StringComparison.Ordinal)
+                || (!isDevice && IsWithin(path, "/dev/shm"))
                 ? (place, path)
                 : throw new SyntaxException(
                     place,
                     isDevice ? $"{place.Quoted} is not below /dev." : "A device does not work through 'mount'.",
-                    isDevice ? $"For example: {example}" : $"Write: device \"{path}\"");
+                    isDevice ? $"For example: {example}" : $"Write: device \"{path}\""
+                );
         }
     }
 
     private string Target(Token at, string path)
     {
         if (path == "/dev" || IsWithin(path, "/proc") || IsWithin(path, "/sys") || IsWithin(path, "/crux"))
-            throw new SyntaxException(at, $"{at.Quoted} belongs to the container's runtime.", "Choose another path in the container.");
+            throw new SyntaxException(
+                at,
+                $"{at.Quoted} belongs to the container's runtime.",
+                "Choose another path in the container."
+            );
         if (_targets.Exists(other => other.Path == path))
-            throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier line.", "Change or remove one of them.");
+            throw new SyntaxException(
+                at,
+                $"{at.Quoted} conflicts with an earlier line.",
+                "Change or remove one of them."
+            );
         _targets.Add((at, path));
         return path;
     }
@@ -173,16 +235,21 @@ public sealed class ContainerParser(TokenReader tokens)
         var token = tokens.Next;
         var name = _rights.Capability("capability NET_ADMIN");
         return before.Capabilities.Contains(name)
-            ? throw new SyntaxException(token, $"The block already has 'capability {name}'.", "Remove one of the two lines.")
+            ? throw new SyntaxException(
+                token,
+                $"The block already has 'capability {name}'.",
+                "Remove one of the two lines."
+            )
             : name;
     }
 
     private ContainerSettings ImageCheck(ContainerSettings before)
     {
         var isWanted = tokens.Take().Is("image");
-        var period = isWanted && tokens.TryTake("every")
-            ? _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h")
-            : default;
+        var period =
+            isWanted && tokens.TryTake("every")
+                ? _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h")
+                : default;
         return before with { HasImageCheck = isWanted, CheckPeriod = period };
     }
 
@@ -193,19 +260,24 @@ public sealed class ContainerParser(TokenReader tokens)
     }
 
     private bool Switch(Token word) =>
-        tokens.TryTake("on") || (tokens.TryTake("off") ? false : throw tokens.Unexpected("'on' or 'off'", $"{word.Text} on", "on", "off"));
+        tokens.TryTake("on")
+        || (tokens.TryTake("off") ? false : throw tokens.Unexpected("'on' or 'off'", $"{word.Text} on", "on", "off"));
 
     private long Size(string example, params string[] before)
     {
         var number = tokens.Next;
         var bytes = number.Kind == TokenKind.Number ? _values.Size(before) : throw tokens.Unexpected("a size", example);
         // The kernel would take the size 0 for no limit.
-        return bytes >= MinSizeBytes ? bytes : throw new SyntaxException(number, "No file fits into that.", "Write at least 4KiB.");
+        return bytes >= MinSizeBytes
+            ? bytes
+            : throw new SyntaxException(number, "No file fits into that.", "Write at least 4KiB.");
     }
 
     private string Absolute(string example)
     {
         var (token, path) = (tokens.Next, _resources.Path(example));
-        return path[0] == '/' ? path : throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {example}");
+        return path[0] == '/'
+            ? path
+            : throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {example}");
     }
 }

@@ -12,11 +12,29 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
     private static readonly string[] Comparisons = ["==", "!=", "<", "<=", ">", ">=", "~", "!~"];
 
     /// <summary>Words that can't name a set or an attribute.</summary>
-    public static readonly string[] Reserved = ["all", "not", "and", "or", "in", "on", "where", "apart", "prefer", "near", "after"];
+    public static readonly string[] Reserved =
+    [
+        "all",
+        "not",
+        "and",
+        "or",
+        "in",
+        "on",
+        "where",
+        "apart",
+        "prefer",
+        "near",
+        "after",
+    ];
 
     private readonly ValueParser _values = new(tokens);
 
-    public NodeSet Set(int depth = 0) => Chain("or", () => Chain("and", () => Operand(depth), sets => new NodeSet.Intersection(sets)), sets => new NodeSet.Union(sets));
+    public NodeSet Set(int depth = 0) =>
+        Chain(
+            "or",
+            () => Chain("and", () => Operand(depth), sets => new NodeSet.Intersection(sets)),
+            sets => new NodeSet.Union(sets)
+        );
 
     public Count Sum(int depth = 0)
     {
@@ -26,9 +44,10 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
         return sum;
     }
 
-    public string Attribute(string example) => tokens.Next.Kind == TokenKind.String
-        ? _values.PlainString("an attribute", example)
-        : Reserved.Any(tokens.Next.Is) ? throw tokens.Unexpected("an attribute", example) : tokens.Expect(TokenKind.Word, "an attribute", example).Text;
+    public string Attribute(string example) =>
+        tokens.Next.Kind == TokenKind.String ? _values.PlainString("an attribute", example)
+        : Reserved.Any(tokens.Next.Is) ? throw tokens.Unexpected("an attribute", example)
+        : tokens.Expect(TokenKind.Word, "an attribute", example).Text;
 
     private Count Product(int depth)
     {
@@ -45,7 +64,9 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
             return InParentheses(() => Sum(depth + 1), CountExample);
         if (tokens.TryTake("size"))
             return new Count.Size(InParentheses(() => Set(depth + 1), CountExample));
-        return TryTakeManifestKey() is { } key ? new Count.Manifest(key) : new Count.Number(_values.Whole(0, KhanList.MaxCount, "a count", CountExample));
+        return TryTakeManifestKey() is { } key
+            ? new Count.Manifest(key)
+            : new Count.Number(_values.Whole(0, KhanList.MaxCount, "a count", CountExample));
     }
 
     private NodeSet Chain(string word, Func<NodeSet> read, Func<List<NodeSet>, NodeSet> combine)
@@ -82,13 +103,18 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
         if (tokens.Next.Kind is not (TokenKind.Word or TokenKind.String) || Reserved.Any(tokens.Next.Is))
             throw tokens.Unexpected("a set of nodes", SetExample);
         if (tokens.Next is var first && TryTakeManifestKey() is not null)
-            throw new SyntaxException(first, "A manifest value is not a set of nodes.", $"Compare an attribute with it: zone == {first.Text}, or zone in {first.Text}");
+            throw new SyntaxException(
+                first,
+                "A manifest value is not a set of nodes.",
+                $"Compare an attribute with it: zone == {first.Text}, or zone in {first.Text}"
+            );
         var key = Attribute(SetExample);
         if (tokens.Next.Is("="))
             throw new SyntaxException(tokens.Next, "A single '=' does not compare.", "Write '=='.");
         if (Comparisons.Append("in").FirstOrDefault(tokens.TryTake) is not { } comparison)
             return new NodeSet.Named(key);
-        return TryTakeManifestKey() is { } manifestKey ? new NodeSet.Comparison(key, comparison, []) { ManifestKey = manifestKey }
+        return TryTakeManifestKey() is { } manifestKey
+                ? new NodeSet.Comparison(key, comparison, []) { ManifestKey = manifestKey }
             : comparison == "in" ? new NodeSet.Comparison(key, comparison, Values())
             : Comparison(key, comparison);
     }
@@ -97,8 +123,15 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
     {
         var at = tokens.Next;
         var value = Value();
-        if (comparison[0] is '<' or '>' && !double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out _))
-            throw new SyntaxException(at, $"'{comparison}' compares numbers, and {at.Quoted} is not one.", "Use '==' or '~' for text.");
+        if (
+            comparison[0] is '<' or '>'
+            && !double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
+        )
+            throw new SyntaxException(
+                at,
+                $"'{comparison}' compares numbers, and {at.Quoted} is not one.",
+                "Use '==' or '~' for text."
+            );
         return new NodeSet.Comparison(key, comparison, [value]);
     }
 
@@ -129,13 +162,19 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
         return inner;
     }
 
-    private string? TryTakeManifestKey() => tokens.Next.Kind == TokenKind.Word && tokens.Next.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal)
-        ? ValueParser.KeyOf(tokens.Next.Text, tokens.Take())
-        : null;
+    private string? TryTakeManifestKey() =>
+        tokens.Next.Kind == TokenKind.Word
+        && tokens.Next.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal)
+            ? ValueParser.KeyOf(tokens.Next.Text, tokens.Take())
+            : null;
 
     private void CheckDepth(int depth)
     {
         if (depth > KhanList.MaxNesting)
-            throw new SyntaxException(tokens.Next, $"This expression nests more than {KhanList.MaxNesting} levels deep.", "Simplify it.");
+            throw new SyntaxException(
+                tokens.Next,
+                $"This expression nests more than {KhanList.MaxNesting} levels deep.",
+                "Simplify it."
+            );
     }
 }

@@ -5,7 +5,10 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the settings <c>ports</c>, <c>outbound</c>, <c>hostname</c> and <c>host</c>, which only a private network has.</summary>
 internal sealed class HostParser(TokenReader tokens)
 {
-    private const int MaxHosts = 64, MaxNameLength = 200, MaxLabelLength = 63, MaxOwnNameLength = 64;
+    private const int MaxHosts = 64,
+        MaxNameLength = 200,
+        MaxLabelLength = 63,
+        MaxOwnNameLength = 64;
     private const string HostExample = "host \"nas\" = \"10.0.0.9\", or for the instance's own address: host \"web\"";
 
     public static readonly string[] Settings = ["ports", "outbound", "hostname", "host"];
@@ -13,9 +16,14 @@ internal sealed class HostParser(TokenReader tokens)
     private readonly ValueParser _values = new(tokens);
 
     /// <summary>The name in lower case.</summary>
-    public static string HostName(Token token, string text) => text.Length <= MaxNameLength && text.Split('.').All(IsLabel)
-        ? text.ToLowerInvariant()
-        : throw new SyntaxException(token, $"{token.Quoted} is not a host name.", "Use letters, digits, '-', '_' and '.'.");
+    public static string HostName(Token token, string text) =>
+        text.Length <= MaxNameLength && text.Split('.').All(IsLabel)
+            ? text.ToLowerInvariant()
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not a host name.",
+                "Use letters, digits, '-', '_' and '.'."
+            );
 
     public NetworkSettings Read(string setting, NetworkSettings network)
     {
@@ -32,17 +40,31 @@ internal sealed class HostParser(TokenReader tokens)
             return network with { IsOutboundOff = true };
         }
         var token = tokens.Next;
-        var name = HostName(token, _values.PlainString("a host name in quotes", setting == "host" ? HostExample : "hostname \"db\""));
+        var name = HostName(
+            token,
+            _values.PlainString("a host name in quotes", setting == "host" ? HostExample : "hostname \"db\"")
+        );
         if (setting == "hostname")
         {
             return name.Length <= MaxOwnNameLength
-                ? network with { HostName = name }
-                : throw new SyntaxException(token, $"{token.Quoted} is too long.", $"Use up to {MaxOwnNameLength} characters.");
+                ? network with
+                {
+                    HostName = name,
+                }
+                : throw new SyntaxException(
+                    token,
+                    $"{token.Quoted} is too long.",
+                    $"Use up to {MaxOwnNameLength} characters."
+                );
         }
         if (network.Hosts.Count == MaxHosts)
             throw new SyntaxException(token, $"A block has at most {MaxHosts} 'host' lines.", "Remove some.");
         if (network.Names.Any(use => use.Name == name))
-            throw new SyntaxException(token, $"{token.Quoted} conflicts with an earlier 'uses' line.", "Change or remove one of them.");
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} conflicts with an earlier 'uses' line.",
+                "Change or remove one of them."
+            );
         return network with { Hosts = [.. network.Hosts, (name, tokens.TryTake("=") ? Address(HostExample) : "")] };
     }
 
@@ -50,12 +72,15 @@ internal sealed class HostParser(TokenReader tokens)
     public string Address(string example)
     {
         var token = tokens.Next;
-        var text = token.Kind == TokenKind.Number ? tokens.Take().Text : _values.PlainString("an IPv4 address", example);
+        var text =
+            token.Kind == TokenKind.Number ? tokens.Take().Text : _values.PlainString("an IPv4 address", example);
         return NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1"
             ? text
             : throw new SyntaxException(token, $"{token.Quoted} is not an IPv4 address.", $"For example: {example}");
     }
 
     private static bool IsLabel(string label) =>
-        label.Length is > 0 and <= MaxLabelLength && label[0] != '-' && label.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+        label.Length is > 0 and <= MaxLabelLength
+        && label[0] != '-'
+        && label.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 }

@@ -6,7 +6,8 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the <c>ingress</c> statement of a list.</summary>
 internal sealed class IngressParser(TokenReader tokens, ExpressionParser expressions)
 {
-    private const int MaxProxies = 64, MaxTextLength = 200;
+    private const int MaxProxies = 64,
+        MaxTextLength = 200;
     private const string Example = "ingress on label(edge)";
 
     private static readonly string[] Words = ["port", "acme", "email", "proxy", "timeout"];
@@ -23,9 +24,17 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
         var start = tokens.Position;
         var word = tokens.Take();
         if (_first is not null)
-            tokens.Report(word, $"Line {_first.Line} already has an 'ingress' statement.", "Keep one, and join the sets with 'or'.");
+            tokens.Report(
+                word,
+                $"Line {_first.Line} already has an 'ingress' statement.",
+                "Keep one, and join the sets with 'or'."
+            );
         if (tokens.Horde.Length > 0)
-            tokens.Report(word, "A horde's list can't have an 'ingress' statement.", "Its routes use the flock's ingress. Remove the statement.");
+            tokens.Report(
+                word,
+                "A horde's list can't have an 'ingress' statement.",
+                "Its routes use the flock's ingress. Remove the statement."
+            );
         _first = word;
         var settings = new IngressSettings(new NodeSet.All());
         tokens.ReadLine(() => settings = new(Head()));
@@ -41,15 +50,25 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
     public void Check()
     {
         var parts = new Service { Name = "", On = Settings?.On }.Sets();
-        if (_first is not null && tokens.Errors.Count == 0 && parts.Any(set => set is NodeSet.NodesOf or NodeSet.Comparison { ManifestKey: not null }))
-            tokens.Report(_first, "The nodes of the ingress can't depend on a service or a manifest.", $"Use attributes: {Example}");
+        if (
+            _first is not null
+            && tokens.Errors.Count == 0
+            && parts.Any(set => set is NodeSet.NodesOf or NodeSet.Comparison { ManifestKey: not null })
+        )
+            tokens.Report(
+                _first,
+                "The nodes of the ingress can't depend on a service or a manifest.",
+                $"Use attributes: {Example}"
+            );
     }
 
     private NodeSet Head()
     {
         tokens.Expect("on", Example);
         var set = expressions.Set();
-        return tokens.AtLineEnd || tokens.Next.Is("{") ? set : throw tokens.Unexpected("'and', 'or' or '{'", Example, "and", "or");
+        return tokens.AtLineEnd || tokens.Next.Is("{")
+            ? set
+            : throw tokens.Unexpected("'and', 'or' or '{'", Example, "and", "or");
     }
 
     private IngressSettings Block(IngressSettings settings)
@@ -58,7 +77,13 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
         var seen = new HashSet<string>();
         for (tokens.SkipLineEnds(); !tokens.TryTake("}"); tokens.SkipLineEnds())
         {
-            if (tokens.IsDone || tokens.Next.Is("run") || tokens.Next.Is("let") || tokens.Next.Is("once") || tokens.Next.Is("every"))
+            if (
+                tokens.IsDone
+                || tokens.Next.Is("run")
+                || tokens.Next.Is("let")
+                || tokens.Next.Is("once")
+                || tokens.Next.Is("every")
+            )
             {
                 tokens.Report(open, "This block is not closed.", "Add a line with } after its last setting.");
                 break;
@@ -72,9 +97,11 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
     private IngressSettings Setting(IngressSettings settings, HashSet<string> seen)
     {
         var word = tokens.Next;
-        var name = Array.Find(Words, tokens.TryTake) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Words)}) or '}}'", "port https = 8443", Words);
+        var name = Array.Find(Words, tokens.TryTake)
+            ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Words)}) or '}}'", "port https = 8443", Words);
         if (name == "port")
-            name = Array.Find(["http", "https"], tokens.TryTake) ?? throw tokens.Unexpected("'http' or 'https'", "port https = 8443", "http", "https");
+            name = Array.Find(["http", "https"], tokens.TryTake)
+                ?? throw tokens.Unexpected("'http' or 'https'", "port https = 8443", "http", "https");
         if (!seen.Add(name) && name != "proxy")
             throw new SyntaxException(word, "The block already has this setting.", "Remove one of the two lines.");
         settings = name switch
@@ -84,11 +111,18 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
             "acme" => settings with { Acme = Acme() },
             "email" => settings with { Email = Email() },
             "proxy" => settings with { Proxies = [.. settings.Proxies, Proxy(settings)] },
-            _ => settings with { Timeout = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") },
+            _ => settings with
+            {
+                Timeout = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d"),
+            },
         };
         return tokens.AtLineEnd || tokens.Next.Is("}")
             ? settings
-            : throw new SyntaxException(tokens.Next, $"Expected the end of the line, found {tokens.Next.Quoted}.", "Put each setting on its own line.");
+            : throw new SyntaxException(
+                tokens.Next,
+                $"Expected the end of the line, found {tokens.Next.Quoted}.",
+                "Put each setting on its own line."
+            );
     }
 
     private int Port()
@@ -101,9 +135,16 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
     {
         const string Line = "acme \"https://acme.example/directory\"";
         var (token, text) = (tokens.Next, _values.PlainString("a URL in quotes", Line));
-        return text.Length <= MaxTextLength && Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "https", UserInfo: "" }
+        return
+            text.Length <= MaxTextLength
+            && Uri.TryCreate(text, UriKind.Absolute, out var url)
+            && url is { Scheme: "https", UserInfo: "" }
             ? url.AbsoluteUri
-            : throw new SyntaxException(token, $"{token.Quoted} is not the https URL of an ACME directory.", $"For example: {Line}");
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not the https URL of an ACME directory.",
+                $"For example: {Line}"
+            );
     }
 
     // It becomes an argument and a file name of the ACME client.
@@ -111,10 +152,17 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
     {
         const string Line = "email \"ops@shop.example\"";
         var (token, text) = (tokens.Next, _values.PlainString("an address in quotes", Line));
-        var isValid = text.Length <= MaxTextLength && text.Split('@') is [[var first, ..] user, var host] && char.IsAsciiLetterOrDigit(first)
+        var isValid =
+            text.Length <= MaxTextLength
+            && text.Split('@') is [[var first, ..] user, var host]
+            && char.IsAsciiLetterOrDigit(first)
             && user.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '+' or '-')
-            && HostNames.TryNormalize(host, out var name) && name[0] != '*' && host.All(char.IsAscii);
-        return isValid ? text : throw new SyntaxException(token, $"{token.Quoted} is not an email address.", $"For example: {Line}");
+            && HostNames.TryNormalize(host, out var name)
+            && name[0] != '*'
+            && host.All(char.IsAscii);
+        return isValid
+            ? text
+            : throw new SyntaxException(token, $"{token.Quoted} is not an email address.", $"For example: {Line}");
     }
 
     private string Proxy(IngressSettings settings)

@@ -24,16 +24,23 @@ public static class Lexer
         return tokens;
     }
 
-    private static (TokenKind Kind, int End) Scan(string text, int at) => text[at] switch
-    {
-        '\n' => (TokenKind.LineEnd, at + 1),
-        '#' => (TokenKind.Comment, Skip(text, at, c => c != '\n')),
-        '"' => ScanString(text, at),
-        // No '-' in a number, so that "3-1" is a subtraction.
-        >= '0' and <= '9' => (TokenKind.Number, Skip(text, at, c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':')),
-        var first when char.IsAsciiLetter(first) || first == '_' => (TokenKind.Word, Skip(text, at, c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-')),
-        _ => (TokenKind.Symbol, at + (StartsWithPair(text.AsSpan(at)) ? 2 : 1)),
-    };
+    private static (TokenKind Kind, int End) Scan(string text, int at) =>
+        text[at] switch
+        {
+            '\n' => (TokenKind.LineEnd, at + 1),
+            '#' => (TokenKind.Comment, Skip(text, at, c => c != '\n')),
+            '"' => ScanString(text, at),
+            // No '-' in a number, so that "3-1" is a subtraction.
+            >= '0' and <= '9' => (
+                TokenKind.Number,
+                Skip(text, at, c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':')
+            ),
+            var first when char.IsAsciiLetter(first) || first == '_' => (
+                TokenKind.Word,
+                Skip(text, at, c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-')
+            ),
+            _ => (TokenKind.Symbol, at + (StartsWithPair(text.AsSpan(at)) ? 2 : 1)),
+        };
 
     private static bool StartsWithPair(ReadOnlySpan<char> text) =>
         text.Length > 1 && text[..2] is "==" or "!=" or "<=" or ">=" or "!~" or "&&" or "||" or "//";

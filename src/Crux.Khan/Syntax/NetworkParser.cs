@@ -5,7 +5,10 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the settings <c>network</c>, <c>port</c>, <c>uses</c> and <c>drain</c> of one block.</summary>
 internal sealed class NetworkParser(TokenReader tokens)
 {
-    private const int MaxPorts = 64, MaxPortsWithRanges = 256, MaxUses = 250, FirstUnprivilegedPort = 1024;
+    private const int MaxPorts = 64,
+        MaxPortsWithRanges = 256,
+        MaxUses = 250,
+        FirstUnprivilegedPort = 1024;
     private const string PortExample = "port http, or for a fixed number: port http = 8080";
     private const string UsesExample = "uses web1 as 127.0.0.1:8080, or with 'network private': uses web1 as web";
 
@@ -22,7 +25,11 @@ internal sealed class NetworkParser(TokenReader tokens)
     {
         var isPrivate = tokens.TryTake("private");
         if (!isPrivate && program.Beside is not null)
-            throw new SyntaxException(tokens.Next, "A sidecar is in the network of its main service, or in a private one.", "Remove the line, or write 'network private'.");
+            throw new SyntaxException(
+                tokens.Next,
+                "A sidecar is in the network of its main service, or in a private one.",
+                "Remove the line, or write 'network private'."
+            );
         if (!isPrivate && !tokens.TryTake("host"))
             throw tokens.Unexpected("'private' or 'host'", "network private", "private", "host");
         return program with { Network = program.Network with { IsPrivate = isPrivate } };
@@ -48,12 +55,24 @@ internal sealed class NetworkParser(TokenReader tokens)
         var count = RangeFrom(number);
         var isUdp = TryTakePrivate("udp", "a port of the machine's network takes both TCP and UDP");
         var isPublished = TryTakePrivate("publish", "every port of the machine's network is a port of the node");
-        int? published = !isPublished ? null : tokens.Next.Kind == TokenKind.Number ? PortNumber() : 0;
+        int? published =
+            !isPublished ? null
+            : tokens.Next.Kind == TokenKind.Number ? PortNumber()
+            : 0;
         if (published > 0 && RangeFrom(published.Value) != count)
-            throw new SyntaxException(name, "The two ranges differ in length.", "For example: port rtp = 9000-9009 udp publish 9000-9009");
-        var address = isPublished && tokens.TryTake("on") ? _hosts.Address("port http = 80 publish 8080 on 127.0.0.1") : "";
+            throw new SyntaxException(
+                name,
+                "The two ranges differ in length.",
+                "For example: port rtp = 9000-9009 udp publish 9000-9009"
+            );
+        var address =
+            isPublished && tokens.TryTake("on") ? _hosts.Address("port http = 80 publish 8080 on 127.0.0.1") : "";
         if (program.Ports.Count + count > MaxPortsWithRanges)
-            throw new SyntaxException(name, $"With its ranges, a service has at most {MaxPortsWithRanges} ports.", "Use fewer, or the machine's network.");
+            throw new SyntaxException(
+                name,
+                $"With its ranges, a service has at most {MaxPortsWithRanges} ports.",
+                "Use fewer, or the machine's network."
+            );
         var taken = InsidePorts(program, isUdp).ToHashSet();
         var (ports, options) = (program.Ports.ToList(), program.Network.Ports.ToList());
         for (var offset = 0; offset < count; offset++)
@@ -64,9 +83,17 @@ internal sealed class NetworkParser(TokenReader tokens)
             var inside = number > 0 ? number + offset : outside ?? 0;
             // One port may be published several times.
             if (inside > 0 && taken.Contains(inside) && !(number > 0 && outside > 0 && IsPublished(program, inside)))
-                throw new SyntaxException(name, $"The block already uses port {inside}.", "Give each port its own number.");
+                throw new SyntaxException(
+                    name,
+                    $"The block already uses port {inside}.",
+                    "Give each port its own number."
+                );
             if (outside > 0 && program.Network.Ports.Any(other => (other.Published, other.IsUdp) == (outside, isUdp)))
-                throw new SyntaxException(name, $"The block already publishes port {outside}.", "Give each port its own number.");
+                throw new SyntaxException(
+                    name,
+                    $"The block already publishes port {outside}.",
+                    "Give each port its own number."
+                );
             ports.Add((each, number > 0 ? inside : 0));
             if (isUdp || isPublished)
                 options.Add(new(each, isUdp, outside, address));
@@ -81,12 +108,24 @@ internal sealed class NetworkParser(TokenReader tokens)
         var token = tokens.Next;
         if (token.Kind is not (TokenKind.String or TokenKind.Word or TokenKind.Number))
             throw tokens.Unexpected("a host name, or an address and a port", UsesExample);
-        var text = token.Kind == TokenKind.String ? _values.PlainString("a host name or an address", UsesExample) : tokens.Take().Text;
+        var text =
+            token.Kind == TokenKind.String
+                ? _values.PlainString("a host name or an address", UsesExample)
+                : tokens.Take().Text;
         if (program.Uses.Count + program.Network.Names.Count == MaxUses)
             throw new SyntaxException(token, $"A block has at most {MaxUses} 'uses' lines.", "Remove some.");
         return text.Contains(':', StringComparison.Ordinal) || !text.Any(char.IsAsciiLetter)
-            ? program with { Uses = [.. program.Uses, (service, Address(token, text, program))] }
-            : program with { Network = program.Network with { Names = [.. program.Network.Names, (service, HostName(token, text, program))] } };
+            ? program with
+            {
+                Uses = [.. program.Uses, (service, Address(token, text, program))],
+            }
+            : program with
+            {
+                Network = program.Network with
+                {
+                    Names = [.. program.Network.Names, (service, HostName(token, text, program))],
+                },
+            };
     }
 
     /// <summary>Reports what only the whole block shows.</summary>
@@ -96,17 +135,30 @@ internal sealed class NetworkParser(TokenReader tokens)
         foreach (var (at, otherwise) in program.Network.IsPrivate ? [] : _needPrivate)
         {
             if (program.Beside is { } main)
-                tokens.Report(at, $"A sidecar can't have {at.Quoted}.", $"Put the line into the block of {HordeNames.LocalOf(main)}, whose network it shares.");
+                tokens.Report(
+                    at,
+                    $"A sidecar can't have {at.Quoted}.",
+                    $"Put the line into the block of {HordeNames.LocalOf(main)}, whose network it shares."
+                );
             else
-                tokens.Report(at, $"{at.Quoted} needs a private network.", $"Add the line 'network private', or {otherwise}.");
+                tokens.Report(
+                    at,
+                    $"{at.Quoted} needs a private network.",
+                    $"Add the line 'network private', or {otherwise}."
+                );
         }
         if (program.Check is { Port.Length: > 0 } check && program.Network.OptionsOf(check.Port) is { IsUdp: true })
-            tokens.Report(portUses.Last(use => use.Text == check.Port), "A check can't use a UDP port.", "Name a TCP port, or use 'check exec'.");
+            tokens.Report(
+                portUses.Last(use => use.Text == check.Port),
+                "A check can't use a UDP port.",
+                "Name a TCP port, or use 'check exec'."
+            );
     }
 
     private static IEnumerable<int> InsidePorts(ProgramSettings program, bool isUdp)
     {
-        var ports = program.Ports.Select(port => (port.Number, Options: program.Network.OptionsOf(port.Name)))
+        var ports = program
+            .Ports.Select(port => (port.Number, Options: program.Network.OptionsOf(port.Name)))
             .Where(port => (port.Options?.IsUdp ?? false) == isUdp)
             .Select(port => port.Number > 0 ? port.Number : port.Options?.Published ?? 0);
         return isUdp ? ports : ports.Concat(program.Uses.Select(use => (int)use.Address.Port));
@@ -123,7 +175,11 @@ internal sealed class NetworkParser(TokenReader tokens)
         if (program.Uses.Any(use => use.Address == address))
             throw Conflict(token);
         return InsidePorts(program with { Uses = [] }, isUdp: false).Contains(address.Port)
-            ? throw new SyntaxException(token, $"The block already uses port {address.Port}.", "Give each port its own number.")
+            ? throw new SyntaxException(
+                token,
+                $"The block already uses port {address.Port}.",
+                "Give each port its own number."
+            )
             : address;
     }
 
@@ -131,22 +187,38 @@ internal sealed class NetworkParser(TokenReader tokens)
         new(token, $"{token.Quoted} conflicts with an earlier 'uses' line.", "Change or remove one of them.");
 
     private static bool IsPublished(ProgramSettings program, int number) =>
-        program.Ports.Any(port => port.Number == number && program.Network.OptionsOf(port.Name) is { Published: not null });
+        program.Ports.Any(port =>
+            port.Number == number && program.Network.OptionsOf(port.Name) is { Published: not null }
+        );
 
     // How many ports there are from a number to the one after its dash.
     private int RangeFrom(int first) =>
-        first > 0 && tokens.TryTake("-") ? _values.Whole(first, ushort.MaxValue, "the end of this range", "port rtp = 9000-9009") - first + 1 : 1;
+        first > 0 && tokens.TryTake("-")
+            ? _values.Whole(first, ushort.MaxValue, "the end of this range", "port rtp = 9000-9009") - first + 1
+            : 1;
 
     private string HostName(Token token, string text, ProgramSettings program)
     {
         var name = text.ToLowerInvariant();
         if (name != "localhost" && tokens.Next.Is(":"))
-            throw new SyntaxException(tokens.Next, "A name of 'uses' has no port.", $"Remove it: {token.Quoted} leads to every port that the service declares.");
+            throw new SyntaxException(
+                tokens.Next,
+                "A name of 'uses' has no port.",
+                $"Remove it: {token.Quoted} leads to every port that the service declares."
+            );
         if (name == "localhost")
-            throw new SyntaxException(token, $"{token.Quoted} can't be used here.", $"Write a name with no port, or an address: {UsesExample}");
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} can't be used here.",
+                $"Write a name with no port, or an address: {UsesExample}"
+            );
         _ = HostParser.HostName(token, name);
         if (program.Network.Hosts.Any(host => host.Name == name))
-            throw new SyntaxException(token, $"{token.Quoted} conflicts with an earlier 'host' line.", "Change or remove one of them.");
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} conflicts with an earlier 'host' line.",
+                "Change or remove one of them."
+            );
         if (program.Network.Names.Any(use => use.Name == name))
             throw Conflict(token);
         _needPrivate.Add((token, "write an address: as 127.0.0.1:8080"));
@@ -167,7 +239,11 @@ internal sealed class NetworkParser(TokenReader tokens)
         var name = tokens.Expect(TokenKind.Word, "a name for the port", PortExample);
         return ++_portLines <= MaxPorts
             ? Declare(name)
-            : throw new SyntaxException(name, $"A service has at most {MaxPorts} 'port' lines.", "Remove some, or use a range.");
+            : throw new SyntaxException(
+                name,
+                $"A service has at most {MaxPorts} 'port' lines.",
+                "Remove some, or use a range."
+            );
     }
 
     private Token Declare(Token name)
@@ -178,8 +254,16 @@ internal sealed class NetworkParser(TokenReader tokens)
             throw new SyntaxException(name, $"{name.Quoted} can't be the name of a port.", advice);
         }
         // Names that differ only so would share one CRUX_PORT_ variable.
-        if (_portNames.Exists(other => other.Replace('-', '_').Equals(name.Text.Replace('-', '_'), StringComparison.OrdinalIgnoreCase)))
-            throw new SyntaxException(name, $"The block already has a port {name.Quoted}.", "Rename or remove one of them.");
+        if (
+            _portNames.Exists(other =>
+                other.Replace('-', '_').Equals(name.Text.Replace('-', '_'), StringComparison.OrdinalIgnoreCase)
+            )
+        )
+            throw new SyntaxException(
+                name,
+                $"The block already has a port {name.Quoted}.",
+                "Rename or remove one of them."
+            );
         _portNames.Add(name.Text);
         return name;
     }
@@ -192,7 +276,10 @@ internal sealed class NetworkParser(TokenReader tokens)
             var (api, instance) = _values.ServiceName(UsesExample);
             return HordeNames.LocalOf(instance?.ToString() ?? api);
         }
-        if (Selector.TryParse(_values.PlainString("a selector", UsesExample), out var selector, out _) && selector.Group.Length > 0)
+        if (
+            Selector.TryParse(_values.PlainString("a selector", UsesExample), out var selector, out _)
+            && selector.Group.Length > 0
+        )
             return selector.ToString();
         const string Advice = "Write \"crux://HORDE/API\", or a name without quotes.";
         throw new SyntaxException(token, $"{token.Quoted} names no service of another horde.", Advice);

@@ -5,9 +5,20 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c>, <c>files</c> and <c>on change</c>.</summary>
 internal sealed class ResourceParser(TokenReader tokens)
 {
-    private const int MaxOfAKind = 32, MaxPathLength = 200, DigestDigits = 64;
+    private const int MaxOfAKind = 32,
+        MaxPathLength = 200,
+        DigestDigits = 64;
 
-    private static readonly (string Name, int Number)[] Signals = [("HUP", 1), ("INT", 2), ("QUIT", 3), ("USR1", 10), ("USR2", 12), ("TERM", 15), ("WINCH", 28)];
+    private static readonly (string Name, int Number)[] Signals =
+    [
+        ("HUP", 1),
+        ("INT", 2),
+        ("QUIT", 3),
+        ("USR1", 10),
+        ("USR2", 12),
+        ("TERM", 15),
+        ("WINCH", 28),
+    ];
 
     private readonly ValueParser _values = new(tokens);
 
@@ -19,10 +30,25 @@ internal sealed class ResourceParser(TokenReader tokens)
         var (token, image) = (tokens.Next, _values.PlainString("an image in quotes", Example));
         if (image is ['.' or '/', ..])
             return image;
-        if (image.Length == 0 || !char.IsAsciiLetterOrDigit(image[0]) || !image.All(c => char.IsAsciiLetterOrDigit(c) || "._-/:@".Contains(c, StringComparison.Ordinal)))
-            throw new SyntaxException(token, $"{token.Quoted} is not an image.", $"Write a reference, or a path that starts with ./ or /: {Example}");
-        if (image.Split('@', 2) is [_, var digest] && !(digest.Split(':') is ["sha256", { Length: DigestDigits } hex] && hex.All(char.IsAsciiHexDigitLower)))
-            throw new SyntaxException(token, "The image's digest is malformed.", $"After the @, write sha256: and {DigestDigits} lower-case hexadecimal digits.");
+        if (
+            image.Length == 0
+            || !char.IsAsciiLetterOrDigit(image[0])
+            || !image.All(c => char.IsAsciiLetterOrDigit(c) || "._-/:@".Contains(c, StringComparison.Ordinal))
+        )
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not an image.",
+                $"Write a reference, or a path that starts with ./ or /: {Example}"
+            );
+        if (
+            image.Split('@', 2) is [_, var digest]
+            && !(digest.Split(':') is ["sha256", { Length: DigestDigits } hex] && hex.All(char.IsAsciiHexDigitLower))
+        )
+            throw new SyntaxException(
+                token,
+                "The image's digest is malformed.",
+                $"After the @, write sha256: and {DigestDigits} lower-case hexadecimal digits."
+            );
         return image;
     }
 
@@ -31,16 +57,25 @@ internal sealed class ResourceParser(TokenReader tokens)
         const string Example = "volume data, or in a container: volume data at \"/var/lib/db\"";
         var name = tokens.Expect(TokenKind.Word, "a name for the volume", Example);
         if (!NameRules.Holds(name.Text) || name.Text.Contains('.', StringComparison.Ordinal))
-            throw new SyntaxException(name, $"{name.Quoted} can't be the name of a volume.", $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first.");
+            throw new SyntaxException(
+                name,
+                $"{name.Quoted} can't be the name of a volume.",
+                $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first."
+            );
         var isShared = TakeOwner(name, program);
         var (token, path) = (tokens.AfterNext, tokens.TryTake("at") ? Path(Example) : "");
         if (path is [not '/', ..])
             throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
-        DemandNew(name, "volume", [.. program.AllVolumes], it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
+        DemandNew(name, "volume", [.. program.AllVolumes], it =>
+            it.Name == name.Text || (path.Length > 0 && it.Path == path)
+        );
         var isReadOnly = tokens.TryTake("read-only");
         if (isReadOnly && !isShared)
         {
-            var container = program.Container with { ReadOnlyVolumes = [.. program.Container.ReadOnlyVolumes, name.Text] };
+            var container = program.Container with
+            {
+                ReadOnlyVolumes = [.. program.Container.ReadOnlyVolumes, name.Text],
+            };
             program = program with { Container = container with { Words = [.. container.Words, "read-only"] } };
         }
         if (path.Length > 0 && tokens.TryTake("from"))
@@ -50,8 +85,14 @@ internal sealed class ResourceParser(TokenReader tokens)
             program = program with { Container = container with { Words = [.. container.Words, "from image"] } };
         }
         return isShared
-            ? program with { SharedVolumes = [.. program.SharedVolumes, new(name.Text, path, isReadOnly)] }
-            : program with { Volumes = [.. program.Volumes, (name.Text, path)] };
+            ? program with
+            {
+                SharedVolumes = [.. program.SharedVolumes, new(name.Text, path, isReadOnly)],
+            }
+            : program with
+            {
+                Volumes = [.. program.Volumes, (name.Text, path)],
+            };
     }
 
     /// <param name="values">Notes the ports and volumes that the line's own text names.</param>
@@ -60,7 +101,14 @@ internal sealed class ResourceParser(TokenReader tokens)
         const string Example = "file \"nginx.conf\" from \"nginx.conf.in\"";
         var path = Target(program, Example);
         var line = tokens.TryTake("=")
-            ? new FileLine(path, "", null) { Text = values.Template("the file's text in quotes", "file \"key\" = \"${secret.key}\"", mayBeSecret: true) }
+            ? new FileLine(path, "", null)
+            {
+                Text = values.Template(
+                    "the file's text in quotes",
+                    "file \"key\" = \"${secret.key}\"",
+                    mayBeSecret: true
+                ),
+            }
             : new FileLine(path, Source("A template", Example), null) { IsVerbatim = tokens.TryTake("verbatim") };
         if (tokens.TryTake("mode"))
             line = line with { Mode = Mode() };
@@ -72,7 +120,11 @@ internal sealed class ResourceParser(TokenReader tokens)
         const string Example = "files \"conf.d\" from \"conf.d\"";
         var folder = (Target(program, Example), Source("The folder", Example));
         return tokens.Next.Is("mode")
-            ? throw new SyntaxException(tokens.Next, "'files' has no 'mode'.", "Remove it. Give a file that needs a mode a 'file' line.")
+            ? throw new SyntaxException(
+                tokens.Next,
+                "'files' has no 'mode'.",
+                "Remove it. Give a file that needs a mode a 'file' line."
+            )
             : folder;
     }
 
@@ -89,14 +141,24 @@ internal sealed class ResourceParser(TokenReader tokens)
         return Signal(Example);
     }
 
-    public int Signal(string example) => Array.Find(Signals, signal => tokens.TryTake(signal.Name) || tokens.TryTake($"SIG{signal.Name}")).Number is > 0 and var number
-        ? number
-        : throw tokens.Unexpected($"a signal ({string.Join(", ", Signals.Select(signal => signal.Name))})", example);
+    public int Signal(string example) =>
+        Array.Find(Signals, signal => tokens.TryTake(signal.Name) || tokens.TryTake($"SIG{signal.Name}")).Number
+            is > 0
+                and var number
+            ? number
+            : throw tokens.Unexpected(
+                $"a signal ({string.Join(", ", Signals.Select(signal => signal.Name))})",
+                example
+            );
 
     private static void DemandNew<T>(Token at, string setting, IReadOnlyList<T> earlier, Func<T, bool> conflicts)
     {
         if (earlier.Any(conflicts))
-            throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier '{setting}' line.", "Change or remove one of them.");
+            throw new SyntaxException(
+                at,
+                $"{at.Quoted} conflicts with an earlier '{setting}' line.",
+                "Change or remove one of them."
+            );
         if (earlier.Count == MaxOfAKind)
             throw new SyntaxException(at, $"A block has at most {MaxOfAKind} '{setting}' lines.", "Remove some.");
     }
@@ -110,12 +172,20 @@ internal sealed class ResourceParser(TokenReader tokens)
         {
             return program.Beside is null
                 ? false
-                : throw new SyntaxException(volume, "A sidecar has no volume of its own.", $"Declare it on {main}, and write: {example}");
+                : throw new SyntaxException(
+                    volume,
+                    "A sidecar has no volume of its own.",
+                    $"Declare it on {main}, and write: {example}"
+                );
         }
         var owner = tokens.Next;
         if (_values.ServiceName(example).Api == program.Beside)
             return true;
-        throw new SyntaxException(owner, $"Only a sidecar of {owner.Quoted} can use its volumes.", $"Write 'beside {owner.Text}' in the 'run' line.");
+        throw new SyntaxException(
+            owner,
+            $"Only a sidecar of {owner.Quoted} can use its volumes.",
+            $"Write 'beside {owner.Text}' in the 'run' line."
+        );
     }
 
     private string Source(string what, string example)
@@ -124,7 +194,11 @@ internal sealed class ResourceParser(TokenReader tokens)
         var (from, source) = (tokens.Next, Path(example));
         return source[0] != '/'
             ? source
-            : throw new SyntaxException(from, $"{what} must be in the list's folder or below it.", $"Write a relative path: {example}");
+            : throw new SyntaxException(
+                from,
+                $"{what} must be in the list's folder or below it.",
+                $"Write a relative path: {example}"
+            );
     }
 
     private string Target(ProgramSettings program, string example)
@@ -145,10 +219,18 @@ internal sealed class ResourceParser(TokenReader tokens)
         var number = tokens.Expect(TokenKind.Number, "an octal mode", "mode 0600");
         var digits = number.Text is ['0', _, _, _] ? number.Text[1..] : number.Text;
         if (digits.Length != 3 || digits.Any(digit => digit is < '0' or > '7'))
-            throw new SyntaxException(number, $"{number.Quoted} is not a mode.", "Write one from 0400 to 0777 in octal, such as 0600.");
+            throw new SyntaxException(
+                number,
+                $"{number.Quoted} is not a mode.",
+                "Write one from 0400 to 0777 in octal, such as 0600."
+            );
         return digits[0] >= '4'
             ? Convert.ToInt32(digits, 8)
-            : throw new SyntaxException(number, "With this mode the program could not read its file.", "Write at least 0400.");
+            : throw new SyntaxException(
+                number,
+                "With this mode the program could not read its file.",
+                "Write at least 0400."
+            );
     }
 
     public string Path(string example)
@@ -156,7 +238,11 @@ internal sealed class ResourceParser(TokenReader tokens)
         var (token, path) = (tokens.Next, _values.PlainString("a path in quotes", example));
         var parts = path.Split('/').Where(part => part is not ("" or ".")).ToList();
         return parts.Count == 0 || parts.Contains("..") || path.Length > MaxPathLength || path.Any(char.IsControl)
-            ? throw new SyntaxException(token, $"{token.Quoted} can't be used as a path here.", $"Write one of up to {MaxPathLength} characters, without '..'.")
+            ? throw new SyntaxException(
+                token,
+                $"{token.Quoted} can't be used as a path here.",
+                $"Write one of up to {MaxPathLength} characters, without '..'."
+            )
             : (path[0] == '/' ? "/" : "") + string.Join('/', parts);
     }
 }

@@ -25,7 +25,11 @@ internal sealed class RightsParser(TokenReader tokens)
         var first = tokens.Next;
         var kept = Capabilities();
         return kept.Except(CapabilityNames.Default).FirstOrDefault() is { } other
-            ? throw new SyntaxException(first, $"A container has no {other} that it could keep.", $"Add a line: capability {other}")
+            ? throw new SyntaxException(
+                first,
+                $"A container has no {other} that it could keep.",
+                $"Add a line: capability {other}"
+            )
             : [.. CapabilityNames.Default.Except(kept)];
     }
 
@@ -37,7 +41,11 @@ internal sealed class RightsParser(TokenReader tokens)
         var text = new ValueParser(tokens).PlainString("a uid and a gid in quotes", Example);
         return text.Split(':').Select(IdOf).ToList() is [{ } user, { } group]
             ? new(user, group)
-            : throw new SyntaxException(token, $"{token.Quoted} is not an owner.", $"Write two numbers up to {MaxId}: {Example}");
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not an owner.",
+                $"Write two numbers up to {MaxId}: {Example}"
+            );
     }
 
     /// <summary>Reads what follows the path and the size.</summary>
@@ -48,7 +56,11 @@ internal sealed class RightsParser(TokenReader tokens)
         while (tokens.Next is { Kind: TokenKind.Word } word)
         {
             var option = Array.Find(TmpfsOptions, tokens.TryTake)
-                ?? throw tokens.Unexpected("'mode', 'owner', 'noexec', 'read-only' or the end of the line", Example, TmpfsOptions);
+                ?? throw tokens.Unexpected(
+                    "'mode', 'owner', 'noexec', 'read-only' or the end of the line",
+                    Example,
+                    TmpfsOptions
+                );
             if (!seen.Add(option))
                 throw new SyntaxException(word, $"The line already has {word.Quoted}.", "Remove one of the two.");
             tmpfs = option switch
@@ -79,6 +91,10 @@ internal sealed class RightsParser(TokenReader tokens)
         var number = tokens.Expect(TokenKind.Number, "an octal mode", "mode 0700");
         return number.Text.Length is 3 or 4 && number.Text.All(digit => digit is >= '0' and <= '7')
             ? Convert.ToInt32(number.Text, 8)
-            : throw new SyntaxException(number, $"{number.Quoted} is not a mode.", "Write three or four octal digits, such as 0700 or 1777.");
+            : throw new SyntaxException(
+                number,
+                $"{number.Quoted} is not a mode.",
+                "Write three or four octal digits, such as 0700 or 1777."
+            );
     }
 }

@@ -6,34 +6,47 @@ namespace Crux.Khan.Syntax;
 internal static class SidecarChecker
 {
     /// <summary>What to do instead of a setting that no sidecar may have; null for the others.</summary>
-    public static string? FindRefusal(string setting) => setting switch
-    {
-        "exclusive" or "envoy" => "Put it on the main service, which the sidecar follows.",
-        _ => null,
-    };
+    public static string? FindRefusal(string setting) =>
+        setting switch
+        {
+            "exclusive" or "envoy" => "Put it on the main service, which the sidecar follows.",
+            _ => null,
+        };
 
     /// <summary>A main service that is missing is no error here, because a node gets each statement by itself.</summary>
     public static void Check(Dictionary<string, (Token Name, Service Service)> services, TokenReader tokens)
     {
-        foreach (var sidecars in services.Values.Where(it => it.Service.Program.Beside is not null).GroupBy(it => it.Service.Program.Beside!))
+        foreach (
+            var sidecars in services
+                .Values.Where(it => it.Service.Program.Beside is not null)
+                .GroupBy(it => it.Service.Program.Beside!)
+        )
         {
             var main = services.GetValueOrDefault(sidecars.Key).Service?.Program;
             var ports = main is null ? [] : NumbersOf(main).ToHashSet();
             foreach (var (name, service) in sidecars)
             {
-                if (FindProblem(service.Program, main, HordeNames.LocalOf(sidecars.Key), ports) is var (problem, advice))
+                if (
+                    FindProblem(service.Program, main, HordeNames.LocalOf(sidecars.Key), ports) is var (problem, advice)
+                )
                     tokens.Report(name, problem, advice);
                 ports.UnionWith(service.Program.Network.IsPrivate ? [] : NumbersOf(service.Program));
             }
         }
     }
 
-    private static IEnumerable<int> NumbersOf(ProgramSettings program) => program.Ports
-        .Where(port => program.Network.OptionsOf(port.Name) is not { IsUdp: true })
-        .Select(port => port.Number > 0 ? port.Number : program.Network.OptionsOf(port.Name)?.Published ?? 0)
-        .Where(number => number > 0);
+    private static IEnumerable<int> NumbersOf(ProgramSettings program) =>
+        program
+            .Ports.Where(port => program.Network.OptionsOf(port.Name) is not { IsUdp: true })
+            .Select(port => port.Number > 0 ? port.Number : program.Network.OptionsOf(port.Name)?.Published ?? 0)
+            .Where(number => number > 0);
 
-    private static (string Problem, string Advice)? FindProblem(ProgramSettings sidecar, ProgramSettings? main, string name, HashSet<int> ports)
+    private static (string Problem, string Advice)? FindProblem(
+        ProgramSettings sidecar,
+        ProgramSettings? main,
+        string name,
+        HashSet<int> ports
+    )
     {
         if (sidecar.IsJob || main is { IsJob: true })
             return ("A job can neither be a sidecar nor have one.", "Start both statements with 'run'.");
@@ -41,7 +54,10 @@ internal static class SidecarChecker
             return null;
         if (main.Beside is { } outer)
             return ($"'{name}' is a sidecar itself.", $"Write: beside {HordeNames.LocalOf(outer)}");
-        if (sidecar.SharedVolumes.FirstOrDefault(shared => main.Volumes.All(own => own.Name != shared.Name)) is { } missing)
+        if (
+            sidecar.SharedVolumes.FirstOrDefault(shared => main.Volumes.All(own => own.Name != shared.Name)) is
+            { } missing
+        )
             return ($"'{name}' has no volume '{missing.Name}'.", $"Add a line to its block: volume {missing.Name}");
         if (sidecar.Network.IsPrivate)
             return null;
@@ -52,7 +68,10 @@ internal static class SidecarChecker
         if (sidecar.Uses.Count > 0)
             return ($"A sidecar shares the 'uses' lines of '{name}', and can't have its own.", "Move them there.");
         return sidecar.Ports.FirstOrDefault(port => port.Number == 0).Name is { } port
-            ? ($"In the private network of '{name}', a sidecar's port needs a number.", $"For example: port {port} = 9100")
+            ? (
+                $"In the private network of '{name}', a sidecar's port needs a number.",
+                $"For example: port {port} = 9100"
+            )
             : null;
     }
 }

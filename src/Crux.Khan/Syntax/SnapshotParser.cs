@@ -5,7 +5,8 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the lines <c>snapshot</c> and <c>before snapshot</c>.</summary>
 internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
 {
-    private const int MaxKeep = 1_000, MaxWords = 256;
+    private const int MaxKeep = 1_000,
+        MaxWords = 256;
     private const string RuleExample = "snapshot every \"0 3 * * *\" keep 14";
     private const string CommandExample = "before snapshot \"./dump.sh\" within 10m";
 
@@ -15,7 +16,10 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
     public ProgramSettings ReadRule(ProgramSettings program)
     {
         if (tokens.TryTake("never"))
-            return program with { Snapshots = program.Snapshots with { IsUnwanted = true, FreezeLimit = StatedFreezeLimit } };
+            return program with
+            {
+                Snapshots = program.Snapshots with { IsUnwanted = true, FreezeLimit = StatedFreezeLimit },
+            };
         if (tokens.TryTake("freeze"))
             return program with { Snapshots = program.Snapshots with { FreezeLimit = FreezeLimit() } };
         tokens.Expect("every", RuleExample);
@@ -23,7 +27,10 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         tokens.Expect("keep", RuleExample);
         var keep = values.Whole(1, MaxKeep, "a number of snapshots", RuleExample);
         var freezeLimit = tokens.TryTake("freeze") ? FreezeLimit() : StatedFreezeLimit;
-        return program with { Snapshots = program.Snapshots with { Schedule = schedule, Keep = keep, FreezeLimit = freezeLimit } };
+        return program with
+        {
+            Snapshots = program.Snapshots with { Schedule = schedule, Keep = keep, FreezeLimit = freezeLimit },
+        };
     }
 
     public ProgramSettings ReadCommand(ProgramSettings program)
@@ -34,7 +41,11 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         while (tokens.Next.Kind == TokenKind.String)
             command.Add(values.PlainString("an argument in quotes", CommandExample));
         if (command[0].Length == 0 || command.Count > MaxWords)
-            throw new SyntaxException(first, $"The command needs a program, and has at most {MaxWords} words.", $"Write: {CommandExample}");
+            throw new SyntaxException(
+                first,
+                $"The command needs a program, and has at most {MaxWords} words.",
+                $"Write: {CommandExample}"
+            );
         var limit = tokens.TryTake("within")
             ? values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d")
             : program.Snapshots.CommandLimit;
@@ -48,17 +59,33 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         if (snapshots == SnapshotSettings.Default || tokens.Errors.Count > 0)
             return;
         // A sidecar's mounts are in the snapshots of its main instance.
-        var hasMounts = program.Container.Mounts.Any(mount => !mount.IsReadOnly) && (program.Beside is null || snapshots.IsUnwanted);
+        var hasMounts =
+            program.Container.Mounts.Any(mount => !mount.IsReadOnly)
+            && (program.Beside is null || snapshots.IsUnwanted);
         if (program.Volumes.Count == 0 && !hasMounts)
-            tokens.Report(block, "This block has a line about snapshots, and no volume or writable mount of its own.", "Add a line such as: volume data");
+            tokens.Report(
+                block,
+                "This block has a line about snapshots, and no volume or writable mount of its own.",
+                "Add a line such as: volume data"
+            );
         else if (program.IsJob && snapshots.Command.Count > 0)
-            tokens.Report(block, "A job has no 'before snapshot', because it does not run all the time.", "Remove the line.");
+            tokens.Report(
+                block,
+                "A job has no 'before snapshot', because it does not run all the time.",
+                "Remove the line."
+            );
         else if (snapshots.FreezeLimit == TimeSpan.Zero && snapshots.Command.Count == 0)
-            tokens.Report(block, "With 'freeze never', only what 'before snapshot' writes is consistent.", $"Add a line: {CommandExample}");
+            tokens.Report(
+                block,
+                "With 'freeze never', only what 'before snapshot' writes is consistent.",
+                $"Add a line: {CommandExample}"
+            );
     }
 
     private TimeSpan FreezeLimit() =>
-        tokens.TryTake("never") ? TimeSpan.Zero : values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "from 1s to 1h");
+        tokens.TryTake("never")
+            ? TimeSpan.Zero
+            : values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "from 1s to 1h");
 
     private Schedule Schedule()
     {
@@ -69,6 +96,11 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
             const string Advice = "Write minute, hour, day, month and weekday, such as \"0 3 * * *\".";
             throw new SyntaxException(token, $"This schedule is not valid. {problem}", Advice);
         }
-        return tokens.TryTake("in") ? schedule with { Zone = values.PlainString("a time zone in quotes", RuleExample) } : schedule;
+        return tokens.TryTake("in")
+            ? schedule with
+            {
+                Zone = values.PlainString("a time zone in quotes", RuleExample),
+            }
+            : schedule;
     }
 }

@@ -6,9 +6,21 @@ namespace Crux.Khan.Syntax;
 internal sealed class StatementParser(TokenReader tokens, NamedSets names)
 {
     private const string RunExample = "run web1 x2 where cores >= 4 apart rack";
-    private const int DefaultWeight = 50, MaxWeight = 100;
+    private const int DefaultWeight = 50,
+        MaxWeight = 100;
 
-    private static readonly string[] Clauses = ["on", "where", "apart", "prefer", "near", "after", "min", "max", "beside"];
+    private static readonly string[] Clauses =
+    [
+        "on",
+        "where",
+        "apart",
+        "prefer",
+        "near",
+        "after",
+        "min",
+        "max",
+        "beside",
+    ];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ExpressionParser _expressions = new(tokens, names);
@@ -33,16 +45,41 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             Service? service = null;
             tokens.ReadLine(() => service = Statement());
             tokens.SkipLineEnds();
-            var program = new ProgramSettings { IsJob = first.Is("once") || first.Is("every"), Beside = service?.Program.Beside };
+            var program = new ProgramSettings
+            {
+                IsJob = first.Is("once") || first.Is("every"),
+                Beside = service?.Program.Beside,
+            };
             // A sidecar stays in the network of its main service.
             if (service is not null && Confined.Contains(HordeNames.LocalOf(service.Name)))
-                program = program with { Network = new() { IsConfined = true, IsPrivate = tokens.Horde.Length > 0 && program.Beside is null } };
+                program = program with
+                {
+                    Network = new()
+                    {
+                        IsConfined = true,
+                        IsPrivate = tokens.Horde.Length > 0 && program.Beside is null,
+                    },
+                };
             if (tokens.Next.Is("{"))
                 program = new BlockParser(tokens, program).Read(isChecked: first.Is("run") || program.IsJob);
             else if (tokens.Position == start || (tokens.Next.Is("}") && tokens.Next.Line == first.Line))
                 tokens.Take();
             if (service is not null)
-                services.Add((new Token(TokenKind.Word, service.Instance?.ToString() ?? service.Name, service.Line, service.Column), service with { Program = program, Lines = tokens.LinesSince(start) }));
+                services.Add(
+                    (
+                        new Token(
+                            TokenKind.Word,
+                            service.Instance?.ToString() ?? service.Name,
+                            service.Line,
+                            service.Column
+                        ),
+                        service with
+                        {
+                            Program = program,
+                            Lines = tokens.LinesSince(start),
+                        }
+                    )
+                );
         }
         return services;
     }
@@ -54,11 +91,27 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         if (tokens.TryTake("every"))
             return Every();
         if (BlockParser.Settings.Any(tokens.Next.Is) && (!tokens.Next.Is("on") || tokens.AfterNext.Is("change")))
-            throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} belongs in the block of a 'run' statement.", "End that statement's line with {, and close the block with }.");
+            throw new SyntaxException(
+                tokens.Next,
+                $"{tokens.Next.Quoted} belongs in the block of a 'run' statement.",
+                "End that statement's line with {, and close the block with }."
+            );
         if (Clauses.Any(tokens.Next.Is))
-            throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} can't start a line.", "Move it to the end of its 'run' line.");
+            throw new SyntaxException(
+                tokens.Next,
+                $"{tokens.Next.Quoted} can't start a line.",
+                "Move it to the end of its 'run' line."
+            );
         if (!tokens.TryTake("let"))
-            throw tokens.Unexpected("'run', 'once', 'every' or 'let'", RunExample, "run", "once", "every", "let", "ingress");
+            throw tokens.Unexpected(
+                "'run', 'once', 'every' or 'let'",
+                RunExample,
+                "run",
+                "once",
+                "every",
+                "let",
+                "ingress"
+            );
         Let();
         return null;
     }
@@ -71,7 +124,11 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         if (ExpressionParser.Reserved.Any(name.Is))
             throw new SyntaxException(name, $"{name.Quoted} is a keyword.", "Choose another name for the set.");
         if (!names.Definitions.TryAdd(name.Text, (name, null)))
-            throw new SyntaxException(name, $"The set {name.Quoted} is already defined on line {names.Definitions[name.Text].Name.Line}.", "Rename or remove one of them.");
+            throw new SyntaxException(
+                name,
+                $"The set {name.Quoted} is already defined on line {names.Definitions[name.Text].Name.Line}.",
+                "Rename or remove one of them."
+            );
         tokens.Expect("=", Example);
         var set = _expressions.Set();
         if (!tokens.AtLineEnd)
@@ -85,7 +142,11 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         const string Example = "every \"0 2 * * *\" in \"Europe/Berlin\" run backup1";
         var (token, schedule) = (tokens.Next, new Schedule(_values.PlainString("a schedule in quotes", Example)));
         if (schedule.FindProblem() is { } problem)
-            throw new SyntaxException(token, $"This schedule is not valid. {problem}", "Write minute, hour, day, month and weekday, such as \"0 2 * * *\" or \"*/15 * * * MON-FRI\".");
+            throw new SyntaxException(
+                token,
+                $"This schedule is not valid. {problem}",
+                "Write minute, hour, day, month and weekday, such as \"0 2 * * *\" or \"*/15 * * * MON-FRI\"."
+            );
         if (tokens.TryTake("in"))
             schedule = schedule with { Zone = _values.PlainString("a time zone in quotes", Example) };
         tokens.Expect("run", Example);
@@ -96,19 +157,43 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     {
         var name = tokens.Next;
         var (api, instance) = _values.ServiceName(RunExample);
-        var service = new Service { Name = api, Instance = instance, Line = name.Line, Column = name.Column };
+        var service = new Service
+        {
+            Name = api,
+            Instance = instance,
+            Line = name.Line,
+            Column = name.Column,
+        };
         var seen = new HashSet<string>();
         while (!tokens.AtLineEnd && !tokens.Next.Is("{"))
         {
             var word = tokens.Next;
-            var clause = IsCount(word) ? "x" : Array.Find(Clauses, word.Is)
-                ?? throw tokens.Unexpected("a count, a clause such as 'where', or '{'", RunExample, [.. Clauses, "and", "or"]);
+            var clause = IsCount(word)
+                ? "x"
+                : Array.Find(Clauses, word.Is)
+                    ?? throw tokens.Unexpected(
+                        "a count, a clause such as 'where', or '{'",
+                        RunExample,
+                        [.. Clauses, "and", "or"]
+                    );
             if (!seen.Add(clause) && clause is "x" or "on" or "min" or "max" or "beside")
-                throw new SyntaxException(word, $"The statement already has {(clause == "x" ? "a count" : word.Quoted)}.", "Remove one of them.");
+                throw new SyntaxException(
+                    word,
+                    $"The statement already has {(clause == "x" ? "a count" : word.Quoted)}.",
+                    "Remove one of them."
+                );
             if (seen.Contains("on") && seen.Overlaps(["x", "min", "max"]))
-                throw new SyntaxException(word, "'on' runs one instance on each node of its set, so it takes no count.", "For a count among certain nodes, write: x2 where SET");
+                throw new SyntaxException(
+                    word,
+                    "'on' runs one instance on each node of its set, so it takes no count.",
+                    "For a count among certain nodes, write: x2 where SET"
+                );
             if (seen.Contains("beside") && seen.Any(other => other is not ("beside" or "after")))
-                throw new SyntaxException(word, "A sidecar runs wherever its main service does.", "Put counts and rules for nodes on that service.");
+                throw new SyntaxException(
+                    word,
+                    "A sidecar runs wherever its main service does.",
+                    "Put counts and rules for nodes on that service."
+                );
             service = Clause(service, clause);
             if (service.Min > service.Max)
                 throw new SyntaxException(word, "'min' is larger than 'max'.", "Swap them, or remove one.");
@@ -126,9 +211,15 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             "min" => service with { Min = _values.Whole(0, KhanList.MaxCount, "a count", "x10% min 2") },
             "max" => service with { Max = _values.Whole(0, KhanList.MaxCount, "a count", "x10% max 20") },
             "on" => service with { On = _expressions.Set() },
-            "beside" => service with { Program = new() { Beside = _values.ServiceName("run shipper1 beside db1").Api } },
+            "beside" => service with
+            {
+                Program = new() { Beside = _values.ServiceName("run shipper1 beside db1").Api },
+            },
             "where" => service with { Where = [.. service.Where, .. Conjuncts(_expressions.Set())] },
-            "apart" => service with { Apart = [.. service.Apart.Union(Several(() => _expressions.Attribute("apart rack")))] },
+            "apart" => service with
+            {
+                Apart = [.. service.Apart.Union(Several(() => _expressions.Attribute("apart rack")))],
+            },
             "after" => service with { After = [.. service.After, .. Several(Prerequisite)] },
             _ => service with { Preferences = [.. service.Preferences, .. Several(Preference)] },
         };
@@ -137,7 +228,8 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     // Apart, so that 'crux why' can tell how many nodes each one removed.
     private static IEnumerable<NodeSet> Conjuncts(NodeSet set) => set is NodeSet.Intersection all ? all.Sets : [set];
 
-    public static bool IsCount(Token word) => word.Kind == TokenKind.Word && word.Text is ['x' or 'X'] or ['x' or 'X', (>= '0' and <= '9') or '-', ..];
+    public static bool IsCount(Token word) =>
+        word.Kind == TokenKind.Word && word.Text is ['x' or 'X'] or ['x' or 'X', (>= '0' and <= '9') or '-', ..];
 
     private Count CountAfter(Token x)
     {
@@ -147,7 +239,14 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             tokens.Expect(")", "x(size(edge) - 1)");
             return sum;
         }
-        var number = x.Text.Length > 1 ? x with { Text = x.Text[1..], Column = x.Column + 1 } : tokens.Expect(TokenKind.Number, "a count", "x3, x10% or x(size(edge) - 1)");
+        var number =
+            x.Text.Length > 1
+                ? x with
+                {
+                    Text = x.Text[1..],
+                    Column = x.Column + 1,
+                }
+                : tokens.Expect(TokenKind.Number, "a count", "x3, x10% or x(size(edge) - 1)");
         return tokens.TryTake("%")
             ? new Count.Percent(ValueParser.Whole(number, 0, 1_000, "a percentage"))
             : new Count.Number(ValueParser.Whole(number, 0, KhanList.MaxCount, "a count"));
@@ -156,7 +255,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private Preference Preference()
     {
         const string Example = "prefer disk == \"nvme\" (50), near cache1 (20)";
-        var preference = tokens.TryTake("near") ? new Preference(null, _values.ServiceName(Example).Api, DefaultWeight) : new Preference(_expressions.Set(), null, DefaultWeight);
+        var preference = tokens.TryTake("near")
+            ? new Preference(null, _values.ServiceName(Example).Api, DefaultWeight)
+            : new Preference(_expressions.Set(), null, DefaultWeight);
         if (!tokens.TryTake("("))
             return preference;
         var weight = (tokens.TryTake("-") ? -1 : 1) * _values.Whole(1, MaxWeight, "a weight", Example);
@@ -171,7 +272,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             return new Prerequisite(_values.ServiceName(Example).Api, 1, IsPercent: false);
         var number = tokens.Take();
         var isPercent = tokens.TryTake("%");
-        var amount = isPercent ? ValueParser.Whole(number, 1, 100, "a percentage") : ValueParser.Whole(number, 1, KhanList.MaxCount, "a count");
+        var amount = isPercent
+            ? ValueParser.Whole(number, 1, 100, "a percentage")
+            : ValueParser.Whole(number, 1, KhanList.MaxCount, "a count");
         tokens.Expect("of", Example);
         return new Prerequisite(_values.ServiceName(Example).Api, amount, isPercent);
     }

@@ -3,8 +3,9 @@ namespace Crux.Khan.Syntax;
 /// <summary>The parsers' position in the tokens, and the errors found so far.</summary>
 public sealed class TokenReader(List<Token> all)
 {
-    private readonly List<Token> _tokens =
-        all.Exists(token => token.Kind == TokenKind.Comment) ? all.FindAll(token => token.Kind != TokenKind.Comment) : all;
+    private readonly List<Token> _tokens = all.Exists(token => token.Kind == TokenKind.Comment)
+        ? all.FindAll(token => token.Kind != TokenKind.Comment)
+        : all;
     private readonly List<KhanError> _errors = [];
 
     public IReadOnlyList<KhanError> Errors => _errors;
@@ -38,7 +39,8 @@ public sealed class TokenReader(List<Token> all)
             throw Unexpected($"'{text}'", example);
     }
 
-    public Token Expect(TokenKind kind, string what, string example) => Next.Kind == kind ? Take() : throw Unexpected(what, example);
+    public Token Expect(TokenKind kind, string what, string example) =>
+        Next.Kind == kind ? Take() : throw Unexpected(what, example);
 
     public void SkipLineEnds()
     {
@@ -48,7 +50,13 @@ public sealed class TokenReader(List<Token> all)
 
     /// <summary>The tokens from <paramref name="start"/> up to here, with standard spacing, one entry for each line.</summary>
     public List<string> LinesSince(int start) =>
-        [.. _tokens.GetRange(start, Position - start).Where(token => token.Kind != TokenKind.LineEnd).GroupBy(token => token.Line).Select(line => KhanFormatter.Join([.. line]))];
+        [
+            .. _tokens
+                .GetRange(start, Position - start)
+                .Where(token => token.Kind != TokenKind.LineEnd)
+                .GroupBy(token => token.Line)
+                .Select(line => KhanFormatter.Join([.. line])),
+        ];
 
     /// <summary>Runs <paramref name="read"/>. After an error it skips to the end of the line or to a brace, and returns false.</summary>
     public bool ReadLine(Action read)
@@ -79,7 +87,11 @@ public sealed class TokenReader(List<Token> all)
     public SyntaxException Unexpected(string what, string example, params IEnumerable<string> choices)
     {
         if (Next.Kind == TokenKind.OpenString)
-            return new(Next, "This string has no closing quote.", "End it with \" on the same line. Inside a string, write \\\" for a quote and \\n for a new line.");
+            return new(
+                Next,
+                "This string has no closing quote.",
+                "End it with \" on the same line. Inside a string, write \\\" for a quote and \\n for a new line."
+            );
         var suggestion = Next.Text switch
         {
             "'" or "‘" or "’" or "“" or "”" or "„" or "`" => "Put strings in straight double quotes: \"like this\".",
@@ -88,7 +100,8 @@ public sealed class TokenReader(List<Token> all)
             "!" => "Write 'not'.",
             "//" => "Start a comment with #.",
             ";" => "Put each statement or setting on its own line, with no semicolon.",
-            _ when Next.Kind == TokenKind.Word && Spelling.Closest(Next.Text, choices) is { } meant => $"Did you mean '{meant}'?",
+            _ when Next.Kind == TokenKind.Word && Spelling.Closest(Next.Text, choices) is { } meant =>
+                $"Did you mean '{meant}'?",
             _ => $"For example: {example}",
         };
         return new(Next, $"Expected {what}, found {Next.Quoted}.", suggestion);

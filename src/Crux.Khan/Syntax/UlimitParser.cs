@@ -23,12 +23,23 @@ internal sealed class UlimitParser(TokenReader tokens)
         var resource = Array.Find(Resources, tokens.TryTake)
             ?? throw tokens.Unexpected($"a resource ({string.Join(", ", Resources)})", Example, Resources);
         if (program.Ulimits.Any(limit => limit.Resource == resource))
-            throw new SyntaxException(name, $"The block already has 'ulimit {resource}'.", "Remove one of the two lines.");
+            throw new SyntaxException(
+                name,
+                $"The block already has 'ulimit {resource}'.",
+                "Remove one of the two lines."
+            );
         var soft = Value(resource);
         var (at, hard) = (tokens.AfterNext, tokens.TryTake("hard") ? Value(resource) : soft);
         return hard >= soft
-            ? program with { Ulimits = [.. program.Ulimits, new(resource, soft, hard)] }
-            : throw new SyntaxException(at, "The hard limit is below the soft one.", $"Write the lower one first: {Example}");
+            ? program with
+            {
+                Ulimits = [.. program.Ulimits, new(resource, soft, hard)],
+            }
+            : throw new SyntaxException(
+                at,
+                "The hard limit is below the soft one.",
+                $"Write the lower one first: {Example}"
+            );
     }
 
     private ulong Value(string resource)
@@ -41,9 +52,16 @@ internal sealed class UlimitParser(TokenReader tokens)
         if (token.Kind != TokenKind.Number)
             throw tokens.Unexpected("a limit, or 'unlimited'", Example, "unlimited");
         if (resource == "cpu")
-            return (ulong)_values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365), "from 1s to 365d").TotalSeconds;
+            return (ulong)
+                _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365), "from 1s to 365d").TotalSeconds;
         if (Counts.Contains(resource))
-            return (ulong)_values.Whole(resource == "nofile" ? MinOpenFiles : 0, int.MaxValue, $"a limit of '{resource}'", Example);
+            return (ulong)
+                _values.Whole(
+                    resource == "nofile" ? MinOpenFiles : 0,
+                    int.MaxValue,
+                    $"a limit of '{resource}'",
+                    Example
+                );
         // Other numbers need a unit, because shells count in KiB or blocks, and Docker in bytes.
         if (token.Text != "0")
             return (ulong)_values.Size(before: "hard");

@@ -18,7 +18,8 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
 {
     public const string Runtime = "crun";
 
-    private const string Name = "instance", PortSetting = "net.ipv4.ip_unprivileged_port_start";
+    private const string Name = "instance",
+        PortSetting = "net.ipv4.ip_unprivileged_port_start";
     private const nuint NoSetuidOrDevices = 2 | 4;
     private const int Lazily = 2;
 
@@ -40,8 +41,12 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             return "Containers need a launcher that runs as the machine's root. Run 'systemctl enable --now fulcrum-launcher'.";
         if (spec.Container is { Init: true } && ContainerInit.FindProgram() is null)
             return ContainerInit.Missing;
-        var first = int.Parse(File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"), CultureInfo.InvariantCulture);
-        return spec.Ports.FirstOrDefault(port => !spec.PrivateNetwork && port.Number > 0 && port.Number < first) is { } low
+        var first = int.Parse(
+            File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"),
+            CultureInfo.InvariantCulture
+        );
+        return
+            spec.Ports.FirstOrDefault(port => !spec.PrivateNetwork && port.Number > 0 && port.Number < first) is { } low
             ? $"A container can't listen on port {low.Number} here. Add 'network private', "
                 + $"use a port from {first} up, or run 'sysctl {PortSetting}={low.Number}' on the node."
             : null;
@@ -86,13 +91,21 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
 
     /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
     /// <param name="network">Its private network, which this thread has entered; null on the machine's.</param>
-    public string[] PrepareRun(RunSources sources, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
+    public string[] PrepareRun(
+        RunSources sources,
+        Invocation invocation,
+        StandardStreams streams,
+        PrivateNetwork? network
+    )
     {
         var spec = stored.Start.Spec;
         // A sidecar has its own uids, and so no rights over the network. It can't mount that network's /sys either.
         var own = SidecarRules.SharesNetwork(spec) ? null : network;
-        using var users = own is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(own.Handle);
-        IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path))
+        using var users = own is null
+            ? UserNamespace.Create(stored.User, site.Isolation.Group)
+            : NetworkNamespace.OwnerOf(own.Handle);
+        IEnumerable<(string Source, string Target)> shared =
+            network is null ? SharedPaths.Select(path => (path, path))
             : own is null ? NameFiles.Of(folder).Append(("/sys", "/sys"))
             : NameFiles.Of(folder);
         var crun = Enter(users);
@@ -108,15 +121,27 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             new(folder.Work, ContainerPaths.Work, IsWritable: !container.ReadOnly),
             new(folder.Files, ContainerPaths.Files, false),
             new(socketFolder, ContainerPaths.Node, false),
-            .. shared.Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
+            .. shared
+                .Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
                 .Select(it => new BindMount(it.Source, it.Target, false)),
             .. FilePlaces.Mounted(spec).Select(path => new BindMount(folder.Files + path, path, false)),
-            .. SidecarRules.AllVolumesOf(spec)
-                .Select(it => new BindMount(site.Volumes.PathOf(SidecarRules.IdOf(spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
+            .. SidecarRules
+                .AllVolumesOf(spec)
+                .Select(it => new BindMount(
+                    site.Volumes.PathOf(SidecarRules.IdOf(spec, it)),
+                    ContainerPaths.Of(it),
+                    !it.ReadOnly
+                )),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
         if (container.Init)
-            binds.Add(new(ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing), ContainerPaths.Init, false));
+            binds.Add(
+                new(
+                    ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing),
+                    ContainerPaths.Init,
+                    false
+                )
+            );
         var bundle = RuntimeConfig.Bundle(container, ProcessOf(invocation, isMain: true), root.Root, binds);
         if (network is not null)
             RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec), mountsSys: own is not null);
@@ -127,7 +152,8 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
     /// <summary>Returns the command that runs a further process in the container of <paramref name="main"/>.</summary>
     public string[] PrepareExec(ProcessHandle main, Invocation invocation)
     {
-        using var users = UserNamespace.Of(main, stored.User) ?? throw new InstanceRefusedException("the container is not running yet");
+        using var users = UserNamespace.Of(main, stored.User)
+            ?? throw new InstanceRefusedException("the container is not running yet");
         var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
         var json = ProcessOf(invocation, isMain: false);
         var terminal = invocation.Console?.AddTo(json) ?? [];
@@ -161,7 +187,18 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         MountView.Attach(users, path);
         // crun refuses some machines that have both versions of cgroups, although the launcher manages them.
         _ = Libc.Unmount("/sys/fs/cgroup/unified", Lazily);
-        return [Spawner.Tool("nsenter"), $"--user={path}", "--setuid=0", "--setgid=0", "--", Spawner.Tool(Runtime), "--root", State, "--cgroup-manager=disabled"];
+        return
+        [
+            Spawner.Tool("nsenter"),
+            $"--user={path}",
+            "--setuid=0",
+            "--setgid=0",
+            "--",
+            Spawner.Tool(Runtime),
+            "--root",
+            State,
+            "--cgroup-manager=disabled",
+        ];
     }
 
     private RootedTree MountRoot(SafeFileHandle image, SafeFileHandle users)
@@ -169,7 +206,12 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         var bundle = new DirectoryInfo(Bundle);
         var (lower, root) = (bundle.CreateSubdirectory("image").FullName, bundle.CreateSubdirectory("rootfs").FullName);
         UserNamespace.AttachMapped(image, users, lower);
-        OverlayMount.Mount(Load().Trees.Select(tree => Path.Join(lower, tree)), _layer.Root, root, obeysFiles: Load().HasFileCapabilities);
+        OverlayMount.Mount(
+            Load().Trees.Select(tree => Path.Join(lower, tree)),
+            _layer.Root,
+            root,
+            obeysFiles: Load().HasFileCapabilities
+        );
         // It shows the layers of all images, and the container's root could read them.
         OverlayMount.Unmount(lower);
         // Without room for its work directory, overlayfs mounts read-only and reports success.

@@ -10,10 +10,15 @@ public sealed record ContainerInit(int Pid, IReadOnlyList<int> Children)
 {
     public const string Program = NodeNeeds.InitProgram;
 
-    public const string Missing = $"This machine has no {Program}, the init of containers. Run 'apt-get install {Program}', or add 'init off'.";
+    public const string Missing =
+        $"This machine has no {Program}, the init of containers. Run 'apt-get install {Program}', or add 'init off'.";
 
     // Some distributions install it only for Podman.
-    private static readonly string[] OtherPlaces = [$"/usr/libexec/podman/{Program}", $"/usr/libexec/{Program}/{Program}"];
+    private static readonly string[] OtherPlaces =
+    [
+        $"/usr/libexec/podman/{Program}",
+        $"/usr/libexec/{Program}/{Program}",
+    ];
 
     /// <summary>Whether this kernel lists a process's children, which <see cref="Of"/> needs.</summary>
     public static bool CanBeFound { get; } = File.Exists("/proc/thread-self/children");
@@ -24,20 +29,25 @@ public sealed record ContainerInit(int Pid, IReadOnlyList<int> Children)
 
     /// <summary>The init below the runtime's process; null before it has started the program, and after it has exited.</summary>
     public static ContainerInit? Of(int runtime) =>
-        ChildrenOf(runtime).Where(HasPidOne).Select(pid => new ContainerInit(pid, ChildrenOf(pid))).FirstOrDefault(init => init.Children.Count > 0);
+        ChildrenOf(runtime)
+            .Where(HasPidOne)
+            .Select(pid => new ContainerInit(pid, ChildrenOf(pid)))
+            .FirstOrDefault(init => init.Children.Count > 0);
 
     /// <summary>Whether the process has pid 1 in the container that this runtime has started. It need not be an init.</summary>
     public static bool IsFirstProcess(int pid, int runtime) =>
         HasPidOne(pid) && Read($"/proc/{pid}/status").Contains($"\nPPid:\t{runtime}\n", StringComparison.Ordinal);
 
-    private static bool HasPidOne(int pid) => Read($"/proc/{pid}/status").Split('\n').Any(line => line.Split('\t') is ["NSpid:", _, .., "1"]);
+    private static bool HasPidOne(int pid) =>
+        Read($"/proc/{pid}/status").Split('\n').Any(line => line.Split('\t') is ["NSpid:", _, .., "1"]);
 
     // The kernel lists them in the order in which they became its children.
     private static List<int> ChildrenOf(int pid) =>
-    [
-        .. Read($"/proc/{pid}/task/{pid}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(child => int.Parse(child, CultureInfo.InvariantCulture)),
-    ];
+        [
+            .. Read($"/proc/{pid}/task/{pid}/children")
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Select(child => int.Parse(child, CultureInfo.InvariantCulture)),
+        ];
 
     private static string Read(string path)
     {

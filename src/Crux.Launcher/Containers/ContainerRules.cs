@@ -16,17 +16,31 @@ internal static class ContainerRules
         if (!isEachOnce || spec.Ulimits.Any(limit => !ProcessLimits.IsKnown(limit.Resource) || limit.Soft > limit.Hard))
             return "Each 'ulimit' needs a known resource of its own, and a soft limit that is not above the hard one.";
         // The launcher adds these numbers to the container's first uid, so a larger one would be somebody else's.
-        var owners = spec.Files.Select(file => file.Owner).Concat(spec.Container?.Tmpfs.Select(it => it.Owner) ?? []).OfType<OwnerSpec>();
+        var owners = spec
+            .Files.Select(file => file.Owner)
+            .Concat(spec.Container?.Tmpfs.Select(it => it.Owner) ?? [])
+            .OfType<OwnerSpec>();
         if (owners.Any(owner => !spec.Image || Math.Max(owner.User, owner.Group) >= UserBlocks.Size))
             return $"Only a container can have an 'owner', and its numbers must be below {UserBlocks.Size}.";
         if (spec.Container is not { } container)
             return null;
         if (!spec.Image)
             return "Only a container can have settings such as 'user', 'tmpfs' and 'mount'.";
-        int[] counts = [container.Tmpfs.Count, container.Mounts.Count, container.Devices.Count, container.Capabilities.Count, container.FileFolders.Count];
+        int[] counts =
+        [
+            container.Tmpfs.Count,
+            container.Mounts.Count,
+            container.Devices.Count,
+            container.Capabilities.Count,
+            container.FileFolders.Count,
+        ];
         if (counts.Max() > MaxOfAKind)
             return $"A container may have {MaxOfAKind} each of 'tmpfs', 'mount', 'device', 'capability' and 'folder'.";
-        if (container.SharedMemoryBytes < 0 || container.CheckPeriodMs < 0 || container.Tmpfs.Any(it => it.SizeBytes < 0))
+        if (
+            container.SharedMemoryBytes < 0
+            || container.CheckPeriodMs < 0
+            || container.Tmpfs.Any(it => it.SizeBytes < 0)
+        )
             return "A container's sizes and times can't be negative.";
         if (container.User.Any(char.IsControl) || !container.Capabilities.All(ConsentRules.IsCapability))
             return "The container's user or one of its capabilities is not valid.";
@@ -34,7 +48,9 @@ internal static class ContainerRules
         string[] directory = container.Directory is "" or "/" ? [] : [container.Directory];
         string[] paths =
         [
-            .. directory, .. container.FileFolders, .. container.Tmpfs.Select(it => it.Path),
+            .. directory,
+            .. container.FileFolders,
+            .. container.Tmpfs.Select(it => it.Path),
             .. shared.SelectMany(it => new[] { it.Source, it.Target }),
         ];
         // A quote would make one grant read as another.

@@ -5,7 +5,8 @@ namespace Crux.Launcher.Containers;
 /// <summary>Delivers the signals that crun handles itself and does not pass on.</summary>
 internal static class ContainerSignals
 {
-    private const int SigChild = 17, SigWindowChange = 28;
+    private const int SigChild = 17,
+        SigWindowChange = 28;
 
     /// <summary>Sends such a signal to the container's first process. False for any other signal, and unless a container runs.</summary>
     /// <param name="main">An instance's main process, which for a container is crun.</param>
@@ -14,7 +15,8 @@ internal static class ContainerSignals
     {
         if (signal is not (SigChild or SigWindowChange) || !IsRuntime(main, user))
             return false;
-        return members().Find(pid => ContainerInit.IsFirstProcess(pid, main.Pid)) is > 0 and var first && Libc.Kill(first, signal) == 0;
+        return members().Find(pid => ContainerInit.IsFirstProcess(pid, main.Pid)) is > 0 and var first
+            && Libc.Kill(first, signal) == 0;
     }
 
     // A plain program may have a pid namespace below it too, and still gets its signals itself.

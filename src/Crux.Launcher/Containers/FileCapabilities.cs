@@ -13,16 +13,53 @@ internal static class FileCapabilities
     public const string Attribute = "security.capability";
 
     private const ulong AlwaysGiven = 1 << 10;
-    private const uint Effective = 1, SecondRevision = 2 << 24;
+    private const uint Effective = 1,
+        SecondRevision = 2 << 24;
 
     // In the kernel's order.
     private static readonly string[] Names =
     [
-        "CHOWN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "FOWNER", "FSETID", "KILL", "SETGID", "SETUID", "SETPCAP", "LINUX_IMMUTABLE",
-        "NET_BIND_SERVICE", "NET_BROADCAST", "NET_ADMIN", "NET_RAW", "IPC_LOCK", "IPC_OWNER", "SYS_MODULE", "SYS_RAWIO", "SYS_CHROOT",
-        "SYS_PTRACE", "SYS_PACCT", "SYS_ADMIN", "SYS_BOOT", "SYS_NICE", "SYS_RESOURCE", "SYS_TIME", "SYS_TTY_CONFIG", "MKNOD", "LEASE",
-        "AUDIT_WRITE", "AUDIT_CONTROL", "SETFCAP", "MAC_OVERRIDE", "MAC_ADMIN", "SYSLOG", "WAKE_ALARM", "BLOCK_SUSPEND", "AUDIT_READ",
-        "PERFMON", "BPF", "CHECKPOINT_RESTORE",
+        "CHOWN",
+        "DAC_OVERRIDE",
+        "DAC_READ_SEARCH",
+        "FOWNER",
+        "FSETID",
+        "KILL",
+        "SETGID",
+        "SETUID",
+        "SETPCAP",
+        "LINUX_IMMUTABLE",
+        "NET_BIND_SERVICE",
+        "NET_BROADCAST",
+        "NET_ADMIN",
+        "NET_RAW",
+        "IPC_LOCK",
+        "IPC_OWNER",
+        "SYS_MODULE",
+        "SYS_RAWIO",
+        "SYS_CHROOT",
+        "SYS_PTRACE",
+        "SYS_PACCT",
+        "SYS_ADMIN",
+        "SYS_BOOT",
+        "SYS_NICE",
+        "SYS_RESOURCE",
+        "SYS_TIME",
+        "SYS_TTY_CONFIG",
+        "MKNOD",
+        "LEASE",
+        "AUDIT_WRITE",
+        "AUDIT_CONTROL",
+        "SETFCAP",
+        "MAC_OVERRIDE",
+        "MAC_ADMIN",
+        "SYSLOG",
+        "WAKE_ALARM",
+        "BLOCK_SUSPEND",
+        "AUDIT_READ",
+        "PERFMON",
+        "BPF",
+        "CHECKPOINT_RESTORE",
     ];
 
     /// <summary>The attribute to store for the one in a layer, and the capabilities that it names. Null if it is malformed.</summary>
@@ -33,17 +70,37 @@ internal static class FileCapabilities
     /// </remarks>
     public static (byte[] Value, ulong Named)? Restrict(byte[] value)
     {
-        if (value is not ({ Length: 12 } and [_, _, _, 1, ..] or { Length: 20 } and [_, _, _, 2, ..] or { Length: 24 } and [_, _, _, 3, ..]))
+        if (
+            value
+            is not (
+                { Length: 12 }
+                and [_, _, _, 1, ..]
+                or { Length: 20 }
+                and [_, _, _, 2, ..]
+                or { Length: 24 }
+                and [_, _, _, 3, ..]
+            )
+        )
             return null;
         var (permitted, inheritable) = (Word(1) | (Word(3) << 32), Word(2) | (Word(4) << 32));
         inheritable |= permitted & ~AlwaysGiven;
-        ulong[] words = [SecondRevision | (Word(0) & Effective), permitted & AlwaysGiven, inheritable, 0, inheritable >> 32];
+        ulong[] words =
+        [
+            SecondRevision | (Word(0) & Effective),
+            permitted & AlwaysGiven,
+            inheritable,
+            0,
+            inheritable >> 32,
+        ];
         var stored = new byte[words.Length * sizeof(uint)];
         foreach (var (index, word) in words.Index())
             BinaryPrimitives.WriteUInt32LittleEndian(stored.AsSpan(index * sizeof(uint)), (uint)word);
         return (stored, permitted | inheritable);
 
-        ulong Word(int index) => index * sizeof(uint) < value.Length ? BinaryPrimitives.ReadUInt32LittleEndian(value.AsSpan(index * sizeof(uint))) : 0;
+        ulong Word(int index) =>
+            index * sizeof(uint) < value.Length
+                ? BinaryPrimitives.ReadUInt32LittleEndian(value.AsSpan(index * sizeof(uint)))
+                : 0;
     }
 
     /// <summary>Whether a file of the image has something to give. Only then the container runs without <c>no_new_privs</c>.</summary>
@@ -53,6 +110,7 @@ internal static class FileCapabilities
         var listed = Names.Index().Where(it => container?.Capabilities.Contains(it.Item) is true);
         // With a permitted capability outside the bounding set, exec would fail. If no file has anything to give, all are ignored.
         var given = container?.DroppedCapabilities.Contains("NET_BIND_SERVICE") is true ? 0 : AlwaysGiven;
-        return container is not { NoFileCapabilities: true } && (named & listed.Aggregate(given, (set, it) => set | (1UL << it.Index))) != 0;
+        return container is not { NoFileCapabilities: true }
+            && (named & listed.Aggregate(given, (set, it) => set | (1UL << it.Index))) != 0;
     }
 }

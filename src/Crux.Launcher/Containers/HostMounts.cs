@@ -70,7 +70,9 @@ public sealed class HostMounts : IDisposable
         {
             var (place, entriesLeft) = (Path.Combine(devices, $"{binds.Count}"), MaxDeviceEntries);
             if (CopyDevices(source, place, owner, ref entriesLeft) == 0)
-                throw new InstanceRefusedException($"{spec.Source} is neither a device nor a directory with one. Correct the 'device' line.");
+                throw new InstanceRefusedException(
+                    $"{spec.Source} is neither a device nor a directory with one. Correct the 'device' line."
+                );
             binds.Add(new(place, spec.Target, IsWritable: true, HasDevices: true));
         }
         return binds;
@@ -91,7 +93,9 @@ public sealed class HostMounts : IDisposable
     {
         var consent = file.Read();
         return ConsentRules.FindMissing(container, consent.Grants) is { } missing
-            ? throw new InstanceRefusedException($"This node does not consent to '{missing}'. Add that line to {file.Location}. {consent.Problem}".TrimEnd())
+            ? throw new InstanceRefusedException(
+                $"This node does not consent to '{missing}'. Add that line to {file.Location}. {consent.Problem}".TrimEnd()
+            )
             : consent;
     }
 
@@ -99,23 +103,44 @@ public sealed class HostMounts : IDisposable
     {
         var root = ConsentRules.RootOf(mount, isDevice, grants);
         // The links in /dev are the system's. Elsewhere a user or a container may have made one.
-        using var granted = MountTree.TryOpen(null, root, isDevice ? MountTree.NoMagicLinks : MountTree.NoLinks, out var error)
-            ?? throw Refusal(error, $"The consent for {root} leads through a symbolic link. Write the real path there and in the list.");
+        using var granted = MountTree.TryOpen(
+            null,
+            root,
+            isDevice ? MountTree.NoMagicLinks : MountTree.NoLinks,
+            out var error
+        )
+            ?? throw Refusal(
+                error,
+                $"The consent for {root} leads through a symbolic link. Write the real path there and in the list."
+            );
         return root == mount.Source
             ? Libc.Open(granted.ProcPath(), Libc.PathOnly)
-            : MountTree.TryOpen(granted, mount.Source[(root.Length + 1)..], MountTree.Beneath | MountTree.NoMagicLinks, out error)
-                ?? throw Refusal(error, $"{mount.Source} has a symbolic link that is absolute or leaves {root}, which is all that this node consents to.");
+            : MountTree.TryOpen(
+                granted,
+                mount.Source[(root.Length + 1)..],
+                MountTree.Beneath | MountTree.NoMagicLinks,
+                out error
+            )
+                ?? throw Refusal(
+                    error,
+                    $"{mount.Source} has a symbolic link that is absolute or leaves {root}, which is all that this node consents to."
+                );
 
-        InstanceRefusedException Refusal(int error, string forLink) => new(MountTree.IsAboutLinks(error)
-            ? forLink
-            : $"Can't open {mount.Source} on this node: {Marshal.GetPInvokeErrorMessage(error)}.");
+        InstanceRefusedException Refusal(int error, string forLink) =>
+            new(
+                MountTree.IsAboutLinks(error)
+                    ? forLink
+                    : $"Can't open {mount.Source} on this node: {Marshal.GetPInvokeErrorMessage(error)}."
+            );
     }
 
     // Follows no link. Returns the number of devices.
     private static int CopyDevices(SafeFileHandle source, string place, uint owner, ref int entriesLeft)
     {
         if (--entriesLeft < 0)
-            throw new InstanceRefusedException($"A 'device' line names more than {MaxDeviceEntries} files. Name fewer.");
+            throw new InstanceRefusedException(
+                $"A 'device' line names more than {MaxDeviceEntries} files. Name fewer."
+            );
         if (DeviceFile.TryCopy(source, place))
         {
             Libc.GiveTo(place, owner, owner);

@@ -7,13 +7,18 @@ namespace Crux.Launcher.Containers;
 /// <remarks>The start period needs no counterpart: failures never count before the first check has passed.</remarks>
 internal static class ImageCheck
 {
-    private const int DefaultPeriodMs = 30_000, DefaultTimeoutMs = 30_000, DefaultFailures = 3;
+    private const int DefaultPeriodMs = 30_000,
+        DefaultTimeoutMs = 30_000,
+        DefaultFailures = 3;
 
     /// <summary>Larger values are lowered to these.</summary>
-    private const int MaxPeriodMs = 3_600_000, MaxTimeoutMs = 60_000, MaxFailures = 100;
+    private const int MaxPeriodMs = 3_600_000,
+        MaxTimeoutMs = 60_000,
+        MaxFailures = 100;
 
     /// <summary>Shorter times are raised to these. A check's time includes the start of the runtime.</summary>
-    private const int MinPeriodMs = 100, MinTimeoutMs = 1_000;
+    private const int MinPeriodMs = 100,
+        MinTimeoutMs = 1_000;
 
     private const long NanosecondsPerMs = 1_000_000;
 
@@ -27,7 +32,9 @@ internal static class ImageCheck
             if (CommandOf(run) is not { } command)
             {
                 return container.ImageCheck == ImageCheckUse.Required
-                    ? throw new InstanceRefusedException("The image has no HEALTHCHECK. Replace 'check image' with another check.")
+                    ? throw new InstanceRefusedException(
+                        "The image has no HEALTHCHECK. Replace 'check image' with another check."
+                    )
                     : null;
             }
             var check = run!["Healthcheck"]!;
@@ -36,14 +43,21 @@ internal static class ImageCheck
                 Kind = CheckKind.Exec,
                 FromImage = true,
                 Command = { command.Select(word => new Template { Parts = { new TemplatePart { Literal = word } } }) },
-                PeriodMs = container.CheckPeriodMs > 0 ? container.CheckPeriodMs : Time(check["Interval"], DefaultPeriodMs, MinPeriodMs, MaxPeriodMs),
+                PeriodMs =
+                    container.CheckPeriodMs > 0
+                        ? container.CheckPeriodMs
+                        : Time(check["Interval"], DefaultPeriodMs, MinPeriodMs, MaxPeriodMs),
                 TimeoutMs = Time(check["Timeout"], DefaultTimeoutMs, MinTimeoutMs, MaxTimeoutMs),
-                MaxFailures = (long?)check["Retries"] is long retries and > 0 ? (int)Math.Min(retries, MaxFailures) : DefaultFailures,
+                MaxFailures = (long?)check["Retries"] is long retries and > 0
+                    ? (int)Math.Min(retries, MaxFailures)
+                    : DefaultFailures,
             };
         }
         catch (Exception problem) when (problem is InvalidOperationException or FormatException)
         {
-            throw new InstanceRefusedException("The image's HEALTHCHECK is malformed. Add 'check none', or another check.");
+            throw new InstanceRefusedException(
+                "The image's HEALTHCHECK is malformed. Add 'check none', or another check."
+            );
         }
     }
 
@@ -53,10 +67,17 @@ internal static class ImageCheck
         {
             [] or ["NONE", ..] => null,
             ["CMD", .. var words] => words,
-            ["CMD-SHELL", var first, .. var rest] => [.. ImageConfig.Strings(run?["Shell"]) is [_, ..] shell ? shell : ["/bin/sh", "-c"], first, .. rest],
+            ["CMD-SHELL", var first, .. var rest] =>
+            [
+                .. ImageConfig.Strings(run?["Shell"]) is [_, ..] shell ? shell : ["/bin/sh", "-c"],
+                first,
+                .. rest,
+            ],
             _ => [],
         };
-        return command is null || (command is [{ Length: > 0 }, ..] && !command.Any(word => word.Contains('\0'))) ? command : throw new FormatException();
+        return command is null || (command is [{ Length: > 0 }, ..] && !command.Any(word => word.Contains('\0')))
+            ? command
+            : throw new FormatException();
     }
 
     private static int Time(JsonNode? nanoseconds, int defaultMs, int minMs, int maxMs) =>

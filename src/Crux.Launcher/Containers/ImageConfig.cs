@@ -9,21 +9,65 @@ namespace Crux.Launcher.Containers;
 public sealed class ImageConfig
 {
     /// <summary>A larger configuration or manifest, or an image with more layers, is refused.</summary>
-    public const int MaxBytes = 4 << 20, MaxLayers = 128;
+    public const int MaxBytes = 4 << 20,
+        MaxLayers = 128;
 
     private const int FirstRealTimeSignal = 34;
 
     private static readonly string[] Signals =
-        ["", "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR"];
+    [
+        "",
+        "HUP",
+        "INT",
+        "QUIT",
+        "ILL",
+        "TRAP",
+        "ABRT",
+        "BUS",
+        "FPE",
+        "KILL",
+        "USR1",
+        "SEGV",
+        "USR2",
+        "PIPE",
+        "ALRM",
+        "TERM",
+        "STKFLT",
+        "CHLD",
+        "CONT",
+        "STOP",
+        "TSTP",
+        "TTIN",
+        "TTOU",
+        "URG",
+        "XCPU",
+        "XFSZ",
+        "VTALRM",
+        "PROF",
+        "WINCH",
+        "IO",
+        "PWR",
+    ];
 
     private ImageConfig(JsonNode? json)
     {
         if ((string?)json?["os"] is var system && system != "linux")
             throw new InvalidDataException($"It is an image for {system ?? "no operating system"}, not for Linux.");
         var run = Run = json!["config"];
-        (Entrypoint, Command, Environment) = (Strings(run?[nameof(Entrypoint)]), Strings(run?["Cmd"]), Strings(run?["Env"]));
-        (User, Directory, StopSignal) = ((string?)run?[nameof(User)] ?? "", "/" + ((string?)run?["WorkingDir"])?.TrimStart('/'), SignalOf((string?)run?[nameof(StopSignal)] ?? ""));
-        (Arch, Layers) = (ArchOf((string?)json["architecture"] ?? ""), [.. Strings(json["rootfs"]?["diff_ids"]).Select(Checksum.Parse)]);
+        (Entrypoint, Command, Environment) = (
+            Strings(run?[nameof(Entrypoint)]),
+            Strings(run?["Cmd"]),
+            Strings(run?["Env"])
+        );
+        (User, Directory, StopSignal) = (
+            (string?)run?[nameof(User)] ?? "",
+            "/" + ((string?)run?["WorkingDir"])?.TrimStart('/'),
+            SignalOf((string?)run?[nameof(StopSignal)] ?? "")
+        );
+        (Arch, Layers) = (
+            ArchOf((string?)json["architecture"] ?? ""),
+            [.. Strings(json["rootfs"]?["diff_ids"]).Select(Checksum.Parse)]
+        );
         if (Layers.Count is 0 or > MaxLayers)
             throw new InvalidDataException($"It has {Layers.Count} layers, and needs from 1 to {MaxLayers}.");
     }
@@ -56,23 +100,37 @@ public sealed class ImageConfig
     {
         try
         {
-            return json.Length <= MaxBytes ? new(JsonNode.Parse(json)) : throw new InvalidDataException($"Its configuration is larger than {MaxBytes >> 20} MiB.");
+            return json.Length <= MaxBytes
+                ? new(JsonNode.Parse(json))
+                : throw new InvalidDataException($"Its configuration is larger than {MaxBytes >> 20} MiB.");
         }
-        catch (Exception problem) when (problem is JsonException or InvalidOperationException or FormatException or ArgumentException)
+        catch (Exception problem)
+            when (problem is JsonException or InvalidOperationException or FormatException or ArgumentException)
         {
             throw new InvalidDataException($"Its configuration is malformed: {problem.Message}");
         }
     }
 
     /// <summary>A node's <c>arch</c> for an architecture as images name it.</summary>
-    public static string ArchOf(string architecture) => architecture switch { "amd64" => "x64", "386" => "x86", _ => architecture };
+    public static string ArchOf(string architecture) =>
+        architecture switch
+        {
+            "amd64" => "x64",
+            "386" => "x86",
+            _ => architecture,
+        };
 
-    internal static string[] Strings(JsonNode? array) => [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
+    internal static string[] Strings(JsonNode? array) =>
+        [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
 
-    private static int SignalOf(string text) => text.ToUpperInvariant().Replace("SIG", "", StringComparison.Ordinal).Split('+') switch
-    {
-        ["RTMIN", var offset] when byte.TryParse(offset, CultureInfo.InvariantCulture, out var number) => FirstRealTimeSignal + number,
-        [var name] => byte.TryParse(name, CultureInfo.InvariantCulture, out var number) ? number : Math.Max(0, Array.IndexOf(Signals, name)),
-        _ => 0,
-    };
+    private static int SignalOf(string text) =>
+        text.ToUpperInvariant().Replace("SIG", "", StringComparison.Ordinal).Split('+') switch
+        {
+            ["RTMIN", var offset] when byte.TryParse(offset, CultureInfo.InvariantCulture, out var number) =>
+                FirstRealTimeSignal + number,
+            [var name] => byte.TryParse(name, CultureInfo.InvariantCulture, out var number)
+                ? number
+                : Math.Max(0, Array.IndexOf(Signals, name)),
+            _ => 0,
+        };
 }

@@ -10,14 +10,19 @@ namespace Crux.Launcher.Containers;
 /// </remarks>
 internal static class ImageFolder
 {
-    public const string FlatPrefix = "image-", LayeredPrefix = "layered1-", ConfigName = "config.json", RootName = "rootfs";
+    public const string FlatPrefix = "image-",
+        LayeredPrefix = "layered1-",
+        ConfigName = "config.json",
+        RootName = "rootfs";
 
     private const string ListName = "layers";
 
-    public static bool IsLayered(string folder) => Path.GetFileName(folder).StartsWith(LayeredPrefix, StringComparison.Ordinal);
+    public static bool IsLayered(string folder) =>
+        Path.GetFileName(folder).StartsWith(LayeredPrefix, StringComparison.Ordinal);
 
     /// <summary>The ids of its shared layers, lowest first. Any other artifact has none.</summary>
-    public static string[] LayersOf(string folder) => IsLayered(folder) ? File.ReadAllLines(Path.Join(folder, ListName)) : [];
+    public static string[] LayersOf(string folder) =>
+        IsLayered(folder) ? File.ReadAllLines(Path.Join(folder, ListName)) : [];
 
     /// <summary>Fills an empty <paramref name="folder"/>, flushes it, and renames it to <paramref name="path"/>, whose name chooses the format.</summary>
     /// <param name="config">Verified by the caller.</param>
@@ -25,7 +30,10 @@ internal static class ImageFolder
     public static void Create(string folder, string path, Stream config, LayerStore store, Action<Stream> receiveLayer)
     {
         File.SetUnixFileMode(folder, Modes.Private);
-        var (layers, root) = (ImageConfig.Read(config).Layers, Directory.CreateDirectory(Path.Join(folder, RootName)).FullName);
+        var (layers, root) = (
+            ImageConfig.Read(config).Layers,
+            Directory.CreateDirectory(Path.Join(folder, RootName)).FullName
+        );
         config.Position = 0;
         using (var copy = File.Create(Path.Join(folder, ConfigName)))
             config.CopyTo(copy);

@@ -15,15 +15,33 @@ public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups
         var names = text.Split(':', 2);
         var name = names[0] is "" or "root" ? "0" : names[0];
         var groups = group.Select(line => line.Split(':')).Where(fields => fields.Length >= 4).ToList();
-        var user = passwd.Select(line => line.Split(':')).FirstOrDefault(fields => fields.Length >= 6 && (fields[0] == name || fields[2] == name));
+        var user = passwd
+            .Select(line => line.Split(':'))
+            .FirstOrDefault(fields => fields.Length >= 6 && (fields[0] == name || fields[2] == name));
         return names is [_, { Length: > 0 } chosen]
-            ? new(Id(user?[2] ?? name), Id(groups.Find(fields => fields[0] == chosen)?[2] ?? chosen), [], user?[5] ?? "/")
-            : new(Id(user?[2] ?? name), Id(user?[3] ?? "0"), [.. groups.Where(fields => user is not null && fields[3].Split(',').Contains(user[0])).Select(fields => Id(fields[2]))], user?[5] ?? "/");
+            ? new(
+                Id(user?[2] ?? name),
+                Id(groups.Find(fields => fields[0] == chosen)?[2] ?? chosen),
+                [],
+                user?[5] ?? "/"
+            )
+            : new(
+                Id(user?[2] ?? name),
+                Id(user?[3] ?? "0"),
+                [
+                    .. groups
+                        .Where(fields => user is not null && fields[3].Split(',').Contains(user[0]))
+                        .Select(fields => Id(fields[2])),
+                ],
+                user?[5] ?? "/"
+            );
 
-        uint Id(string number) => uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id < UserBlocks.Size
-            ? id
-            : throw new InstanceRefusedException(
-                $"{(isListed ? "The 'user'" : "The image's USER")} is '{text}', which is neither in the image's /etc/passwd and /etc/group "
-                + $"nor a number below {UserBlocks.Size}. Name another in a 'user' line.");
+        uint Id(string number) =>
+            uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id < UserBlocks.Size
+                ? id
+                : throw new InstanceRefusedException(
+                    $"{(isListed ? "The 'user'" : "The image's USER")} is '{text}', which is neither in the image's /etc/passwd and /etc/group "
+                        + $"nor a number below {UserBlocks.Size}. Name another in a 'user' line."
+                );
     }
 }

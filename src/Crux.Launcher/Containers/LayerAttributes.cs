@@ -18,7 +18,11 @@ internal static class LayerAttributes
         {
             if (IsPlain(name))
                 TrySet(path, name, value);
-            else if (name == FileCapabilities.Attribute && FileCapabilities.Restrict(value) is { } kept && TrySet(path, name, kept.Value))
+            else if (
+                name == FileCapabilities.Attribute
+                && FileCapabilities.Restrict(value) is { } kept
+                && TrySet(path, name, kept.Value)
+            )
                 named |= kept.Named;
         }
         return named;
@@ -27,7 +31,11 @@ internal static class LayerAttributes
     // Only these: overlayfs obeys trusted.overlay.* and user.overlay.*, and the machine's security modules obey security.*.
     private static bool IsPlain(string name) =>
         name is "system.posix_acl_access" or "system.posix_acl_default"
-        || (name.StartsWith("user.", StringComparison.Ordinal) && !name.StartsWith("user.overlay.", StringComparison.Ordinal) && !name.Contains('\0'));
+        || (
+            name.StartsWith("user.", StringComparison.Ordinal)
+            && !name.StartsWith("user.overlay.", StringComparison.Ordinal)
+            && !name.Contains('\0')
+        );
 
     private static bool TrySet(string path, string name, byte[] value)
     {
@@ -35,6 +43,8 @@ internal static class LayerAttributes
             return true;
         return Unsupported.Contains(Marshal.GetLastPInvokeError())
             ? false
-            : throw new IOException($"Can't set the attribute {name} of {Path.GetFileName(path)}: {Marshal.GetLastPInvokeErrorMessage()}.");
+            : throw new IOException(
+                $"Can't set the attribute {name} of {Path.GetFileName(path)}: {Marshal.GetLastPInvokeErrorMessage()}."
+            );
     }
 }

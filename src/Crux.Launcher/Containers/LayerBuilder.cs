@@ -45,8 +45,11 @@ internal static class LayerBuilder
                 return Directory.CreateDirectory(Path.Join(tree.Root, "replaced"));
             });
             var view = Directory.CreateDirectory(Path.Join(scratch, "view")).FullName;
-            return OverlayMount.With(layers.Select(TreeOf), null, view, () => Directory.GetFileSystemEntries(view, "*", SearchOption.AllDirectories))
-                is [var only] && Path.GetFileName(only) == "replaced";
+            return OverlayMount.With(layers.Select(TreeOf), null, view, () =>
+                    Directory.GetFileSystemEntries(view, "*", SearchOption.AllDirectories)
+                )
+                    is [var only]
+                && Path.GetFileName(only) == "replaced";
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

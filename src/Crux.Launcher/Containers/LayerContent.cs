@@ -26,7 +26,13 @@ public static class LayerContent
 
     /// <summary>Copies the tar archive in a seekable <paramref name="layer"/>, and returns its length.</summary>
     /// <exception cref="InvalidDataException">It has another checksum, is too long, or can't be decompressed.</exception>
-    public static long CopyTo(Stream layer, Stream tar, Checksum expected, long maxBytes, CancellationToken cancellationToken)
+    public static long CopyTo(
+        Stream layer,
+        Stream tar,
+        Checksum expected,
+        long maxBytes,
+        CancellationToken cancellationToken
+    )
     {
         var buffer = new byte[BufferBytes];
         using var unzipped = Decompress(layer);
@@ -41,11 +47,21 @@ public static class LayerContent
             tar.Write(buffer, 0, count);
         }
         var actual = Checksum.FromHash(hash.GetHashAndReset());
-        return actual == expected ? length : throw new InvalidDataException($"A layer has the digest {actual}, but the image names {expected}. Build or fetch the image again.");
+        return actual == expected
+            ? length
+            : throw new InvalidDataException(
+                $"A layer has the digest {actual}, but the image names {expected}. Build or fetch the image again."
+            );
     }
 
     /// <summary>Takes the next layer through a temporary file in <paramref name="folder"/>, and verifies and copies its tar archive.</summary>
-    internal static void Receive(string folder, Checksum expected, LayerTotals below, Action<Stream> receiveLayer, Stream tar)
+    internal static void Receive(
+        string folder,
+        Checksum expected,
+        LayerTotals below,
+        Action<Stream> receiveLayer,
+        Stream tar
+    )
     {
         using var layer = new LayerFile(folder);
         receiveLayer(layer);

@@ -7,7 +7,9 @@ namespace Crux.Launcher.Containers;
 internal static class LayerReader
 {
     private const string AttributePrefix = "SCHILY.xattr.";
-    private const byte PaxType = (byte)'x', LongNameType = (byte)'L', LongLinkType = (byte)'K';
+    private const byte PaxType = (byte)'x',
+        LongNameType = (byte)'L',
+        LongLinkType = (byte)'K';
 
     /// <summary>One of each type can come before an entry's own header.</summary>
     private const int MaxExtensions = 3;
@@ -16,7 +18,7 @@ internal static class LayerReader
     /// <exception cref="InvalidDataException">The archive is malformed.</exception>
     public static IEnumerable<LayerEntry> Read(Stream tar)
     {
-        for (var next = 0L; next < tar.Length;)
+        for (var next = 0L; next < tar.Length; )
         {
             var (block, extensions) = ReadHeaders(tar, next);
             var pax = extensions.Find(it => it.Type == PaxType) ?? new(PaxType, next, []);
@@ -29,13 +31,17 @@ internal static class LayerReader
             next = tar.Position;
             var name = NameIn("path", LongNameType) ?? TarBlock.NameOf(block);
             var target = NameIn("linkpath", LongLinkType) ?? TarBlock.LinkNameOf(block);
-            var attributes = records.Where(record => record.Key.StartsWith(AttributePrefix, StringComparison.Ordinal))
+            var attributes = records
+                .Where(record => record.Key.StartsWith(AttributePrefix, StringComparison.Ordinal))
                 .Select(record => (record.Key[AttributePrefix.Length..], pax.Data[record.Value]));
             yield return new(header, name, target, [.. attributes]);
 
             string? NameIn(string key, byte type)
             {
-                var bytes = records.Where(record => record.Key == key).Select(record => pax.Data[record.Value]).LastOrDefault();
+                var bytes = records
+                    .Where(record => record.Key == key)
+                    .Select(record => pax.Data[record.Value])
+                    .LastOrDefault();
                 if (bytes?.Contains((byte)0) is true)
                     throw new InvalidDataException("A path in a layer has a NUL character.");
                 if (bytes is { Length: > 0 })
@@ -50,7 +56,11 @@ internal static class LayerReader
     {
         var block = new byte[TarBlock.Bytes];
         List<Extension> extensions = [];
-        for (tar.Position = start; extensions.Count <= MaxExtensions; tar.Position += TarBlock.PaddingAfter(extensions[^1].Data.Length))
+        for (
+            tar.Position = start;
+            extensions.Count <= MaxExtensions;
+            tar.Position += TarBlock.PaddingAfter(extensions[^1].Data.Length)
+        )
         {
             tar.ReadExactly(block);
             if (TarBlock.TypeOf(block) is not (PaxType or LongNameType or LongLinkType))

@@ -11,7 +11,8 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
     private const int MaxEntries = 2_000_000;
 
     private const uint Nobody = 65_534;
-    private const string Whiteout = ".wh.", Opaque = ".wh..wh..opq";
+    private const string Whiteout = ".wh.",
+        Opaque = ".wh..wh..opq";
 
     private long _bytes = below.TarBytes;
     private int _entries = below.Entries;
@@ -32,7 +33,10 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
             if (parts[^1].StartsWith(Whiteout, StringComparison.Ordinal))
                 Hide(string.Join('/', parts[..^1]), parts[^1]);
         }
-        foreach (var (entry, _) in Read(tar).Where(it => !it.Parts.Any(part => part.StartsWith(Whiteout, StringComparison.Ordinal))))
+        foreach (
+            var (entry, _) in Read(tar)
+                .Where(it => !it.Parts.Any(part => part.StartsWith(Whiteout, StringComparison.Ordinal)))
+        )
             Add(entry, tree.Resolve(entry.Name, followLast: false));
     }
 
@@ -87,7 +91,9 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
                 break;
             case TarEntryType.HardLink:
                 if (Libc.Link(tree.Resolve(entry.LinkName, followLast: false), path) < 0)
-                    throw new InvalidDataException($"The hard link '{entry.Name}' points to '{entry.LinkName}', which is not a file of the image.");
+                    throw new InvalidDataException(
+                        $"The hard link '{entry.Name}' points to '{entry.LinkName}', which is not a file of the image."
+                    );
                 return;
             default:
                 return;

@@ -28,7 +28,9 @@ public sealed class LayerStore(string root)
     {
         List<string> chain = [];
         foreach (var layer in layers)
-            chain.Add(Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault()} {layer}"))));
+            chain.Add(
+                Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault()} {layer}")))
+            );
         return chain;
     }
 
@@ -60,7 +62,9 @@ public sealed class LayerStore(string root)
                 if (isKnown)
                     LayerContent.Receive(scratch, expected, totals, receiveLayer, Stream.Null);
                 else
-                    Unpack(folder, folders, totals, scratch, tar => LayerContent.Receive(scratch, expected, totals, receiveLayer, tar));
+                    Unpack(folder, folders, totals, scratch, tar =>
+                        LayerContent.Receive(scratch, expected, totals, receiveLayer, tar)
+                    );
                 totals = LayerTotals.Read(folder);
                 folders.Add(folder);
             }
@@ -86,7 +90,12 @@ public sealed class LayerStore(string root)
         // Under one lock: an image appears before its layers are released, so they are either held or listed.
         lock (_gate)
         {
-            var unused = Directory.GetDirectories(root).Select(path => Path.GetFileName(path)).Except(_held).Except(listed()).ToList();
+            var unused = Directory
+                .GetDirectories(root)
+                .Select(path => Path.GetFileName(path))
+                .Except(_held)
+                .Except(listed())
+                .ToList();
             doomed = unused.ConvertAll(Retire);
             _held.AddRange(doomed);
         }
@@ -105,17 +114,25 @@ public sealed class LayerStore(string root)
 
     private static string NewPartialName() => Path.GetRandomFileName() + Partial;
 
-    private static void Unpack(string folder, List<string> below, LayerTotals totals, string scratch, Action<Stream> receiveTar)
+    private static void Unpack(
+        string folder,
+        List<string> below,
+        LayerTotals totals,
+        string scratch,
+        Action<Stream> receiveTar
+    )
     {
         using var tar = new LayerFile(scratch);
         receiveTar(tar);
         tar.DemandRoom(tar.Length);
-        LayerBuilder.Build(folder, below, tree =>
-        {
-            var stack = new LayerStack(tree, totals);
-            stack.Apply(tar);
-            return stack.Totals;
-        }).Write(folder);
+        LayerBuilder
+            .Build(folder, below, tree =>
+            {
+                var stack = new LayerStack(tree, totals);
+                stack.Apply(tar);
+                return stack.Totals;
+            })
+            .Write(folder);
     }
 
     private string Retire(string name)

@@ -16,7 +16,8 @@ public readonly record struct LayerTotals(long TarBytes, int Entries, ulong Capa
         var path = Path.Join(folder, FileName);
         if (!File.Exists(path))
             return default;
-        return File.ReadAllText(path).Split(' ') is [var first, var second, var third]
+        return
+            File.ReadAllText(path).Split(' ') is [var first, var second, var third]
             && long.TryParse(first, CultureInfo.InvariantCulture, out var bytes)
             && int.TryParse(second, CultureInfo.InvariantCulture, out var entries)
             && ulong.TryParse(third, CultureInfo.InvariantCulture, out var capabilities)
@@ -26,5 +27,8 @@ public readonly record struct LayerTotals(long TarBytes, int Entries, ulong Capa
 
     /// <summary>Call it before the folder gets its name.</summary>
     public void Write(string folder) =>
-        File.WriteAllText(Path.Join(folder, FileName), string.Create(CultureInfo.InvariantCulture, $"{TarBytes} {Entries} {Capabilities}\n"));
+        File.WriteAllText(
+            Path.Join(folder, FileName),
+            string.Create(CultureInfo.InvariantCulture, $"{TarBytes} {Entries} {Capabilities}\n")
+        );
 }

@@ -13,7 +13,9 @@ internal sealed class MountSources(ConsentFile consent)
             using var source = HostMounts.OpenSource(mount, consent);
             var path = source.ProcPath();
             // A new file system has that folder, and no data.
-            var hasFiles = !Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
+            var hasFiles =
+                !Directory.Exists(path)
+                || Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
             return new() { HasFiles = hasFiles };
         }
         catch (InstanceRefusedException refusal)
@@ -37,7 +39,10 @@ internal sealed class MountSources(ConsentFile consent)
     /// <summary>Refuses a second writer that proctor can't recognize, because a folder was renamed, or a link leads to it.</summary>
     /// <param name="others">The live instances, each with what <see cref="Identify"/> said at its start.</param>
     /// <exception cref="InstanceRefusedException">Another instance has the same files at the same place, by another path.</exception>
-    public void DemandNoTwin(InstanceSpec spec, IEnumerable<(InstanceSpec Spec, IDictionary<string, string>? Ids)> others)
+    public void DemandNoTwin(
+        InstanceSpec spec,
+        IEnumerable<(InstanceSpec Spec, IDictionary<string, string>? Ids)> others
+    )
     {
         var twins =
             from mount in WritableOf(spec)
@@ -52,14 +57,17 @@ internal sealed class MountSources(ConsentFile consent)
             throw new InstanceRefusedException(refusal);
     }
 
-    private static IEnumerable<MountSpec> WritableOf(InstanceSpec spec) => spec.Container?.Mounts.Where(mount => !mount.ReadOnly) ?? [];
+    private static IEnumerable<MountSpec> WritableOf(InstanceSpec spec) =>
+        spec.Container?.Mounts.Where(mount => !mount.ReadOnly) ?? [];
 
     private string? IdOf(MountSpec mount)
     {
         try
         {
             using var source = HostMounts.OpenSource(mount, consent);
-            return DirectoryEntries.Inspect(source, "\0"u8) is { } status ? $"{status.Device:x}:{status.Inode:x}" : null;
+            return DirectoryEntries.Inspect(source, "\0"u8) is { } status
+                ? $"{status.Device:x}:{status.Inode:x}"
+                : null;
         }
         catch (InstanceRefusedException)
         {

@@ -11,11 +11,17 @@ internal static class PaxRecords
     public static List<(string Key, Range Value)> Parse(ReadOnlySpan<byte> records)
     {
         List<(string, Range)> found = [];
-        for (var start = 0; start < records.Length && records[start] != 0;)
+        for (var start = 0; start < records.Length && records[start] != 0; )
         {
             var rest = records[start..];
-            if (!Utf8Parser.TryParse(rest, out int length, out var digits) || length <= digits + 1 || length > rest.Length
-                || rest[digits] != ' ' || rest[length - 1] != '\n' || rest[..length].IndexOf((byte)'=') is not (>= 0 and var equals))
+            if (
+                !Utf8Parser.TryParse(rest, out int length, out var digits)
+                || length <= digits + 1
+                || length > rest.Length
+                || rest[digits] != ' '
+                || rest[length - 1] != '\n'
+                || rest[..length].IndexOf((byte)'=') is not (>= 0 and var equals)
+            )
             {
                 throw new InvalidDataException("A PAX header in a layer is malformed.");
             }

@@ -21,7 +21,10 @@ public sealed class RootedTree(string root)
         var (open, current, links) = (new Stack<string>(Enumerable.Reverse(PartsOf(path))), root, 0);
         while (open.TryPop(out var part))
         {
-            var next = part != ".." ? Path.Join(current, part) : current == root ? root : Path.GetDirectoryName(current)!;
+            var next =
+                part != ".." ? Path.Join(current, part)
+                : current == root ? root
+                : Path.GetDirectoryName(current)!;
             if (part == ".." || (open.Count == 0 && !followLast) || RawFiles.Inspect(next) is not { IsLink: true })
             {
                 current = next;
@@ -53,5 +56,6 @@ public sealed class RootedTree(string root)
     }
 
     /// <summary>Removes all that is in a directory.</summary>
-    public static void Empty(string resolved) => RawFiles.List(resolved).ForEach(name => Remove(Path.Join(resolved, name)));
+    public static void Empty(string resolved) =>
+        RawFiles.List(resolved).ForEach(name => Remove(Path.Join(resolved, name)));
 }

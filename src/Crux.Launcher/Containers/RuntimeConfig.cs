@@ -10,7 +10,19 @@ internal static class RuntimeConfig
 {
     // They hold only inside the container's user namespace.
     private static readonly string[] Capabilities =
-        ["CAP_CHOWN", "CAP_DAC_OVERRIDE", "CAP_FOWNER", "CAP_FSETID", "CAP_KILL", "CAP_NET_BIND_SERVICE", "CAP_SETFCAP", "CAP_SETGID", "CAP_SETPCAP", "CAP_SETUID", "CAP_SYS_CHROOT"];
+    [
+        "CAP_CHOWN",
+        "CAP_DAC_OVERRIDE",
+        "CAP_FOWNER",
+        "CAP_FSETID",
+        "CAP_KILL",
+        "CAP_NET_BIND_SERVICE",
+        "CAP_SETFCAP",
+        "CAP_SETGID",
+        "CAP_SETPCAP",
+        "CAP_SETUID",
+        "CAP_SYS_CHROOT",
+    ];
 
     private static readonly string[] Namespaces = ["mount", "pid", "ipc"];
 
@@ -19,25 +31,49 @@ internal static class RuntimeConfig
     {
         var (image, user) = (unpacked.Config, unpacked.User);
         var (given, container) = (invocation.Arguments, spec.Container ?? new());
-        string[] arguments = given[0].Length > 0 ? [.. given] : [.. image.Entrypoint, .. given.Count > 1 ? given.Skip(1) : image.Command];
+        string[] arguments =
+            given[0].Length > 0
+                ? [.. given]
+                : [.. image.Entrypoint, .. given.Count > 1 ? given.Skip(1) : image.Command];
         if (arguments.Length == 0)
             throw new InstanceRefusedException("The image has neither ENTRYPOINT nor CMD. Add an 'exec' line.");
-        string[] variables = [.. invocation.Environment.Select(it => $"{it.Key}={it.Value}"), .. image.Environment.Reverse(), $"PATH={CommandLine.SystemPath}", $"HOME={user.Home}"];
+        string[] variables =
+        [
+            .. invocation.Environment.Select(it => $"{it.Key}={it.Value}"),
+            .. image.Environment.Reverse(),
+            $"PATH={CommandLine.SystemPath}",
+            $"HOME={user.Home}",
+        ];
         return new()
         {
             ["args"] = Strings(isMain && container.Init ? [ContainerPaths.Init, "--", .. arguments] : arguments),
             ["env"] = Strings(variables.DistinctBy(variable => variable.Split('=', 2)[0])),
             ["cwd"] = container.Directory.Length > 0 ? container.Directory : image.Directory,
-            ["user"] = new JsonObject { ["uid"] = user.User, ["gid"] = user.Group, ["additionalGids"] = new JsonArray([.. user.Groups.Append(UserNamespace.SharedGroup).Select(id => (JsonNode)id)]) },
+            ["user"] = new JsonObject
+            {
+                ["uid"] = user.User,
+                ["gid"] = user.Group,
+                ["additionalGids"] = new JsonArray([
+                    .. user.Groups.Append(UserNamespace.SharedGroup).Select(id => (JsonNode)id),
+                ]),
+            },
             ["capabilities"] = CapabilitiesOf(user, container, unpacked.HasFileCapabilities),
             ["rlimits"] = new JsonArray([.. spec.Ulimits.Select(Limit)]),
             ["noNewPrivileges"] = !unpacked.HasFileCapabilities,
         };
     }
 
-    public static JsonObject Bundle(ContainerSpec container, JsonObject process, string root, IEnumerable<BindMount> binds)
+    public static JsonObject Bundle(
+        ContainerSpec container,
+        JsonObject process,
+        string root,
+        IEnumerable<BindMount> binds
+    )
     {
-        var linux = new JsonObject { ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]) };
+        var linux = new JsonObject
+        {
+            ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]),
+        };
         if (container.Seccomp)
             linux["seccomp"] = SeccompFilter.Create(isAdministrator: container.Capabilities.Contains("SYS_ADMIN"));
         var chosen = binds.Select(Bind).Concat(container.Tmpfs.Select(it => Tmpfs("tmpfs", it)));
@@ -46,12 +82,19 @@ internal static class RuntimeConfig
             ["ociVersion"] = "1.0.2",
             ["process"] = process,
             ["root"] = new JsonObject { ["path"] = root, ["readonly"] = container.ReadOnly },
-            ["mounts"] = new JsonArray(
-            [
+            ["mounts"] = new JsonArray([
                 Mount("proc", "proc", "/proc", "nodev", "noexec"),
                 Mount("tmpfs", "tmpfs", "/dev", "mode=755", "size=1m"),
                 Mount("devpts", "devpts", "/dev/pts", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"),
-                Tmpfs("shm", new() { Path = "/dev/shm", SizeBytes = container.SharedMemoryBytes, NoExec = container.ReadOnly }),
+                Tmpfs(
+                    "shm",
+                    new()
+                    {
+                        Path = "/dev/shm",
+                        SizeBytes = container.SharedMemoryBytes,
+                        NoExec = container.ReadOnly,
+                    }
+                ),
                 // An outer one first, so that it hides no inner one.
                 .. chosen.OrderBy(mount => (string?)mount["destination"], StringComparer.Ordinal),
             ]),
@@ -91,10 +134,22 @@ internal static class RuntimeConfig
     }
 
     private static JsonObject Limit(UlimitSpec limit) =>
-        new() { ["type"] = $"RLIMIT_{limit.Resource.ToUpperInvariant()}", ["soft"] = limit.Soft, ["hard"] = limit.Hard };
+        new()
+        {
+            ["type"] = $"RLIMIT_{limit.Resource.ToUpperInvariant()}",
+            ["soft"] = limit.Soft,
+            ["hard"] = limit.Hard,
+        };
 
     private static JsonObject Bind(BindMount bind) =>
-        Mount("bind", bind.Source, bind.Target, "rbind", bind.HasDevices ? "noexec" : "nodev", bind.IsWritable ? "rw" : "ro");
+        Mount(
+            "bind",
+            bind.Source,
+            bind.Target,
+            "rbind",
+            bind.HasDevices ? "noexec" : "nodev",
+            bind.IsWritable ? "rw" : "ro"
+        );
 
     private static JsonObject Tmpfs(string name, TmpfsSpec tmpfs)
     {
@@ -111,7 +166,13 @@ internal static class RuntimeConfig
     }
 
     private static JsonObject Mount(string type, string source, string target, params string[] options) =>
-        new() { ["type"] = type, ["source"] = source, ["destination"] = target, ["options"] = Strings([.. options, "nosuid"]) };
+        new()
+        {
+            ["type"] = type,
+            ["source"] = source,
+            ["destination"] = target,
+            ["options"] = Strings([.. options, "nosuid"]),
+        };
 
     private static JsonArray Strings(IEnumerable<string> items) => new([.. items.Select(item => (JsonNode)item)]);
 }

@@ -10,8 +10,14 @@ internal static class TarBlock
     /// <summary>A longer PAX header or name is refused. Go, in which image builders are written, has the same limit.</summary>
     private const int MaxExtensionBytes = 1 << 20;
 
-    private const int NameBytes = 100, SizeAt = 124, SizeBytes = 12, TypeAt = 156, LinkAt = 157;
-    private const int MagicAt = 257, PrefixAt = 345, PrefixBytes = 155;
+    private const int NameBytes = 100,
+        SizeAt = 124,
+        SizeBytes = 12,
+        TypeAt = 156,
+        LinkAt = 157;
+    private const int MagicAt = 257,
+        PrefixAt = 345,
+        PrefixBytes = 155;
 
     public static byte TypeOf(ReadOnlySpan<byte> block) => block[TypeAt];
 
@@ -38,7 +44,9 @@ internal static class TarBlock
         {
             length = (length * 8) + digit - '0';
             if (digit is < (byte)'0' or > (byte)'7' || length > MaxExtensionBytes)
-                throw new InvalidDataException($"A header in a layer is malformed, or larger than {MaxExtensionBytes >> 20} MiB.");
+                throw new InvalidDataException(
+                    $"A header in a layer is malformed, or larger than {MaxExtensionBytes >> 20} MiB."
+                );
         }
         return length;
     }

@@ -25,7 +25,9 @@ public sealed class UnpackedImage
         HasFileCapabilities = FileCapabilities.Apply(LayerTotals.Read(folder).Capabilities, spec.Container);
         _isUserListed = spec.Container is { User.Length: > 0 };
         var user = _isUserListed ? spec.Container.User : Config.User;
-        User = Read(tree => ImageUser.Find(user, ReadTable(tree, "/etc/passwd"), ReadTable(tree, "/etc/group"), _isUserListed));
+        User = Read(tree =>
+            ImageUser.Find(user, ReadTable(tree, "/etc/passwd"), ReadTable(tree, "/etc/group"), _isUserListed)
+        );
     }
 
     public ImageConfig Config { get; }
@@ -42,25 +44,30 @@ public sealed class UnpackedImage
     public ImageUser User { get; }
 
     /// <summary>Gives a new volume what the image has at its place; see <see cref="VolumeFiller.Fill"/>.</summary>
-    public void Fill(string place, string target, uint firstUser) => Read(tree =>
-    {
-        VolumeFiller.Fill(tree, place, target, firstUser);
-        return true;
-    });
+    public void Fill(string place, string target, uint firstUser) =>
+        Read(tree =>
+        {
+            VolumeFiller.Fill(tree, place, target, firstUser);
+            return true;
+        });
 
     /// <summary>The owner and the mode for a new volume: those of the image's directory at its place, unless that is missing or root's.</summary>
     /// <remarks>With a <c>user</c> line, that user is always the owner.</remarks>
-    public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path) => Read(tree =>
-    {
-        if (RawFiles.Inspect(tree.Resolve(path)) is not { IsDirectory: true, User: > 0 } place)
-            return (User.User, User.Group, Modes.Listable);
-        return _isUserListed ? (User.User, User.Group, place.Mode) : (place.User, place.Group, place.Mode);
-    });
+    public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path) =>
+        Read(tree =>
+        {
+            if (RawFiles.Inspect(tree.Resolve(path)) is not { IsDirectory: true, User: > 0 } place)
+                return (User.User, User.Group, Modes.Listable);
+            return _isUserListed ? (User.User, User.Group, place.Mode) : (place.User, place.Group, place.Mode);
+        });
 
     /// <summary>Lets <paramref name="read"/> see the merged files. They may be mounted only for that call.</summary>
-    public T Read<T>(Func<RootedTree, T> read) => Trees is [var only]
-        ? read(new(Path.Join(Source, only)))
-        : OverlayMount.With(Trees.Select(tree => Path.Join(Source, tree)), changes: null, _root, () => read(new(_root)));
+    public T Read<T>(Func<RootedTree, T> read) =>
+        Trees is [var only]
+            ? read(new(Path.Join(Source, only)))
+            : OverlayMount.With(Trees.Select(tree => Path.Join(Source, tree)), changes: null, _root, () =>
+                read(new(_root))
+            );
 
     private static string[] ReadTable(RootedTree tree, string path)
     {

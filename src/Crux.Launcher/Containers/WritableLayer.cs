@@ -31,7 +31,9 @@ internal sealed class WritableLayer(InstanceFolder folder)
         Libc.GiveTo(Directory.CreateDirectory(Upper).FullName, owner, owner);
         Directory.CreateDirectory(work);
         // What the program flushes survives a power cut only if the directories above it do.
-        foreach (var directory in new[] { Upper, Root, folder.Scratch, folder.Root, Path.GetDirectoryName(folder.Root)! })
+        foreach (
+            var directory in new[] { Upper, Root, folder.Scratch, folder.Root, Path.GetDirectoryName(folder.Root)! }
+        )
             Libc.Flush(directory);
     }
 

@@ -34,8 +34,15 @@ public readonly record struct DiskRoom(long TotalBytes, long FreeBytes, long Use
     {
         var share = total == 0 ? 1 : (double)free / total;
         var bytes = (long)(share * TotalBytes);
-        return share < ShortInodeShare && bytes < FreeBytes ? this with { FreeBytes = bytes, InodePercent = 100 - (int)(100 * share) } : this;
+        return share < ShortInodeShare && bytes < FreeBytes
+            ? this with
+            {
+                FreeBytes = bytes,
+                InodePercent = 100 - (int)(100 * share),
+            }
+            : this;
     }
 
-    internal static string NearestExisting(string path) => Path.Exists(path) ? path : NearestExisting(Path.GetDirectoryName(path) ?? "/");
+    internal static string NearestExisting(string path) =>
+        Path.Exists(path) ? path : NearestExisting(Path.GetDirectoryName(path) ?? "/");
 }

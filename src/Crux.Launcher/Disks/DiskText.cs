@@ -9,12 +9,13 @@ public static class DiskText
     private const int MaxNamed = 3;
 
     /// <summary>In the units in which lists state sizes.</summary>
-    public static string Size(long bytes) => bytes switch
-    {
-        >= 1L << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 30):0.0} GiB"),
-        >= 1L << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 20):0.0} MiB"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 10} KiB"),
-    };
+    public static string Size(long bytes) =>
+        bytes switch
+        {
+            >= 1L << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 30):0.0} GiB"),
+            >= 1L << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 20):0.0} MiB"),
+            _ => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 10} KiB"),
+        };
 
     /// <summary>The largest users, such as "web1.0 (4.1 GiB), other programs (2.0 GiB)". Those under 1% of the disk are left out.</summary>
     public static string Largest(DiskUse use)

@@ -12,10 +12,17 @@ internal static class LauncherDiskUsers
         var instances = table.All.ToLookup(table.HasEnded);
         var used = table.UsedArtifacts.SelectMany(site.Artifacts.TreesOf).ToHashSet();
         var programs = site.Artifacts.All.SelectMany(site.Artifacts.TreesOf).Distinct().ToLookup(used.Contains);
-        var volumes = site.Volumes.All.ToLookup(volume => volume.Id[..volume.Id.LastIndexOf('.')], volume => volume.Path);
+        var volumes = site.Volumes.All.ToLookup(
+            volume => volume.Id[..volume.Id.LastIndexOf('.')],
+            volume => volume.Path
+        );
         string[] ended = [.. instances[true].Select(it => it.Folder.Root), site.Trash.Root, site.Volumes.Trash.Root];
-        var folders = instances[false].ToLookup(it => $"{InstanceName.Parse(it.Spec.Instance).Api}.{it.Spec.Index}", it => it.Folder.Root);
-        var sizes = TreeSizes.Of(new[] { folders, volumes }.SelectMany(Flatten).Concat(Flatten(programs)).Concat(ended), site.Folder);
+        var folders = instances[false]
+            .ToLookup(it => $"{InstanceName.Parse(it.Spec.Instance).Api}.{it.Spec.Index}", it => it.Folder.Root);
+        var sizes = TreeSizes.Of(
+            new[] { folders, volumes }.SelectMany(Flatten).Concat(Flatten(programs)).Concat(ended),
+            site.Folder
+        );
         long BytesOf(IEnumerable<string> paths) => paths.Sum(sizes.GetValueOrDefault);
         return
         [
@@ -27,16 +34,34 @@ internal static class LauncherDiskUsers
                 LogBytes = own.Sum(LogBytesIn),
                 VolumeBytes = BytesOf(volumes[own.Key]),
             }),
-            .. volumes.Where(own => !folders.Contains(own.Key)).Select(own => new DiskUser
+            .. volumes
+                .Where(own => !folders.Contains(own.Key))
+                .Select(own => new DiskUser
+                {
+                    Kind = DiskUserKind.Volumes,
+                    Name = $"the volumes of {own.Key}",
+                    Bytes = BytesOf(own),
+                    VolumeBytes = BytesOf(own),
+                }),
+            new()
             {
-                Kind = DiskUserKind.Volumes,
-                Name = $"the volumes of {own.Key}",
-                Bytes = BytesOf(own),
-                VolumeBytes = BytesOf(own),
-            }),
-            new() { Kind = DiskUserKind.Ended, Name = "ended instances", Bytes = BytesOf(ended), LogBytes = ended.Sum(LogBytesIn) },
-            new() { Kind = DiskUserKind.Programs, Name = "unpacked programs", Bytes = BytesOf(programs[true]) },
-            new() { Kind = DiskUserKind.UnusedPrograms, Name = "unused unpacked programs", Bytes = BytesOf(programs[false]) },
+                Kind = DiskUserKind.Ended,
+                Name = "ended instances",
+                Bytes = BytesOf(ended),
+                LogBytes = ended.Sum(LogBytesIn),
+            },
+            new()
+            {
+                Kind = DiskUserKind.Programs,
+                Name = "unpacked programs",
+                Bytes = BytesOf(programs[true]),
+            },
+            new()
+            {
+                Kind = DiskUserKind.UnusedPrograms,
+                Name = "unused unpacked programs",
+                Bytes = BytesOf(programs[false]),
+            },
         ];
     }
 

@@ -21,7 +21,9 @@ internal sealed class LeftoverDriver(LauncherSite site, InstanceTable table)
             // First, so that the free space is current.
             EmptyTrash();
             if (Remove(LeftoverRules.Choose(List(), DiskRoom.Of(site.Folder))) is > 0 and var bytes)
-                site.Log($"Removed {DiskText.Size(bytes)} of ended instances and unused programs, to keep space free on the disk.");
+                site.Log(
+                    $"Removed {DiskText.Size(bytes)} of ended instances and unused programs, to keep space free on the disk."
+                );
         }
     }
 
@@ -42,16 +44,19 @@ internal sealed class LeftoverDriver(LauncherSite site, InstanceTable table)
         return bytes;
     }
 
-    private void EmptyTrash() => Try(() =>
-    {
-        site.Trash.Empty();
-        return true;
-    });
+    private void EmptyTrash() =>
+        Try(() =>
+        {
+            site.Trash.Empty();
+            return true;
+        });
 
     private bool TryRemove(Leftover leftover)
     {
         if (leftover.Kind == LeftoverKind.Program)
-            return Try(() => site.Artifacts.TryRemove(leftover.Name, () => table.UsedArtifacts.Contains(leftover.Name)));
+            return Try(() =>
+                site.Artifacts.TryRemove(leftover.Name, () => table.UsedArtifacts.Contains(leftover.Name))
+            );
         // The id may have been started again since it was measured.
         if (table.Find(leftover.Name) is not { } instance || !_instances.TryGetValue(instance, out var sizes))
             return false;
@@ -82,11 +87,18 @@ internal sealed class LeftoverDriver(LauncherSite site, InstanceTable table)
         var used = table.UsedArtifacts;
         // A shared layer counts for one of the unused images, and for none if an image in use has it.
         var counted = used.SelectMany(site.Artifacts.TreesOf).ToHashSet();
-        var programs = site.Artifacts.All.Except(used).Order(StringComparer.Ordinal)
-            .Select(path => (Path: path, Trees: site.Artifacts.TreesOf(path).Where(counted.Add).ToList())).ToList();
+        var programs = site
+            .Artifacts.All.Except(used)
+            .Order(StringComparer.Ordinal)
+            .Select(path => (Path: path, Trees: site.Artifacts.TreesOf(path).Where(counted.Add).ToList()))
+            .ToList();
         var ended = table.All.Where(table.HasEnded).ToList();
         Measure([.. programs.SelectMany(it => it.Trees)], ended);
-        var leftovers = programs.ConvertAll(it => new Leftover(LeftoverKind.Program, it.Path, it.Trees.Sum(tree => _programs[tree])));
+        var leftovers = programs.ConvertAll(it => new Leftover(
+            LeftoverKind.Program,
+            it.Path,
+            it.Trees.Sum(tree => _programs[tree])
+        ));
         foreach (var instance in ended)
         {
             var (files, record) = _instances[instance];
@@ -107,7 +119,10 @@ internal sealed class LeftoverDriver(LauncherSite site, InstanceTable table)
         var newlyEnded = ended.Except(_instances.Keys).ToList();
         if (newPrograms.Count + newlyEnded.Count == 0)
             return;
-        var sizes = TreeSizes.Of(newPrograms.Concat(newlyEnded.SelectMany(instance => instance.Folder.Written)), site.Folder);
+        var sizes = TreeSizes.Of(
+            newPrograms.Concat(newlyEnded.SelectMany(instance => instance.Folder.Written)),
+            site.Folder
+        );
         newPrograms.ForEach(path => _programs[path] = sizes.GetValueOrDefault(path));
         foreach (var instance in newlyEnded)
             _instances[instance] = (instance.Folder.Written.Sum(sizes.GetValueOrDefault), instance.Folder.BytesOf("*"));

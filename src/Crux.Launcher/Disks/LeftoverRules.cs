@@ -9,7 +9,8 @@ internal static class LeftoverRules
     private const long MaxBytes = 20L << 30;
 
     // The planner calls a disk low under 10%, and full under 2% and 1 GiB. These are enough for it to count as recovered.
-    private const int NotLowPercent = 11, NotFullPercent = 3;
+    private const int NotLowPercent = 11,
+        NotFullPercent = 3;
     private const long NotFullBytes = 3L << 29;
 
     /// <summary>The largest first, so that few are lost. Logs go last.</summary>
@@ -17,7 +18,9 @@ internal static class LeftoverRules
     {
         var due = BytesDue(leftovers.Sum(it => it.Bytes), disk);
         var chosen = new List<Leftover>();
-        foreach (var leftover in leftovers.OrderBy(it => it.Kind == LeftoverKind.Record).ThenByDescending(it => it.Bytes))
+        foreach (
+            var leftover in leftovers.OrderBy(it => it.Kind == LeftoverKind.Record).ThenByDescending(it => it.Bytes)
+        )
         {
             if (due <= 0)
                 break;

@@ -50,7 +50,9 @@ internal sealed class VolumeMeter(LauncherSite site, Action changed)
         var sizes = measured.ToDictionary(it => it.Key, it => Math.Max(1, it.Value));
         _dueMs = Math.Max(_dueMs, began + ((Libc.BootMs - began) * CountShare));
         var news = volumes.FindAll(it =>
-            sizes.TryGetValue(it.Path, out var bytes) && (!it.HasBytes || Math.Abs(bytes - it.Bytes) > Tolerance * it.Bytes));
+            sizes.TryGetValue(it.Path, out var bytes)
+            && (!it.HasBytes || Math.Abs(bytes - it.Bytes) > Tolerance * it.Bytes)
+        );
         news.ForEach(volume => site.Volumes.NoteSize(volume.Id, sizes[volume.Path]));
         if (news.Count > 0)
             changed();

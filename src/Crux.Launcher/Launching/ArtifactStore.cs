@@ -22,7 +22,8 @@ public sealed class ArtifactStore(string root)
     private readonly KeyedLock _locks = new();
 
     /// <summary>The paths of the complete ones.</summary>
-    public IEnumerable<string> All => Directory.GetDirectories(root).Where(path => !path.EndsWith(Partial, StringComparison.Ordinal));
+    public IEnumerable<string> All =>
+        Directory.GetDirectories(root).Where(path => !path.EndsWith(Partial, StringComparison.Ordinal));
 
     /// <summary>They are beside the artifacts.</summary>
     public LayerStore Layers { get; } = new(root + "-layers1");
@@ -30,16 +31,20 @@ public sealed class ArtifactStore(string root)
     /// <summary>Where the artifact of <paramref name="spec"/> may be. An image has a place for each format, the layered one first.</summary>
     public string[] PlacesOf(InstanceSpec spec)
     {
-        string[] prefixes = spec.Artifact.Length == 0 ? [] : spec.Image ? [ImageFolder.LayeredPrefix, ImageFolder.FlatPrefix] : [""];
+        string[] prefixes =
+            spec.Artifact.Length == 0 ? []
+            : spec.Image ? [ImageFolder.LayeredPrefix, ImageFolder.FlatPrefix]
+            : [""];
         return Array.ConvertAll(prefixes, prefix => Path.Combine(root, prefix + Checksum.Parse(spec.Artifact).Hex));
     }
 
     /// <summary>Where the artifact of <paramref name="spec"/> is once it is unpacked; null if it has none.</summary>
-    public string? PathOf(InstanceSpec spec) => PlacesOf(spec) switch
-    {
-        [var layered, var flat] => Directory.Exists(layered) ? layered : flat,
-        var places => places.FirstOrDefault(),
-    };
+    public string? PathOf(InstanceSpec spec) =>
+        PlacesOf(spec) switch
+        {
+            [var layered, var flat] => Directory.Exists(layered) ? layered : flat,
+            var places => places.FirstOrDefault(),
+        };
 
     /// <summary>The directories that an artifact needs: its own, and those of its shared layers.</summary>
     public IEnumerable<string> TreesOf(string path)
@@ -61,7 +66,8 @@ public sealed class ArtifactStore(string root)
     {
         if (PlacesOf(spec) is not [var first, ..] places)
             return;
-        using IDisposable? held = _locks.Enter(first), second = spec.Image ? _locks.Enter(places[1]) : null;
+        using IDisposable? held = _locks.Enter(first),
+            second = spec.Image ? _locks.Enter(places[1]) : null;
         if (!places.Any(Directory.Exists))
             Unpack(spec, archive, spec.Image && !Layers.Works() ? places[1] : first);
         Directory.SetLastWriteTimeUtc(PathOf(spec)!, DateTime.UtcNow);
@@ -124,13 +130,14 @@ public sealed class ArtifactStore(string root)
         Discard(path + Partial);
     }
 
-    private void CollectLayers() => Layers.Collect(() =>
-    {
-        var listed = All.SelectMany(LayersUnlessRemoved).ToList();
-        // Otherwise a power loss could bring a removed image back after its layers are gone.
-        Libc.Flush(root);
-        return listed;
-    });
+    private void CollectLayers() =>
+        Layers.Collect(() =>
+        {
+            var listed = All.SelectMany(LayersUnlessRemoved).ToList();
+            // Otherwise a power loss could bring a removed image back after its layers are gone.
+            Libc.Flush(root);
+            return listed;
+        });
 
     private void Unpack(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
     {
@@ -141,11 +148,15 @@ public sealed class ArtifactStore(string root)
             Directory.CreateDirectory(partial, Modes.Private);
             var tree = Directory.CreateDirectory(Path.Combine(partial, "tree")).FullName;
             // A private copy: nobody can change the bytes between the checksum and the unpacking, and the tar reader sees only verified bytes.
-            using (var copy = new FileStream(Path.Combine(partial, "archive"), FileMode.CreateNew, FileAccess.ReadWrite))
+            using (
+                var copy = new FileStream(Path.Combine(partial, "archive"), FileMode.CreateNew, FileAccess.ReadWrite)
+            )
             {
                 var actual = Copy(archive, copy);
                 if (actual != expected)
-                    throw new InstanceRefusedException($"The local copy of {expected} has the checksum {actual}, so it was not run. Check this machine's disk, and publish the artifact again.");
+                    throw new InstanceRefusedException(
+                        $"The local copy of {expected} has the checksum {actual}, so it was not run. Check this machine's disk, and publish the artifact again."
+                    );
                 copy.Position = 0;
                 if (spec.Image)
                 {
@@ -169,7 +180,9 @@ public sealed class ArtifactStore(string root)
         foreach (var chunk in archive)
         {
             if (copy.Position + chunk.Length > MaxArchiveBytes)
-                throw new InstanceRefusedException($"The artifact is larger than {MaxArchiveBytes >> 30} GiB. Publish a smaller one.");
+                throw new InstanceRefusedException(
+                    $"The artifact is larger than {MaxArchiveBytes >> 30} GiB. Publish a smaller one."
+                );
             hash.AppendData(chunk.Span);
             copy.Write(chunk.Span);
         }
@@ -181,7 +194,10 @@ public sealed class ArtifactStore(string root)
     {
         if (entry.LinkTarget is not null)
             return;
-        entry.UnixFileMode = entry is DirectoryInfo ? Modes.Listable : entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Modes.Runnable : Modes.Readable;
+        entry.UnixFileMode =
+            entry is DirectoryInfo ? Modes.Listable
+            : entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Modes.Runnable
+            : Modes.Readable;
         foreach (var child in (entry as DirectoryInfo)?.GetFileSystemInfos() ?? [])
             Seal(child);
     }

@@ -11,7 +11,14 @@ namespace Crux.Launcher.Launching;
 /// <param name="artifact">The unpacked artifact; null if there is none.</param>
 /// <param name="socket">The node's socket, as the instance sees it.</param>
 /// <param name="pathOf">Where a volume is on the machine.</param>
-public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string? artifact, string socket, DotnetRuntime runtime, Func<VolumeSpec, string> pathOf)
+public sealed class CommandLine(
+    StoredSpec stored,
+    InstanceFolder folder,
+    string? artifact,
+    string socket,
+    DotnetRuntime runtime,
+    Func<VolumeSpec, string> pathOf
+)
 {
     public const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -19,15 +26,35 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
 
     /// <summary>The values of this instance's variables. A port may change between two runs.</summary>
     public Dictionary<string, string> Values =>
-        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, Ports,
-            _spec.Image ? ContainerPaths.Of : pathOf);
+        Variables(
+            _spec,
+            _spec.Image ? ContainerPaths.Work : folder.Work,
+            stored.Start.NodeName,
+            stored.Start.NodeAddress,
+            Ports,
+            _spec.Image ? ContainerPaths.Of : pathOf
+        );
 
     private IDictionary<string, int> Ports => PortMap.Inside(_spec, stored.Ports);
 
     /// <summary>What <c>${…}</c> may stand for.</summary>
-    public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports, Func<VolumeSpec, string> pathOf) =>
-        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}"))
-            .Concat(SidecarRules.AllVolumesOf(spec).Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))))
+    public static Dictionary<string, string> Variables(
+        InstanceSpec spec,
+        string directory,
+        string nodeName,
+        string nodeAddress,
+        IDictionary<string, int> ports,
+        Func<VolumeSpec, string> pathOf
+    ) =>
+        new(
+            ports
+                .Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}"))
+                .Concat(
+                    SidecarRules
+                        .AllVolumesOf(spec)
+                        .Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))
+                )
+        )
         {
             ["dir"] = directory,
             ["node.name"] = nodeName,
@@ -35,7 +62,8 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
             ["instance.index"] = $"{spec.Index}",
         };
 
-    public static string PortVariable(string name) => $"CRUX_PORT_{name.ToUpperInvariant().Replace('-', '_').Replace('.', '_')}";
+    public static string PortVariable(string name) =>
+        $"CRUX_PORT_{name.ToUpperInvariant().Replace('-', '_').Replace('.', '_')}";
 
     /// <summary>The instance's own process.</summary>
     /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
@@ -44,7 +72,11 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
         if (_spec.Function.Length == 0 || _spec.Image)
             return Program(_spec.Command, run);
         var assembly = Locate(Expand(_spec.Command[0]));
-        return new([runtime.Fulcrum, "plugin-host", assembly, _spec.Function, "--", .. _spec.Command.Skip(1).Select(Expand)], Environment(run), assembly);
+        return new(
+            [runtime.Fulcrum, "plugin-host", assembly, _spec.Function, "--", .. _spec.Command.Skip(1).Select(Expand)],
+            Environment(run),
+            assembly
+        );
     }
 
     /// <summary>The process of its exec check.</summary>
@@ -52,7 +84,8 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
     public Invocation Check(int run) => Program(_spec.Check.Command, run);
 
     /// <summary>A command of <c>crux exec</c>. Its program is looked for in the instance's PATH.</summary>
-    public Invocation Exec(IReadOnlyList<string> command, int run) => new(_spec.Image ? command : [Spawner.Tool("env"), "--", .. command], Environment(run));
+    public Invocation Exec(IReadOnlyList<string> command, int run) =>
+        new(_spec.Image ? command : [Spawner.Tool("env"), "--", .. command], Environment(run));
 
     private Invocation Program(RepeatedField<Template> command, int run)
     {
@@ -63,7 +96,9 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
             return new(arguments, Environment(run));
         return runtime.Root is { } root
             ? new([Path.Combine(root, "dotnet"), .. arguments], Environment(run), arguments[0])
-            : throw new InstanceRefusedException("This machine has no .NET runtime. Install the ASP.NET Core runtime, or publish the program with --self-contained.");
+            : throw new InstanceRefusedException(
+                "This machine has no .NET runtime. Install the ASP.NET Core runtime, or publish the program with --self-contained."
+            );
     }
 
     private string Locate(string program)
@@ -71,12 +106,19 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
         if (Path.IsPathRooted(program))
             return program;
         if (artifact is null)
-            throw new InstanceRefusedException($"'{program}' is not an absolute path, and the instance has no artifact. Write the full path, or publish the program.");
+            throw new InstanceRefusedException(
+                $"'{program}' is not an absolute path, and the instance has no artifact. Write the full path, or publish the program."
+            );
         var path = Path.GetFullPath(program, artifact);
-        return path.StartsWith(artifact + "/", StringComparison.Ordinal) ? path : throw new InstanceRefusedException($"'{program}' is outside the artifact. Name a file in it.");
+        return path.StartsWith(artifact + "/", StringComparison.Ordinal)
+            ? path
+            : throw new InstanceRefusedException($"'{program}' is outside the artifact. Name a file in it.");
     }
 
-    private string Expand(Template? template) => string.Concat((template ?? new()).Parts.Select(part => part.HasVariable ? Values[part.Variable] : part.Literal));
+    private string Expand(Template? template) =>
+        string.Concat(
+            (template ?? new()).Parts.Select(part => part.HasVariable ? Values[part.Variable] : part.Literal)
+        );
 
     private Dictionary<string, string> Environment(int run)
     {
@@ -91,7 +133,13 @@ public sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string
         };
         // A container has those of its image instead.
         if (!_spec.Image)
-            (variables["PATH"], variables["LANG"], variables["HOME"], variables["TMPDIR"], variables["USER"]) = (SystemPath, "C.UTF-8", folder.Work, folder.Temp, _spec.Instance);
+            (variables["PATH"], variables["LANG"], variables["HOME"], variables["TMPDIR"], variables["USER"]) = (
+                SystemPath,
+                "C.UTF-8",
+                folder.Work,
+                folder.Temp,
+                _spec.Instance
+            );
         if (runtime.Root is not null && !_spec.Image)
             variables["DOTNET_ROOT"] = runtime.Root;
         if (artifact is not null)

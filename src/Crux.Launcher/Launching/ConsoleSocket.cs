@@ -47,7 +47,9 @@ public sealed class ConsoleSocket : IDisposable
     {
         var ready = Poller.Wait([_listener.SafeHandle.Number(), runtime.Handle.Number()], Limit);
         if (!ready.Contains(_listener.SafeHandle.Number()))
-            return ready.Count > 0 ? null : throw new IOException("The container's runtime has not created a terminal in time.");
+            return ready.Count > 0
+                ? null
+                : throw new IOException("The container's runtime has not created a terminal in time.");
         using var channel = _listener.Accept();
         // A runtime that fails may have connected before.
         if (channel.Poll(Limit, SelectMode.SelectRead) && channel.Available == 0)

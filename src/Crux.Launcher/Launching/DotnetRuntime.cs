@@ -12,8 +12,20 @@ public sealed record DotnetRuntime(string? Root, string Fulcrum)
     public static DotnetRuntime Find()
     {
         // A self-contained fulcrum has no "dotnet" above its runtime.
-        string?[] roots = [Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory()), Environment.GetEnvironmentVariable("DOTNET_ROOT"), "/usr/share/dotnet", "/usr/lib/dotnet", "/usr/lib64/dotnet"];
-        var root = roots.FirstOrDefault(path => !string.IsNullOrEmpty(path) && File.Exists(Path.Combine(path, "dotnet")));
-        return new(root is null ? null : Libc.RealPath(root), Path.Combine(Libc.RealPath(RunningBuild.ImageDirectory) ?? RunningBuild.ImageDirectory, "fulcrum"));
+        string?[] roots =
+        [
+            Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory()),
+            Environment.GetEnvironmentVariable("DOTNET_ROOT"),
+            "/usr/share/dotnet",
+            "/usr/lib/dotnet",
+            "/usr/lib64/dotnet",
+        ];
+        var root = roots.FirstOrDefault(path =>
+            !string.IsNullOrEmpty(path) && File.Exists(Path.Combine(path, "dotnet"))
+        );
+        return new(
+            root is null ? null : Libc.RealPath(root),
+            Path.Combine(Libc.RealPath(RunningBuild.ImageDirectory) ?? RunningBuild.ImageDirectory, "fulcrum")
+        );
     }
 }

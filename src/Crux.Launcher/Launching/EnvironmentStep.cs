@@ -15,7 +15,9 @@ internal sealed class EnvironmentStep(IEnumerable<KeyValuePair<string, string>> 
 
     // Not cached if it throws, as it may on a machine that is short of processes.
     private static readonly Lazy<string?> UsableEnv = new(
-        () => Spawner.FindTool("env") is { } env && IsExact(env) ? env : null, LazyThreadSafetyMode.PublicationOnly);
+        () => Spawner.FindTool("env") is { } env && IsExact(env) ? env : null,
+        LazyThreadSafetyMode.PublicationOnly
+    );
 
     private readonly List<(int Index, KeyValuePair<string, string> Item)> _variables = [.. variables.Index()];
 
@@ -43,20 +45,28 @@ internal sealed class EnvironmentStep(IEnumerable<KeyValuePair<string, string>> 
     }
 
     private string[] WithEnv(string env, string directory, IReadOnlyList<string> program) =>
-    [
-        // -S and its string are one argument, because uutils before 0.10 refuses two.
-        env, $"-C{directory}", "-S-i " + string.Join(' ', _variables.Select(it => $"{it.Item.Key}=${{V{it.Index}}}")),
-        // env would take a path with '=' for a variable.
-        .. program[0].Contains('=') ? [Spawner.Tool("setpriv"), "--no-new-privs", "--"] : Array.Empty<string>(),
-        .. program,
-    ];
+        [
+            // -S and its string are one argument, because uutils before 0.10 refuses two.
+            env,
+            $"-C{directory}",
+            "-S-i " + string.Join(' ', _variables.Select(it => $"{it.Item.Key}=${{V{it.Index}}}")),
+            // env would take a path with '=' for a variable.
+            .. program[0].Contains('=') ? [Spawner.Tool("setpriv"), "--no-new-privs", "--"] : Array.Empty<string>(),
+            .. program,
+        ];
 
     private string[] WithShell(string directory, IReadOnlyList<string> program)
     {
-        if (_variables.Select(it => it.Item.Key).FirstOrDefault(name => !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')) is { } odd)
+        if (
+            _variables
+                .Select(it => it.Item.Key)
+                .FirstOrDefault(name => !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')) is
+            { } odd
+        )
         {
             throw new InstanceRefusedException(
-                $"The variable '{odd}' needs an 'env' program with the option -S, and this machine's lacks it. Rename the variable, or install GNU coreutils.");
+                $"The variable '{odd}' needs an 'env' program with the option -S, and this machine's lacks it. Rename the variable, or install GNU coreutils."
+            );
         }
         // The values become arguments of the script first, because a variable may be called V1.
         var script = $$"""

@@ -24,7 +24,10 @@ internal sealed class EtcMountDriver(LauncherSite site, InstanceTable table)
         for (List<(ulong, DateTime)> seen = []; !stopping.IsCancellationRequested; watch.Wait(Period))
         {
             // With the time, because a file that is replaced twice may get its first inode back.
-            List<(ulong, DateTime)> now = [.. Targets.Select(path => (StatusOf(path)?.Inode ?? 0, File.GetLastWriteTimeUtc(path)))];
+            List<(ulong, DateTime)> now =
+            [
+                .. Targets.Select(path => (StatusOf(path)?.Inode ?? 0, File.GetLastWriteTimeUtc(path))),
+            ];
             // The second pass is for an instance that had its mounts, but no process yet, during the first.
             (owedPasses, seen) = (now.SequenceEqual(seen) ? Math.Max(0, owedPasses - 1) : 2, now);
             if (owedPasses == 0)
@@ -53,7 +56,9 @@ internal sealed class EtcMountDriver(LauncherSite site, InstanceTable table)
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             if (!ProcessStat.HasExited(main.Pid, main.StartTicks))
-                site.Log($"Can't mount the files of {instance.Spec.Id} in /etc again, so it sees the machine's until it restarts: {problem.Message}");
+                site.Log(
+                    $"Can't mount the files of {instance.Spec.Id} in /etc again, so it sees the machine's until it restarts: {problem.Message}"
+                );
         }
     }
 
@@ -62,8 +67,14 @@ internal sealed class EtcMountDriver(LauncherSite site, InstanceTable table)
         using var view = MountView.Of(main, site.Isolation.Users ? instance.Stored.User : 0);
         if (view is null)
             return;
-        (string Source, string Target)[] files = [(UserFile.PathIn(instance.Folder), UserFile.Target), .. instance.Spec.PrivateNetwork ? NameFiles.Of(instance.Folder) : []];
-        foreach (var (source, target) in files.Where(file => File.Exists(file.Source) && StatusOf(file.Target) is not null))
+        (string Source, string Target)[] files =
+        [
+            (UserFile.PathIn(instance.Folder), UserFile.Target),
+            .. instance.Spec.PrivateNetwork ? NameFiles.Of(instance.Folder) : [],
+        ];
+        foreach (
+            var (source, target) in files.Where(file => File.Exists(file.Source) && StatusOf(file.Target) is not null)
+        )
         {
             var own = StatusOf(source)?.Id;
             MountView.CoverIn(view, source, target, isNeeded: () => StatusOf(target)?.Id != own);

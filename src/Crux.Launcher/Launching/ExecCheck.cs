@@ -14,13 +14,24 @@ internal static class ExecCheck
     public static string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout)
     {
         var ends = Libc.CreatePipe();
-        using SafeFileHandle reader = ends.Reader, writer = ends.Writer;
+        using SafeFileHandle reader = ends.Reader,
+            writer = ends.Writer;
         using var process = start(writer);
         var output = new List<byte>();
         var buffer = new byte[4096];
         var deadline = Libc.BootMs + (long)timeout.TotalMilliseconds;
-        while (Libc.BootMs < deadline && Poller.Wait([process.Handle.Number(), reader.Number()], TimeSpan.FromMilliseconds(deadline - Libc.BootMs)).Contains(reader.Number()))
-            output.AddRange(buffer.AsSpan(0, Math.Clamp((int)Libc.Read(reader, buffer, buffer.Length), 0, MaxOutputBytes - output.Count)));
+        while (
+            Libc.BootMs < deadline
+            && Poller
+                .Wait([process.Handle.Number(), reader.Number()], TimeSpan.FromMilliseconds(deadline - Libc.BootMs))
+                .Contains(reader.Number())
+        )
+            output.AddRange(
+                buffer.AsSpan(
+                    0,
+                    Math.Clamp((int)Libc.Read(reader, buffer, buffer.Length), 0, MaxOutputBytes - output.Count)
+                )
+            );
         var exited = process.WaitForExit(TimeSpan.Zero);
         process.KillGroups();
         process.WaitForExit(TimeSpan.MaxValue);
@@ -28,6 +39,8 @@ internal static class ExecCheck
         if (!exited)
             return $"no result within {timeout.TotalSeconds:0.#} s";
         var text = Encoding.UTF8.GetString([.. output]).ReplaceLineEndings(" ").Trim();
-        return status == 0 ? null : Lifecycle.Describe(status, outOfMemory: false) + (text.Length > 0 ? $": {text}" : "");
+        return status == 0
+            ? null
+            : Lifecycle.Describe(status, outOfMemory: false) + (text.Length > 0 ? $": {text}" : "");
     }
 }

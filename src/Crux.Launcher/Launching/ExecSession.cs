@@ -18,7 +18,8 @@ internal static class ExecSession
 
     private const int SetFlags = 4;
 
-    private static readonly TimeSpan FullPipePause = TimeSpan.FromMilliseconds(2), ProbePeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FullPipePause = TimeSpan.FromMilliseconds(2),
+        ProbePeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the exit code.</summary>
     public static int Run(Instance? instance, ExecCall call, KeyedLock roles, NetworkStream caller)
@@ -28,13 +29,25 @@ internal static class ExecSession
             throw new InstanceRefusedException("The instance has no running process. See 'crux ps'.");
         if (command is not [{ Length: > 0 }, ..] || command.Any(argument => argument.Contains('\0')))
             throw new InstanceRefusedException("The command is empty, or contains a NUL character.");
-        var (role, place) = Enumerable.Range(0, MaxSessions).Select(number => $"exec{number}").Select(name => (name, Held: roles.TryEnter(name))).FirstOrDefault(it => it.Held is not null);
-        using var held = place ?? throw new InstanceRefusedException($"This node already runs {MaxSessions} commands of 'crux exec'. End one of them.");
+        var (role, place) = Enumerable
+            .Range(0, MaxSessions)
+            .Select(number => $"exec{number}")
+            .Select(name => (name, Held: roles.TryEnter(name)))
+            .FirstOrDefault(it => it.Held is not null);
+        using var held = place
+            ?? throw new InstanceRefusedException(
+                $"This node already runs {MaxSessions} commands of 'crux exec'. End one of them."
+            );
         caller.WriteTimeout = Timeout.Infinite;
         if (call.Terminal is not null)
             return new TerminalSession(instance, role, call, caller).Run();
         var (input, output, error) = (Libc.CreatePipe(), Libc.CreatePipe(), Libc.CreatePipe());
-        using SafeFileHandle inReader = input.Reader, inWriter = input.Writer, outReader = output.Reader, outWriter = output.Writer, errorReader = error.Reader, errorWriter = error.Writer;
+        using SafeFileHandle inReader = input.Reader,
+            inWriter = input.Writer,
+            outReader = output.Reader,
+            outWriter = output.Writer,
+            errorReader = error.Reader,
+            errorWriter = error.Writer;
         // So that another user can open /dev/stdout and the like.
         Array.ForEach([inReader, outWriter, errorWriter], pipe => File.SetUnixFileMode(pipe, Modes.Open));
         Libc.Fcntl(inWriter, SetFlags, Libc.NonBlocking);
@@ -59,12 +72,26 @@ internal static class ExecSession
         return (status & 0x7F) == 0 ? (status >> 8) & 0xFF : 128 + (status & 0x7F);
     }
 
-    private static void Copy(ProcessHandle process, SafeFileHandle input, SafeFileHandle output, SafeFileHandle error, NetworkStream caller)
+    private static void Copy(
+        ProcessHandle process,
+        SafeFileHandle input,
+        SafeFileHandle output,
+        SafeFileHandle error,
+        NetworkStream caller
+    )
     {
-        var (buffer, unsent, socket, probeAt) = (new byte[Wire.ChunkBytes], ReadOnlyMemory<byte>.Empty, caller.Socket.SafeHandle.Number(), 0L);
+        var (buffer, unsent, socket, probeAt) = (
+            new byte[Wire.ChunkBytes],
+            ReadOnlyMemory<byte>.Empty,
+            caller.Socket.SafeHandle.Number(),
+            0L
+        );
         while (!process.WaitForExit(TimeSpan.Zero))
         {
-            var ready = Poller.Wait([process.Handle.Number(), output.Number(), error.Number(), unsent.IsEmpty ? socket : -1], unsent.IsEmpty ? TimeSpan.MaxValue : FullPipePause);
+            var ready = Poller.Wait(
+                [process.Handle.Number(), output.Number(), error.Number(), unsent.IsEmpty ? socket : -1],
+                unsent.IsEmpty ? TimeSpan.MaxValue : FullPipePause
+            );
             Forward(ready);
             if (ready.Contains(socket) && (unsent = Wire.ReadRequest(caller).Chunk.Memory).IsEmpty)
                 input.Dispose();
@@ -84,8 +111,12 @@ internal static class ExecSession
         {
             foreach (var pipe in new[] { output, error }.Where(pipe => ready.Contains(pipe.Number())))
             {
-                var data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, (int)Math.Max(0, Libc.Read(pipe, buffer, buffer.Length))));
-                caller.Write(Wire.Frame(new Reply { Exec = pipe == output ? new() { Output = data } : new() { Error = data } }));
+                var data = UnsafeByteOperations.UnsafeWrap(
+                    buffer.AsMemory(0, (int)Math.Max(0, Libc.Read(pipe, buffer, buffer.Length)))
+                );
+                caller.Write(
+                    Wire.Frame(new Reply { Exec = pipe == output ? new() { Output = data } : new() { Error = data } })
+                );
             }
         }
     }

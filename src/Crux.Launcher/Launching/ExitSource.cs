@@ -12,7 +12,8 @@ public sealed class ExitSource(ExitKeeper? keeper) : IDisposable
     public static bool Matters(InstanceSpec spec) => spec.Job || spec.Restart != RestartPolicy.Always;
 
     /// <summary>For the process that <paramref name="state"/> names. The machine must not have restarted since.</summary>
-    public static ExitSource Adopt(InstanceState state) => new(ExitKeeper.Adopt(state.KeeperPid, state.KeeperStartTicks));
+    public static ExitSource Adopt(InstanceState state) =>
+        new(ExitKeeper.Adopt(state.KeeperPid, state.KeeperStartTicks));
 
     /// <summary>The wait status of the process, which has exited; null if it is unknown.</summary>
     public int? Read(ProcessHandle? main) => main?.Reap() ?? keeper?.Release();

@@ -22,14 +22,19 @@ public static class FolderRules
     {
         if (folder.Entries.Count > MaxEntries)
             return $"It has more than {MaxEntries} entries.";
-        HashSet<string> paths = [], directories = [""];
+        HashSet<string> paths = [],
+            directories = [""];
         foreach (var entry in folder.Entries)
         {
             var names = entry.Path.Split('/');
             if (!IsText(entry.Path) || names.Any(name => name is "" or "." or ".."))
                 return $"A path in it has a control character or an empty name, or more than {MaxPathLength} characters.";
             // Each parent is a directory of this folder, so nothing is ever written through a link.
-            if (!directories.Contains(string.Join('/', names[..^1])) || !paths.Add(entry.Path) || entry.KindCase == default)
+            if (
+                !directories.Contains(string.Join('/', names[..^1]))
+                || !paths.Add(entry.Path)
+                || entry.KindCase == default
+            )
                 return $"The entry {entry.Path} is malformed.";
             if (entry.HasLink && !StaysInside(entry.Link, depth: names.Length - 1))
                 return $"The symbolic link {entry.Path} may lead out of it. A link must be relative, with '..' only at its start.";

@@ -20,7 +20,11 @@ public static class FreezeSession
     public static void Run(InstanceTable table, VolumePrograms programs, FreezeCall call, NetworkStream caller)
     {
         var storage = new StorageUse(call.Owner, call.Paths);
-        var owners = table.LiveSpecs.Where(storage.IsUsedBy).Select(StorageUse.OwnerOf).OfType<string>().Append(call.Owner);
+        var owners = table
+            .LiveSpecs.Where(storage.IsUsedBy)
+            .Select(StorageUse.OwnerOf)
+            .OfType<string>()
+            .Append(call.Owner);
         // In one order, so that two sessions can't wait for each other.
         var held = owners.Distinct().Order(StringComparer.Ordinal).Select(table.LockVolumes).ToList();
         try
@@ -40,23 +44,36 @@ public static class FreezeSession
             table.LockVolumes(owner).Dispose();
     }
 
-    private static void Freeze(InstanceTable table, VolumePrograms programs, StorageUse storage, long limitMs, NetworkStream caller)
+    private static void Freeze(
+        InstanceTable table,
+        VolumePrograms programs,
+        StorageUse storage,
+        long limitMs,
+        NetworkStream caller
+    )
     {
-        var users = table.All.Where(instance => storage.IsUsedBy(instance.Spec)).Select(it => (Instance: it, it.View.State.Runs)).ToList();
+        var users = table
+            .All.Where(instance => storage.IsUsedBy(instance.Spec))
+            .Select(it => (Instance: it, it.View.State.Runs))
+            .ToList();
         if (users.Exists(it => it.Instance.View.State.Phase == InstancePhase.Stopping))
             throw new InstanceRefusedException("The instance is stopping.");
         var trees = users.Select(it => it.Instance.Tree).OfType<ProcessTree>().ToList();
         var endMs = Libc.BootMs + Math.Clamp(limitMs, 0, MaxLimitMs);
         // Without a cgroup the members are found by uid, which the program that takes the snapshot has too.
-        using var suspension = new Suspension(() => [.. trees.SelectMany(tree => tree.Members().Where(pid => tree.Cgroup.Exists || !programs.Has(pid)))]);
+        using var suspension = new Suspension(() =>
+            [.. trees.SelectMany(tree => tree.Members().Where(pid => tree.Cgroup.Exists || !programs.Has(pid)))]
+        );
         suspension.Begin(endMs);
         caller.Write(Wire.Frame(new Reply()));
-        for (var isAsked = false; !isAsked;)
+        for (var isAsked = false; !isAsked; )
         {
             var left = TimeSpan.FromMilliseconds(Math.Clamp(endMs - Libc.BootMs, 0, LookPeriod.TotalMilliseconds));
             isAsked = caller.Socket.Poll(left, SelectMode.SelectRead);
             if (!suspension.IsIntact || users.Exists(it => it.Instance.View.State.Runs != it.Runs))
-                throw new InstanceRefusedException("The instance was stopped, started or continued while it was frozen.");
+                throw new InstanceRefusedException(
+                    "The instance was stopped, started or continued while it was frozen."
+                );
             if (!isAsked && Libc.BootMs >= endMs)
                 throw new InstanceRefusedException($"{TooLong} {limitMs / 1000} s, so the instance runs on.");
         }

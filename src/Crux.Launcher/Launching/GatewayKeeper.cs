@@ -13,7 +13,9 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
     /// <summary>With more retired gateways, the oldest is killed with its connections.</summary>
     private const int MaxRetired = 4;
 
-    private const int FirstPauseMs = 100, LongestPauseMs = 5_000, StableMs = 10_000;
+    private const int FirstPauseMs = 100,
+        LongestPauseMs = 5_000,
+        StableMs = 10_000;
 
     /// <summary>A longer log is started anew with the next gateway.</summary>
     private const int MaxLogBytes = 1 << 20;
@@ -25,7 +27,8 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
     private GatewayCall? _call;
     private volatile int[] _pids = [];
     private uint _group;
-    private long _startedMs, _startAtMs;
+    private long _startedMs,
+        _startAtMs;
     private int _pauseMs;
     private bool _isUnsaved;
 
@@ -111,7 +114,10 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
                     Start(_call);
                 if (_isUnsaved)
                     Save();
-                due = _call is not null && _current is null ? _startAtMs : _isUnsaved ? Libc.BootMs + LongestPauseMs : long.MaxValue;
+                due =
+                    _call is not null && _current is null ? _startAtMs
+                    : _isUnsaved ? Libc.BootMs + LongestPauseMs
+                    : long.MaxValue;
                 watched = [.. All().Select(process => process.Handle.Number())];
             }
             if (hasExited)
@@ -138,7 +144,9 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
             process.Dispose();
             if (_retired.Remove(process))
                 continue;
-            log($"The gateway has ended ({Lifecycle.Describe(status, outOfMemory: false)}), and is started again. See {LogIn(folder)}.");
+            log(
+                $"The gateway has ended ({Lifecycle.Describe(status, outOfMemory: false)}), and is started again. See {LogIn(folder)}."
+            );
             _current = null;
             Pause();
         }
@@ -159,12 +167,18 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
         try
         {
             // The node chooses the program, so it must run with the node's rights and no more.
-            string[] credentials = nodeUser == Libc.EffectiveUser() ? [] : [$"--reuid={nodeUser}", $"--regid={_group}", "--clear-groups"];
+            string[] credentials =
+                nodeUser == Libc.EffectiveUser() ? [] : [$"--reuid={nodeUser}", $"--regid={_group}", "--clear-groups"];
             string[] gateway = [call.Program, "gateway", "--launcher", folder, "--folder", call.Folder];
             string[] variables =
             [
-                $"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=400000",
-                "MALLOC_ARENA_MAX=2", "SSL_CERT_FILE=/dev/null", "SSL_CERT_DIR=/dev/null",
+                $"DOTNET_ROOT={runtime.Root}",
+                "DOTNET_EnableDiagnostics=0",
+                "DOTNET_gcConcurrent=0",
+                "DOTNET_GCgen0size=400000",
+                "MALLOC_ARENA_MAX=2",
+                "SSL_CERT_FILE=/dev/null",
+                "SSL_CERT_DIR=/dev/null",
             ];
             using var output = OpenLog();
             string[] command = [Spawner.Tool("setpriv"), "--no-new-privs", .. credentials, "--", .. gateway];
@@ -214,8 +228,20 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
     private void Save()
     {
         _pids = [.. All().Select(process => process.Pid)];
-        var processes = All().Select(it => new GatewayProcess { Pid = it.Pid, StartTicks = it.StartTicks, Retired = it != _current });
-        var stored = new StoredGateway { Version = Wire.Version, BootId = ProcessStat.BootId, Call = _call, Group = _group };
+        var processes = All()
+            .Select(it => new GatewayProcess
+            {
+                Pid = it.Pid,
+                StartTicks = it.StartTicks,
+                Retired = it != _current,
+            });
+        var stored = new StoredGateway
+        {
+            Version = Wire.Version,
+            BootId = ProcessStat.BootId,
+            Call = _call,
+            Group = _group,
+        };
         stored.Processes.AddRange(processes);
         try
         {

@@ -14,18 +14,22 @@ namespace Crux.Launcher.Launching;
 /// <remarks>Thread-safe, if the caller serializes the calls for one api and index.</remarks>
 public sealed class IncomingStore(string root, Trash trash)
 {
-    private const string LockFile = ".lock", CompleteFile = ".complete-v1";
+    private const string LockFile = ".lock",
+        CompleteFile = ".complete-v1";
 
     /// <summary>A <see cref="VolumeChange"/> with the copy's mounts; and the mark of <see cref="VolumeChangeKind.Commit"/>.</summary>
-    private const string MountsFile = ".mounts-v1", CommittedFile = ".committed-v1";
+    private const string MountsFile = ".mounts-v1",
+        CommittedFile = ".committed-v1";
 
-    private static readonly TimeSpan LockLimit = TimeSpan.FromSeconds(10), LockPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan LockLimit = TimeSpan.FromSeconds(10),
+        LockPause = TimeSpan.FromMilliseconds(5);
 
     public IEnumerable<IncomingCopy> All => Folders.Select(Describe).OfType<IncomingCopy>();
 
     public IEnumerable<uint> Users => Folders.Select(VolumeUser.Read).OfType<uint>();
 
-    private IEnumerable<string> Folders => Directory.Exists(root) ? Directory.GetDirectories(root).Order(StringComparer.Ordinal) : [];
+    private IEnumerable<string> Folders =>
+        Directory.Exists(root) ? Directory.GetDirectories(root).Order(StringComparer.Ordinal) : [];
 
     public string FolderOf(string owner, ulong id) => Path.Combine(root, $"{owner}@{id}");
 
@@ -38,7 +42,9 @@ public sealed class IncomingStore(string root, Trash trash)
     public void Create(VolumeChange change, uint user, bool setsOwners)
     {
         if (DiskRoom.Of(root) is { TotalBytes: > 0 } room && room.FreeBytes < change.Bytes)
-            throw new InstanceRefusedException($"Its disk has {room.FreeBytes >> 20} MiB free, and the data needs {change.Bytes >> 20} MiB.");
+            throw new InstanceRefusedException(
+                $"Its disk has {room.FreeBytes >> 20} MiB free, and the data needs {change.Bytes >> 20} MiB."
+            );
         Discard(change.Owner, change.Id);
         Directory.CreateDirectory(root, Modes.Private);
         var folder = Directory.CreateDirectory(FolderOf(change.Owner, change.Id), Modes.Searchable).FullName;
@@ -50,19 +56,24 @@ public sealed class IncomingStore(string root, Trash trash)
         }
         VolumeUser.Write(folder, user);
         if (change.Mounts.Count > 0)
-            DurableFile.Replace(Path.Combine(folder, MountsFile), new VolumeChange { Mounts = { change.Mounts } }.ToByteArray());
+            DurableFile.Replace(
+                Path.Combine(folder, MountsFile),
+                new VolumeChange { Mounts = { change.Mounts } }.ToByteArray()
+            );
         File.WriteAllBytes(Path.Combine(folder, LockFile), []);
     }
 
     /// <summary>Returns the file that a writer must lock.</summary>
-    public string OpenForWriting(string owner, ulong id) => Has(owner, id) && !IsComplete(owner, id)
-        ? Path.Combine(FolderOf(owner, id), LockFile)
-        : throw new InstanceRefusedException($"The incoming copy of {owner} is complete or gone.");
+    public string OpenForWriting(string owner, ulong id) =>
+        Has(owner, id) && !IsComplete(owner, id)
+            ? Path.Combine(FolderOf(owner, id), LockFile)
+            : throw new InstanceRefusedException($"The incoming copy of {owner} is complete or gone.");
 
     /// <summary>Returns the file that a program must lock which fills mounts from a complete copy.</summary>
-    public string OpenForReading(string owner, ulong id) => Has(owner, id) && IsComplete(owner, id)
-        ? Path.Combine(FolderOf(owner, id), LockFile)
-        : throw new InstanceRefusedException($"The incoming copy of {owner} is not complete, or gone.");
+    public string OpenForReading(string owner, ulong id) =>
+        Has(owner, id) && IsComplete(owner, id)
+            ? Path.Combine(FolderOf(owner, id), LockFile)
+            : throw new InstanceRefusedException($"The incoming copy of {owner} is not complete, or gone.");
 
     /// <summary>Null if there is none.</summary>
     public IncomingCopy? Find(string owner, ulong id) => Has(owner, id) ? Describe(FolderOf(owner, id)) : null;
@@ -94,7 +105,11 @@ public sealed class IncomingStore(string root, Trash trash)
         {
             // A program may have outlived the launcher that started it.
             using var held = Libc.Open(OpenForWriting(owner, id), Libc.ReadOnly);
-            for (var waited = TimeSpan.Zero; Libc.Flock(held, Libc.LockExclusive | Libc.LockNoWait) != 0; Poller.Wait([], LockPause))
+            for (
+                var waited = TimeSpan.Zero;
+                Libc.Flock(held, Libc.LockExclusive | Libc.LockNoWait) != 0;
+                Poller.Wait([], LockPause)
+            )
             {
                 if ((waited += LockPause) > LockLimit)
                     throw new InstanceRefusedException($"A program still writes to the incoming copy of {owner}.");
@@ -130,10 +145,18 @@ public sealed class IncomingStore(string root, Trash trash)
 
     private IncomingCopy? Describe(string folder)
     {
-        if (Path.GetFileName(folder).Split('@') is not [var owner, var number] || !ulong.TryParse(number, CultureInfo.InvariantCulture, out var id))
+        if (
+            Path.GetFileName(folder).Split('@') is not [var owner, var number]
+            || !ulong.TryParse(number, CultureInfo.InvariantCulture, out var id)
+        )
             return null;
 
-        var copy = new IncomingCopy { Owner = owner, Id = id, Complete = IsComplete(owner, id) };
+        var copy = new IncomingCopy
+        {
+            Owner = owner,
+            Id = id,
+            Complete = IsComplete(owner, id),
+        };
         copy.Committed = DurableFile.IsThere(Path.Combine(folder, CommittedFile));
         try
         {

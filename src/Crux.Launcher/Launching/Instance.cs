@@ -35,7 +35,11 @@ public sealed class Instance
     public Instance(LauncherSite site, StoredSpec stored, InstanceFolder folder, InstanceState state, Action changed)
     {
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
-        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), SpecRules.Summarize(Spec));
+        (_sandbox, _log, _summary) = (
+            new Sandbox(site, stored, folder),
+            new OutputLog(folder.Root),
+            SpecRules.Summarize(Spec)
+        );
         _files = new InstanceFiles(stored, folder, _sandbox, site.Isolation.Users);
         _ports = new InstancePorts(site, stored, folder, _files);
         (state.Version, state.User) = (Wire.Version, stored.User);
@@ -139,7 +143,11 @@ public sealed class Instance
     public void ExtendLease(long untilMs)
     {
         // Before the lock, which a slow disk may hold.
-        for (long seen; (seen = LeaseMs) < untilMs && Interlocked.CompareExchange(ref _leaseMs, untilMs, seen) != seen;)
+        for (
+            long seen;
+            (seen = LeaseMs) < untilMs && Interlocked.CompareExchange(ref _leaseMs, untilMs, seen) != seen;
+
+        )
             Thread.Yield();
         _site.Sidecars.ExtendLeases(Spec.Id, untilMs);
         lock (_gate)
@@ -169,14 +177,27 @@ public sealed class Instance
 
     /// <summary>Starts a further process with the uid, cgroup, files and environment of the running one.</summary>
     /// <param name="command">Null for the exec check.</param>
-    public ProcessHandle Enter(string role, IReadOnlyList<string>? command, StandardStreams streams, Func<Invocation, Invocation>? adapt = null)
+    public ProcessHandle Enter(
+        string role,
+        IReadOnlyList<string>? command,
+        StandardStreams streams,
+        Func<Invocation, Invocation>? adapt = null
+    )
     {
         lock (_gate)
         {
-            if (_tree is not { Main: { } main } tree || _exit is not null || (command is null && Spec.Check?.Kind != CheckKind.Exec))
+            if (
+                _tree is not { Main: { } main } tree
+                || _exit is not null
+                || (command is null && Spec.Check?.Kind != CheckKind.Exec)
+            )
                 throw new InstanceRefusedException("the instance is not running");
-            var invocation = command is null ? _sandbox.Commands.Check(_state.Runs) : _sandbox.Commands.Exec(command, _state.Runs);
-            return _sandbox.Start(role, adapt?.Invoke(invocation) ?? invocation, streams, main, (process, _) => tree.Cgroup.Add(process.Pid));
+            var invocation = command is null
+                ? _sandbox.Commands.Check(_state.Runs)
+                : _sandbox.Commands.Exec(command, _state.Runs);
+            return _sandbox.Start(role, adapt?.Invoke(invocation) ?? invocation, streams, main, (process, _) =>
+                tree.Cgroup.Add(process.Pid)
+            );
         }
     }
 
@@ -198,7 +219,10 @@ public sealed class Instance
             return "the previous check is still running";
         try
         {
-            return ExecCheck.Run(output => Enter("check", command: null, new(output)), CheckTimes.Timeout(Spec.Check ?? new()));
+            return ExecCheck.Run(
+                output => Enter("check", command: null, new(output)),
+                CheckTimes.Timeout(Spec.Check ?? new())
+            );
         }
         finally
         {
@@ -222,9 +246,14 @@ public sealed class Instance
                 Supervise(tree, now, ready);
             if (_tree is null)
                 Advance(now);
-            var due = _exit is not null || _waitsForSidecars || _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0, HasInit: true } ? now + PauseMs
+            var due =
+                _exit is not null
+                || _waitsForSidecars
+                || _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0, HasInit: true }
+                    ? now + PauseMs
                 : _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 } ? _state.DrainDueBootMs
-                : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping ? Math.Max(_state.DueBootMs, now + PauseMs)
+                : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping
+                    ? Math.Max(_state.DueBootMs, now + PauseMs)
                 : long.MaxValue;
             if (_exit is null && _tree?.Main is { } main)
                 watched.Add(main.Handle.Number());
@@ -238,7 +267,12 @@ public sealed class Instance
     // Only after both does 'stop within' begin.
     private bool TryEndDrain(long now)
     {
-        if (_tree is not null && _exit is null && now < _state.DrainDueBootMs && !_drainedBy.IsSupersetOf(_site.Gateways.Pids))
+        if (
+            _tree is not null
+            && _exit is null
+            && now < _state.DrainDueBootMs
+            && !_drainedBy.IsSupersetOf(_site.Gateways.Pids)
+        )
             return false;
         _waitsForSidecars = !StopSidecars() && (_tree is null || Lifecycle.MayDelayStop(Spec, LeaseMs, now));
         if (_waitsForSidecars)
@@ -255,7 +289,12 @@ public sealed class Instance
     private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
     {
         // A descriptor's number may have been reused since the poll, so the handle is asked again.
-        if (_exit is null && (tree.Main is null || (ready.Contains(tree.Main.Handle.Number()) && tree.Main.WaitForExit(TimeSpan.Zero))))
+        if (
+            _exit is null
+            && (
+                tree.Main is null || (ready.Contains(tree.Main.Handle.Number()) && tree.Main.WaitForExit(TimeSpan.Zero))
+            )
+        )
             _exit = (tree.Exit.Read(tree.Main), tree.Cgroup.ReadCounts());
         if (_exit is not { } exit)
         {
@@ -263,7 +302,10 @@ public sealed class Instance
                 tree.ContinueStop(isOverdue: now >= _state.DueBootMs);
             return;
         }
-        if (_state.Phase == InstancePhase.Stopping && (_state.DrainDueBootMs > 0 || (now < _state.DueBootMs && tree.TerminateOthers())))
+        if (
+            _state.Phase == InstancePhase.Stopping
+            && (_state.DrainDueBootMs > 0 || (now < _state.DueBootMs && tree.TerminateOthers()))
+        )
             return;
         // Once it counts as stopped, its lease may go to another instance.
         if (tree.Kill() || (_state.Phase == InstancePhase.Stopping && !StopSidecars()) || !tree.Cgroup.TryRemove())
@@ -275,7 +317,12 @@ public sealed class Instance
         _state.RefusedForks += exit.Counts.RefusedForks;
         _state.ThrottledMicroseconds += exit.Counts.ThrottledMicroseconds;
         _state.LastOutput = _log.Last(LastOutputBytes);
-        Ended(tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.Counts.OomKills > 0), exit.Status == 0, tree.LeaseEnded, now);
+        Ended(
+            tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.Counts.OomKills > 0),
+            exit.Status == 0,
+            tree.LeaseEnded,
+            now
+        );
         // After the result is recorded, because until then only the keeper has it.
         tree.Close();
     }
@@ -288,7 +335,11 @@ public sealed class Instance
             return;
         }
         var mayRun = Lifecycle.MayRun(Spec, LeaseMs, now);
-        if (_state.Phase == InstancePhase.NoLease ? !mayRun : _state.Phase != InstancePhase.Backoff || now < _state.DueBootMs)
+        if (
+            _state.Phase == InstancePhase.NoLease
+                ? !mayRun
+                : _state.Phase != InstancePhase.Backoff || now < _state.DueBootMs
+        )
             return;
         if (!mayRun)
         {
@@ -303,10 +354,16 @@ public sealed class Instance
             Spawn();
             Publish();
         }
-        catch (Exception problem) when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
         {
             _state.StartedBootMs = now;
-            Ended($"could not start: {problem.Message}", succeeded: false, leaseEnded: !Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs), now);
+            Ended(
+                $"could not start: {problem.Message}",
+                succeeded: false,
+                leaseEnded: !Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs),
+                now
+            );
         }
     }
 
@@ -328,22 +385,43 @@ public sealed class Instance
             _log.Open(OwnUser);
             using var output = _log.OpenWriter();
             _state.Network = _sandbox.PrepareNetwork();
-            (_state.Stale, _state.StopSignal, _state.HasInit) = (false, _sandbox.StopSignal, Spec.Container is { Init: true });
+            (_state.Stale, _state.StopSignal, _state.HasInit) = (
+                false,
+                _sandbox.StopSignal,
+                Spec.Container is { Init: true }
+            );
             ExitKeeper? keeper = null;
-            var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), new(output), beside: null, (process, parent) =>
-            {
-                (keeper, _state.KeeperPid, _state.KeeperStartTicks) = (parent, parent?.Process.Pid ?? 0, parent?.Process.StartTicks ?? 0);
-                (_state.Phase, _state.Pid, _state.StartTicks) = (InstancePhase.Starting, process.Pid, process.StartTicks);
-                (_state.StartedBootMs, _state.StartedUnixMs) = (Libc.BootMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-                _state.Cgroups.Clear();
-                _state.Cgroups.Add(cgroup.Directories);
-                Write();
-                _site.Isolation.Cgroups.Prepare();
-                cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes, SpecRules.MaxTasksOf(Spec));
-                cgroup.Add(process.Pid);
-                if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
-                    throw new IOException("The lease ran out during the start.");
-            });
+            var main = _sandbox.Start(
+                "main",
+                _sandbox.Commands.Main(++_state.Runs),
+                new(output),
+                beside: null,
+                (process, parent) =>
+                {
+                    (keeper, _state.KeeperPid, _state.KeeperStartTicks) = (
+                        parent,
+                        parent?.Process.Pid ?? 0,
+                        parent?.Process.StartTicks ?? 0
+                    );
+                    (_state.Phase, _state.Pid, _state.StartTicks) = (
+                        InstancePhase.Starting,
+                        process.Pid,
+                        process.StartTicks
+                    );
+                    (_state.StartedBootMs, _state.StartedUnixMs) = (
+                        Libc.BootMs,
+                        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+                    );
+                    _state.Cgroups.Clear();
+                    _state.Cgroups.Add(cgroup.Directories);
+                    Write();
+                    _site.Isolation.Cgroups.Prepare();
+                    cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes, SpecRules.MaxTasksOf(Spec));
+                    cgroup.Add(process.Pid);
+                    if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
+                        throw new IOException("The lease ran out during the start.");
+                }
+            );
             _tree = new ProcessTree(main, cgroup, OwnUser, _state.StopSignal, _state.HasInit) { Exit = new(keeper) };
         }
         catch

@@ -42,7 +42,14 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
                 throw new InstanceRefusedException("The paths of a running instance's files can't change.");
             start.Spec.Files.Clear();
             start.Spec.Listed.Clear();
-            start.Spec.MergeFrom(new InstanceSpec { Files = { next.Files }, Listed = { next.Listed }, FilesDigest = next.FilesDigest });
+            start.Spec.MergeFrom(
+                new InstanceSpec
+                {
+                    Files = { next.Files },
+                    Listed = { next.Listed },
+                    FilesDigest = next.FilesDigest,
+                }
+            );
             NamePlaces.Replace(start.Spec, next, places);
         }
         if (SpecRules.FindProblem(start.Spec) is { } problem)
@@ -73,8 +80,16 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
     public bool Write()
     {
         var renderer = new FileRenderer(sandbox.Commands.Values, stored.Start.Addresses);
-        var changed = stored.Start.Spec.Files.Select(file => (Spec: file, Path: Path.Join(folder.Files, file.Path), Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))))
-            .Where(file => !HasContent(file.Path, file.Bytes)).ToList();
+        var changed = stored
+            .Start.Spec.Files.Select(file =>
+                (
+                    Spec: file,
+                    Path: Path.Join(folder.Files, file.Path),
+                    Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))
+                )
+            )
+            .Where(file => !HasContent(file.Path, file.Bytes))
+            .ToList();
         var temporary = folder.Files + ".tmp";
         foreach (var (spec, path, bytes) in changed)
         {
@@ -85,7 +100,9 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
             if (ownUser)
                 Libc.GiveTo(temporary, user, group);
             // A container has many users, and nobody outside it can reach its folder.
-            var usual = (bytes is [(byte)'#', (byte)'!', ..] ? Modes.Runnable : Modes.Readable) & (stored.Start.Spec.Image ? Modes.Open : Modes.Private);
+            var usual =
+                (bytes is [(byte)'#', (byte)'!', ..] ? Modes.Runnable : Modes.Readable)
+                & (stored.Start.Spec.Image ? Modes.Open : Modes.Private);
             File.SetUnixFileMode(temporary, spec.HasMode ? (UnixFileMode)spec.Mode : usual);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.Move(temporary, path, overwrite: true);

@@ -13,7 +13,8 @@ public sealed class InstanceFolder(string root)
     private const int StateBytes = 4096;
 
     // The padding's tag and length take 4 bytes if it has at least 128.
-    private const int PaddingHeadBytes = 4, MaxUnpaddedBytes = StateBytes - PaddingHeadBytes - 128;
+    private const int PaddingHeadBytes = 4,
+        MaxUnpaddedBytes = StateBytes - PaddingHeadBytes - 128;
 
     public string Root => root;
 
@@ -45,9 +46,13 @@ public sealed class InstanceFolder(string root)
         {
             // Filled before the instance owns it: root never writes where an instance could have placed a link.
             var fresh = Directory.CreateDirectory($"{directory}.{Path.GetRandomFileName()}", Modes.Private).FullName;
-            foreach (var entry in directory == Work && artifact is not null ? Directory.GetFileSystemEntries(artifact) : [])
+            foreach (
+                var entry in directory == Work && artifact is not null ? Directory.GetFileSystemEntries(artifact) : []
+            )
                 File.CreateSymbolicLink(Path.Combine(fresh, Path.GetFileName(entry)), entry);
-            foreach (var path in InstanceFiles.PathsOf(spec.Start.Spec).Where(path => directory == Work && path[0] != '/'))
+            foreach (
+                var path in InstanceFiles.PathsOf(spec.Start.Spec).Where(path => directory == Work && path[0] != '/')
+            )
                 InstanceFiles.Link(fresh, path, spec.Start.Spec.Image ? ContainerPaths.Files : Files);
             if (spec.Start.Spec.Image)
                 File.SetUnixFileMode(fresh, Modes.Open);
@@ -102,7 +107,9 @@ public sealed class InstanceFolder(string root)
         if (!DurableFile.IsThere(SpecPath))
             return null;
         var spec = StoredSpec.Parser.ParseFrom(File.ReadAllBytes(SpecPath));
-        return spec is { Version: Wire.Version, Start.Spec: not null } ? spec : throw new IOException($"{SpecPath} is damaged or was written by a newer launcher.");
+        return spec is { Version: Wire.Version, Start.Spec: not null }
+            ? spec
+            : throw new IOException($"{SpecPath} is damaged or was written by a newer launcher.");
     }
 
     /// <summary>An empty state if there is none, or if a power loss damaged it.</summary>
@@ -167,14 +174,20 @@ public sealed class InstanceFolder(string root)
         }
     }
 
-    private static byte[] Padded(InstanceState state) => state.CalculateSize() is <= MaxUnpaddedBytes and var size
-        ? new InstanceState(state) { Padding = ByteString.CopyFrom(new byte[StateBytes - PaddingHeadBytes - size]) }.ToByteArray()
-        : state.ToByteArray();
+    private static byte[] Padded(InstanceState state) =>
+        state.CalculateSize() is <= MaxUnpaddedBytes and var size
+            ? new InstanceState(state)
+            {
+                Padding = ByteString.CopyFrom(new byte[StateBytes - PaddingHeadBytes - size]),
+            }.ToByteArray()
+            : state.ToByteArray();
 
     // For a full disk. One write of one block needs no new space, and a launcher that is killed leaves all of it or none.
     private void Overwrite(InstanceState state, bool flush)
     {
-        var bytes = Padded(state.CalculateSize() <= MaxUnpaddedBytes ? state : new InstanceState(state) { LastOutput = "" });
+        var bytes = Padded(
+            state.CalculateSize() <= MaxUnpaddedBytes ? state : new InstanceState(state) { LastOutput = "" }
+        );
         if (bytes.Length != StateBytes)
             throw new IOException($"Can't write {StatePath}. Free some space on its disk.");
         using var file = Libc.Open(StatePath, Libc.WriteOnly);

@@ -30,7 +30,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
 
     private readonly ConcurrentDictionary<string, Instance> _instances = new();
     private readonly HashSet<uint> _users = [];
-    private readonly KeyedLock _ids = new(), _volumeOwners = new();
+    private readonly KeyedLock _ids = new(),
+        _volumeOwners = new();
     private readonly PortPool _ports = site.Ports;
     private readonly MountSources _mounts = new(site.Consent);
 
@@ -49,18 +50,20 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>The paths of the artifacts that must stay.</summary>
     /// <remarks>They are read in the order in which an image passes through them, so that none is missed.</remarks>
     public HashSet<string> UsedArtifacts =>
-    [
-        .. Awaited.Specs.SelectMany(site.Artifacts.PlacesOf),
-        .. _starting.Values.SelectMany(site.Artifacts.PlacesOf),
-        .. All.Where(it => !HasEnded(it)).SelectMany(it => site.Artifacts.PlacesOf(it.Spec)),
-    ];
+        [
+            .. Awaited.Specs.SelectMany(site.Artifacts.PlacesOf),
+            .. _starting.Values.SelectMany(site.Artifacts.PlacesOf),
+            .. All.Where(it => !HasEnded(it)).SelectMany(it => site.Artifacts.PlacesOf(it.Spec)),
+        ];
 
     public Instance? Find(string id) => _instances.GetValueOrDefault(id);
 
     /// <summary>Whether it will not run again, so that its files may be removed.</summary>
-    public bool HasEnded(Instance instance) => instance.View.State is { Phase: InstancePhase.Stopped } state
-        ? !state.Interrupted || Libc.BootMs - (state.HasOwnFiles ? FilesReturnMs : 0) >= Volatile.Read(ref _returnByMs)
-        : Lifecycle.IsFinished(instance.Spec, instance.View.State);
+    public bool HasEnded(Instance instance) =>
+        instance.View.State is { Phase: InstancePhase.Stopped } state
+            ? !state.Interrupted
+                || Libc.BootMs - (state.HasOwnFiles ? FilesReturnMs : 0) >= Volatile.Read(ref _returnByMs)
+            : Lifecycle.IsFinished(instance.Spec, instance.View.State);
 
     /// <summary>Call it when a node connects. The time for starting interrupted instances again counts from the first call.</summary>
     public void NoteNode() => Interlocked.CompareExchange(ref _returnByMs, Libc.BootMs + ReturnMs, long.MaxValue);
@@ -80,7 +83,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 site.Log($"Skipped {folder.Root}: {problem.Message}");
             }
         }
-        foreach (var sidecar in All.Where(it => it.Spec.Beside is not null && it.View.State.Phase != InstancePhase.Stopped))
+        foreach (
+            var sidecar in All.Where(it => it.Spec.Beside is not null && it.View.State.Phase != InstancePhase.Stopped)
+        )
             AdoptSidecar(sidecar);
         try
         {
@@ -101,22 +106,35 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         var spec = call.Spec ??= new();
         if (SpecRules.FindProblem(spec) is { } problem)
             throw new InstanceRefusedException(problem);
-        if (!IPAddress.TryParse(call.NodeAddress, out var address) || $"{call.NodeName}{call.Socket}{call.SocketFolder}".Contains('\0'))
+        if (
+            !IPAddress.TryParse(call.NodeAddress, out var address)
+            || $"{call.NodeName}{call.Socket}{call.SocketFolder}".Contains('\0')
+        )
             throw new InstanceRefusedException("The node's name, address or socket is not valid.");
         using var held = _ids.Enter(spec.Id);
         var previous = Find(spec.Id);
         if (previous is { View.State.Phase: not InstancePhase.Stopped })
             return;
         if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
-            throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
+            throw new InstanceRefusedException(
+                $"This node has {MaxInstances} instances, which is the limit. Add nodes."
+            );
         if (spec.Beside is not null)
             SidecarRules.Inherit(call, DemandMain(spec));
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
         if (spec.PrivateNetwork && !site.HasPrivateNetworks)
-            throw new InstanceRefusedException("'network private' needs the program nft, and a launcher that runs as root. See docs/concepts/networks.md.");
-        if (spec.PrivateNetwork && address.AddressFamily != AddressFamily.InterNetwork && PortMap.OnNode(spec).Count > 0)
-            throw new InstanceRefusedException("Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network.");
+            throw new InstanceRefusedException(
+                "'network private' needs the program nft, and a launcher that runs as root. See docs/concepts/networks.md."
+            );
+        if (
+            spec.PrivateNetwork
+            && address.AddressFamily != AddressFamily.InterNetwork
+            && PortMap.OnNode(spec).Count > 0
+        )
+            throw new InstanceRefusedException(
+                "Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network."
+            );
         _starting[spec.Id] = spec;
         Awaited.Release(spec.Artifact);
         try
@@ -125,7 +143,10 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             if (StorageUse.OwnerOf(spec) is { } owner)
                 site.Volumes.DemandSettled(owner, spec.WrittenPaths());
             // Likewise, of two starts at once at least one sees the other.
-            _mounts.DemandNoTwin(spec, LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds)));
+            _mounts.DemandNoTwin(
+                spec,
+                LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds))
+            );
             site.Artifacts.Ensure(spec, archive);
             Container.AddImageCheck(spec, site.Artifacts);
             Replace(previous, call, address, announce);
@@ -150,7 +171,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException("That is not the name of a volume. See 'crux volume ls'.");
         using var held = _volumeOwners.Enter(id.Owner);
         if (UsersOf(id.Owner).Any(spec => spec.Volumes.Any(volume => volume.Name == id.Name)))
-            throw new InstanceRefusedException($"{id.Owner} uses the volume {id}. Stop it first, by changing or deleting its list.");
+            throw new InstanceRefusedException(
+                $"{id.Owner} uses the volume {id}. Stop it first, by changing or deleting its list."
+            );
         site.Volumes.Remove(id);
         changed();
     }
@@ -185,9 +208,15 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     public void Trim()
     {
         var stopped = All.Where(it => it.View.State.Phase == InstancePhase.Stopped && HasEnded(it))
-            .OrderByDescending(it => it.View.State.StoppedUnixMs).ToList();
+            .OrderByDescending(it => it.View.State.StoppedUnixMs)
+            .ToList();
         // Each service's newest comes first, so that a frequent job does not push out the log of a nightly one.
-        foreach (var old in stopped.DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api).Union(stopped).Skip(MaxStopped))
+        foreach (
+            var old in stopped
+                .DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api)
+                .Union(stopped)
+                .Skip(MaxStopped)
+        )
             TryForget(old);
     }
 
@@ -195,16 +224,20 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     public bool TryForget(Instance instance) => TryChange(instance, () => Forget(instance));
 
     /// <summary>Removes what an ended instance wrote, unless it is being started again. Its log and its exit reason stay.</summary>
-    public bool TryRemoveFiles(Instance instance) => TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
+    public bool TryRemoveFiles(Instance instance) =>
+        TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
 
     public void SweepArtifacts() => site.Artifacts.Sweep(UsedArtifacts);
 
     private Instance? FindMain(InstanceSpec sidecar) =>
-        Find(sidecar.Beside.Id) is { View.State.Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } main ? main : null;
+        Find(sidecar.Beside.Id) is { View.State.Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } main
+            ? main
+            : null;
 
     private Instance DemandMain(InstanceSpec sidecar)
     {
-        var main = FindMain(sidecar) ?? throw new InstanceRefusedException($"{sidecar.Beside.Service}.{sidecar.Index} is not running here.");
+        var main = FindMain(sidecar)
+            ?? throw new InstanceRefusedException($"{sidecar.Beside.Service}.{sidecar.Index} is not running here.");
         var problem = SidecarRules.FindProblem(sidecar, main.Spec, site.Isolation is { Mounts: true, Users: true });
         return problem is null ? main : throw new InstanceRefusedException(problem);
     }
@@ -214,7 +247,10 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         site.Sidecars.Add(sidecar);
         // The main instance may be between two runs. Its next one must not get another network than its sidecar has.
         var main = SidecarRules.SharesNetwork(sidecar.Spec) ? Find(sidecar.Spec.Beside.Id) : null;
-        if (main is { View.State.Phase: not InstancePhase.Stopped } && sidecar is { Tree.Main: { } process, View.State.Network: { } network })
+        if (
+            main is { View.State.Phase: not InstancePhase.Stopped }
+            && sidecar is { Tree.Main: { } process, View.State.Network: { } network }
+        )
             site.Networks.Adopt(main.Stored, network, process);
     }
 
@@ -242,9 +278,13 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
             throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
         // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
-        var expected = PathsOf(spec).Intersect(site.Volumes.All.Select(volume => volume.Path)).Concat(previous is null ? [] : PathsOf(previous.Spec));
+        var expected = PathsOf(spec)
+            .Intersect(site.Volumes.All.Select(volume => volume.Path))
+            .Concat(previous is null ? [] : PathsOf(previous.Spec));
         if (expected.FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
-            throw new InstanceRefusedException($"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'.");
+            throw new InstanceRefusedException(
+                $"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'."
+            );
         if (previous is not null && !CanContinue(previous, spec))
         {
             Forget(previous);
@@ -255,16 +295,21 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         changed();
     }
 
-    private IEnumerable<InstanceSpec> UsersOf(string owner) => All.Where(it => it.View.State.Phase != InstancePhase.Stopped && VolumeStore.OwnerOf(it.Spec) == owner).Select(it => it.Spec);
+    private IEnumerable<InstanceSpec> UsersOf(string owner) =>
+        All.Where(it => it.View.State.Phase != InstancePhase.Stopped && VolumeStore.OwnerOf(it.Spec) == owner)
+            .Select(it => it.Spec);
 
     // Whether a stopped instance's folder and uid suit a new start of its id.
     private bool CanContinue(Instance previous, InstanceSpec spec) =>
-        (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, VolumeStore.OwnerOf(previous.Spec)) == (spec.Artifact, spec.Instance, spec.Image, VolumeStore.OwnerOf(spec))
+        (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, VolumeStore.OwnerOf(previous.Spec))
+            == (spec.Artifact, spec.Instance, spec.Image, VolumeStore.OwnerOf(spec))
         && (VolumeUserOf(spec) ?? previous.Stored.User) == previous.Stored.User;
 
-    private IEnumerable<string> PathsOf(InstanceSpec spec) => spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(spec, volume)));
+    private IEnumerable<string> PathsOf(InstanceSpec spec) =>
+        spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(spec, volume)));
 
-    private uint? VolumeUserOf(InstanceSpec spec) => VolumeStore.OwnerOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
+    private uint? VolumeUserOf(InstanceSpec spec) =>
+        VolumeStore.OwnerOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
 
     private void Load(InstanceFolder folder)
     {
@@ -286,8 +331,14 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
     {
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
-        var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec) };
-        stored.MainBlock = call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
+        var stored = new StoredSpec
+        {
+            Version = Wire.Version,
+            Start = call,
+            User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec),
+        };
+        stored.MainBlock =
+            call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
         stored.MountIds.Add(_mounts.Identify(call.Spec));
         var created = new List<VolumeId>();
         foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])
@@ -302,14 +353,34 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 _ports.Save();
             announce(stored.User);
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
-            foreach (var volume in call.Spec.Volumes.Where(volume => site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path => PrepareVolume(stored, volume, path))))
+            foreach (
+                var volume in call.Spec.Volumes.Where(volume =>
+                    site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path =>
+                        PrepareVolume(stored, volume, path)
+                    )
+                )
+            )
                 created.Add(VolumeId.Of(call.Spec, volume));
             if (stored.MainBlock != 0 && Find(call.Spec.Beside.Id) is { } lender)
-                SharedVolumes.FillUnused(site, stored, lender.Spec, All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec));
+                SharedVolumes.FillUnused(
+                    site,
+                    stored,
+                    lender.Spec,
+                    All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec)
+                );
             // Instances that follow each other on a volume share a uid, and need distinct registry ids.
-            var runs = All.Where(it => it.Stored.User == stored.User).Select(it => it.View.State.Runs).DefaultIfEmpty().Max();
+            var runs = All.Where(it => it.Stored.User == stored.User)
+                .Select(it => it.View.State.Runs)
+                .DefaultIfEmpty()
+                .Max();
             var before = previous?.View.State ?? new();
-            var state = new InstanceState { Runs = runs, LastExit = before.LastExit, LastOutput = before.LastOutput, LeaseBootMs = call.LeaseBootMs };
+            var state = new InstanceState
+            {
+                Runs = runs,
+                LastExit = before.LastExit,
+                LastOutput = before.LastOutput,
+                LeaseBootMs = call.LeaseBootMs,
+            };
             state.WasUp = before.Interrupted && before.WasUp;
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
@@ -362,7 +433,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     {
         // The uid of a volume stays for good, and a later version may be a container.
         var wantsBlock = spec.Image || spec.Volumes.Count > 0;
-        var taken = All.Select(it => it.Stored.User).Concat(wantsBlock || !UserBlocks.AreAvailable ? site.Volumes.Users : []).ToHashSet();
+        var taken = All.Select(it => it.Stored.User)
+            .Concat(wantsBlock || !UserBlocks.AreAvailable ? site.Volumes.Users : [])
+            .ToHashSet();
         lock (_users)
         {
             for (var draws = 0; draws < MaxUserDraws; draws++)
@@ -373,7 +446,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                     return user;
             }
         }
-        throw new InstanceRefusedException("All uids that are reserved for instances are in use on this machine. Add nodes.");
+        throw new InstanceRefusedException(
+            "All uids that are reserved for instances are in use on this machine. Add nodes."
+        );
     }
 
     private void Forget(Instance instance)

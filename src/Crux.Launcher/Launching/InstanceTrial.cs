@@ -7,9 +7,11 @@ namespace Crux.Launcher.Launching;
 /// <summary>Runs one short instance under a launcher of its own, to find out whether this machine can.</summary>
 public static class InstanceTrial
 {
-    private const string Id = "check", Value = "a 'b' $c";
+    private const string Id = "check",
+        Value = "a 'b' $c";
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60), Pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60),
+        Pause = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Returns the launcher's warnings about what it can't isolate or limit.</summary>
     /// <param name="folder">An empty folder. It is deleted afterwards.</param>
@@ -51,7 +53,9 @@ public static class InstanceTrial
         using var log = Libc.Open(Path.Combine(folder, "output"), Libc.WriteOnly | Libc.Create);
         // Transient, so that it exits by itself if this process is killed.
         string[] command = [runtime.Fulcrum, "launcher", "--folder", folder, "--transient"];
-        return ProcessHandle.OfChild(Spawner.Start(command, [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0"], new(log)));
+        return ProcessHandle.OfChild(
+            Spawner.Start(command, [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0"], new(log))
+        );
     }
 
     private static async Task WaitForAsync(ProcessHandle launcher, string folder, CancellationToken cancellationToken)
@@ -60,7 +64,11 @@ public static class InstanceTrial
         {
             try
             {
-                await using var call = await LauncherCall.OpenAsync(folder, new Request { Watch = true }, cancellationToken);
+                await using var call = await LauncherCall.OpenAsync(
+                    folder,
+                    new Request { Watch = true },
+                    cancellationToken
+                );
                 return;
             }
             catch (InstanceRefusedException)
@@ -82,12 +90,20 @@ public static class InstanceTrial
             Instance = "check1_0",
             Job = true,
             Command = { command.Select(Text) },
-            Environment = { new Variable { Name = "CHECK", Value = Text(Value) } },
+            Environment =
+            {
+                new Variable { Name = "CHECK", Value = Text(Value) },
+            },
             CpuMillis = 1_000,
             MemoryBytes = 128 << 20,
         };
         var share = Directory.CreateDirectory(Path.Combine(folder, "share")).FullName;
-        var start = new StartCall { Spec = spec, NodeAddress = "127.0.0.1", SocketFolder = share };
+        var start = new StartCall
+        {
+            Spec = spec,
+            NodeAddress = "127.0.0.1",
+            SocketFolder = share,
+        };
         await using var call = await LauncherCall.OpenAsync(folder, new Request { Start = start }, cancellationToken);
         await call.ReceiveAsync(cancellationToken);
         await call.TrySendAsync(new Request { Proceed = true }, cancellationToken);
@@ -107,7 +123,9 @@ public static class InstanceTrial
             var output = state.LastOutput.Trim();
             return state.Phase == InstancePhase.Exited && output.EndsWith(Value, StringComparison.Ordinal)
                 ? snapshot.Warnings
-                : throw new InstanceRefusedException($"It ended with {state.LastExit}, and printed '{output.ReplaceLineEndings(" ")}'.");
+                : throw new InstanceRefusedException(
+                    $"It ended with {state.LastExit}, and printed '{output.ReplaceLineEndings(" ")}'."
+                );
         }
     }
 }

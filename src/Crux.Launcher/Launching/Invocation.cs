@@ -2,7 +2,11 @@ namespace Crux.Launcher.Launching;
 
 /// <summary>A program with its arguments and its whole environment.</summary>
 /// <param name="Assembly">The .NET assembly that the program will load; null if there is none.</param>
-public sealed record Invocation(IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Environment, string? Assembly = null)
+public sealed record Invocation(
+    IReadOnlyList<string> Arguments,
+    IReadOnlyDictionary<string, string> Environment,
+    string? Assembly = null
+)
 {
     /// <summary>For a command in a container that gets a terminal: where the runtime hands that over.</summary>
     public ConsoleSocket? Console { get; init; }

@@ -11,9 +11,12 @@ public static class LauncherHost
 {
     private const uint FileMask = 0x12;
 
-    private static readonly TimeSpan ChorePeriod = TimeSpan.FromSeconds(1), SweepPeriod = TimeSpan.FromHours(1);
-    private static readonly TimeSpan FirstClientLimit = TimeSpan.FromSeconds(10), IdleLimit = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan KillLimit = TimeSpan.FromSeconds(30), KillPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ChorePeriod = TimeSpan.FromSeconds(1),
+        SweepPeriod = TimeSpan.FromHours(1);
+    private static readonly TimeSpan FirstClientLimit = TimeSpan.FromSeconds(10),
+        IdleLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan KillLimit = TimeSpan.FromSeconds(30),
+        KillPause = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The folder of the launcher that a node with this state directory starts for itself.</summary>
     public static string FolderOf(string stateDirectory) => Path.Combine(Path.GetFullPath(stateDirectory), "launcher");
@@ -23,18 +26,38 @@ public static class LauncherHost
     /// <param name="transient">Whether to return when there is no running instance, no ingress and no node.</param>
     /// <param name="consent">The file that allows mounts, devices and capabilities; null for the default.</param>
     /// <exception cref="IOException">The folder can't be used, or another launcher uses it.</exception>
-    public static void Run(string folder, uint? nodeUser, bool transient, string? consent, Action<string> log, CancellationToken stopping)
+    public static void Run(
+        string folder,
+        uint? nodeUser,
+        bool transient,
+        string? consent,
+        Action<string> log,
+        CancellationToken stopping
+    )
     {
         _ = Libc.Umask(FileMask);
         log = NeverFailing(log);
         folder = Libc.RealPath(Directory.CreateDirectory(folder, Modes.Searchable).FullName) ?? folder;
-        if (Libc.OwnerOf(folder) != Libc.EffectiveUser() || (File.GetUnixFileMode(folder) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
-            throw new IOException($"Another user can change {folder}. Remove it, or give the launcher a folder of its own.");
-        using var held = LauncherLock.TryTake(folder) ?? throw new IOException($"Another launcher uses {folder}. Stop it, or name another folder.");
+        if (
+            Libc.OwnerOf(folder) != Libc.EffectiveUser()
+            || (File.GetUnixFileMode(folder) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0
+        )
+            throw new IOException(
+                $"Another user can change {folder}. Remove it, or give the launcher a folder of its own."
+            );
+        using var held = LauncherLock.TryTake(folder)
+            ?? throw new IOException($"Another launcher uses {folder}. Stop it, or name another folder.");
         LauncherLock.Sign(held);
         var isolation = Isolation.Find();
         var artifacts = Path.Combine(folder, "artifacts");
-        var site = new LauncherSite(folder, nodeUser ?? Libc.EffectiveUser(), isolation, DotnetRuntime.Find(), new ArtifactStore(artifacts), log)
+        var site = new LauncherSite(
+            folder,
+            nodeUser ?? Libc.EffectiveUser(),
+            isolation,
+            DotnetRuntime.Find(),
+            new ArtifactStore(artifacts),
+            log
+        )
         {
             Consent = new(consent),
         };
@@ -50,7 +73,8 @@ public static class LauncherHost
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Thread[] loops =
         [
-            Background(() => supervisor.Leases.Run(ending.Token)), Background(() => supervisor.Run(ending.Token)),
+            Background(() => supervisor.Leases.Run(ending.Token)),
+            Background(() => supervisor.Run(ending.Token)),
             Background(() => site.Networks.Run(supervisor.Changed, ending.Token)),
             Background(() => site.Gateways.Run(supervisor.Changed, ending.Token)),
         ];
@@ -59,7 +83,9 @@ public static class LauncherHost
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
         server.Start();
-        log($"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances.");
+        log(
+            $"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances."
+        );
         DoChores(site, supervisor, server, transient, stopping);
         ending.Cancel();
         Array.ForEach(loops, loop => loop.Join());
@@ -99,7 +125,10 @@ public static class LauncherHost
             return LauncherLog.IsInUse(folder) ? null : LauncherLock.TryTake(folder);
         });
         var parent = LauncherSite.InstancesIn(folder);
-        var instances = (Directory.Exists(parent) ? Directory.GetDirectories(parent) : []).Select(path => new InstanceFolder(path)).Select(it => (Folder: it, State: it.ReadState())).ToList();
+        var instances = (Directory.Exists(parent) ? Directory.GetDirectories(parent) : [])
+            .Select(path => new InstanceFolder(path))
+            .Select(it => (Folder: it, State: it.ReadState()))
+            .ToList();
         KillAll([.. instances.Select(it => ProcessTree.Adopt(it.State)).OfType<ProcessTree>()]);
         foreach (var (instance, state) in instances)
         {
@@ -127,19 +156,26 @@ public static class LauncherHost
     }
 
     // The log may be a file on a full disk.
-    private static Action<string> NeverFailing(Action<string> log) => line =>
-    {
-        try
+    private static Action<string> NeverFailing(Action<string> log) =>
+        line =>
         {
-            log(line);
-        }
-        catch (IOException)
-        {
-            // There is no other place for the line.
-        }
-    };
+            try
+            {
+                log(line);
+            }
+            catch (IOException)
+            {
+                // There is no other place for the line.
+            }
+        };
 
-    private static void DoChores(LauncherSite site, Supervisor supervisor, LauncherServer server, bool transient, CancellationToken stopping)
+    private static void DoChores(
+        LauncherSite site,
+        Supervisor supervisor,
+        LauncherServer server,
+        bool transient,
+        CancellationToken stopping
+    )
     {
         var (idleAt, sweepAt) = (After(FirstClientLimit), 0L);
         while (!stopping.WaitHandle.WaitOne(ChorePeriod) && !server.IsShutDown && Directory.Exists(site.Instances))
@@ -176,14 +212,17 @@ public static class LauncherHost
         trees.ForEach(tree => tree.Close());
     }
 
-    private static T Retry<T>(Func<T?> attempt) where T : class
+    private static T Retry<T>(Func<T?> attempt)
+        where T : class
     {
         for (var deadline = After(KillLimit); Libc.BootMs < deadline; Poller.Wait([], KillPause))
         {
             if (attempt() is { } result)
                 return result;
         }
-        throw new IOException($"A process has not exited {KillLimit.TotalSeconds} s after SIGKILL. Run this as the user that runs the launcher.");
+        throw new IOException(
+            $"A process has not exited {KillLimit.TotalSeconds} s after SIGKILL. Run this as the user that runs the launcher."
+        );
     }
 
     private static long After(TimeSpan span) => Libc.BootMs + (long)span.TotalMilliseconds;

@@ -21,7 +21,15 @@ internal static class LauncherLock
     }
 
     public static void Sign(SafeFileHandle held) =>
-        RandomAccess.Write(held, Encoding.ASCII.GetBytes($"{Environment.ProcessId} {ProcessStat.Of(Environment.ProcessId)?.StartTicks} {ProcessStat.BootId}".PadRight(SignatureBytes)), 0);
+        RandomAccess.Write(
+            held,
+            Encoding.ASCII.GetBytes(
+                $"{Environment.ProcessId} {ProcessStat.Of(Environment.ProcessId)?.StartTicks} {ProcessStat.BootId}".PadRight(
+                    SignatureBytes
+                )
+            ),
+            0
+        );
 
     /// <summary>The launcher that signed last, if it still runs.</summary>
     public static ProcessHandle? FindHolder(string folder)
@@ -31,8 +39,14 @@ internal static class LauncherLock
         // File.ReadAllText would try to lock the file.
         using var file = Libc.Open(PathIn(folder), Libc.ReadOnly);
         var text = new byte[SignatureBytes];
-        return Encoding.ASCII.GetString(text, 0, RandomAccess.Read(file, text, 0)).Split(' ') is [var pid, var ticks, var boot, ..] && boot == ProcessStat.BootId
-            ? ProcessHandle.Adopt(int.Parse(pid, CultureInfo.InvariantCulture), ulong.Parse(ticks, CultureInfo.InvariantCulture))
+        return
+            Encoding.ASCII.GetString(text, 0, RandomAccess.Read(file, text, 0)).Split(' ')
+                is [var pid, var ticks, var boot, ..]
+            && boot == ProcessStat.BootId
+            ? ProcessHandle.Adopt(
+                int.Parse(pid, CultureInfo.InvariantCulture),
+                ulong.Parse(ticks, CultureInfo.InvariantCulture)
+            )
             : null;
     }
 

@@ -16,7 +16,9 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     /// <summary>Further connections wait in the kernel.</summary>
     private const int MaxCalls = 256;
 
-    private const int SocketLevel = 1, PeerCredentials = 17, NoSpace = 28;
+    private const int SocketLevel = 1,
+        PeerCredentials = 17,
+        NoSpace = 28;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan HangUpPeriod = TimeSpan.FromSeconds(1);
@@ -118,7 +120,11 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         {
             return request.Version == Wire.Version
                 ? Answer(request, stream, caller)
-                : new() { Problem = $"The launcher speaks protocol version {Wire.Version}, not {request.Version}. Run 'systemctl restart fulcrum-launcher fulcrum'." };
+                : new()
+                {
+                    Problem =
+                        $"The launcher speaks protocol version {Wire.Version}, not {request.Version}. Run 'systemctl restart fulcrum-launcher fulcrum'.",
+                };
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
@@ -127,13 +133,15 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         }
     }
 
-    private string Explain(Exception problem) => problem switch
-    {
-        InstanceRefusedException => problem.Message,
-        InvalidDataException => $"The artifact can't be unpacked: {problem.Message}",
-        _ when problem.Message.Contains(Marshal.GetPInvokeErrorMessage(NoSpace), StringComparison.Ordinal) => $"The disk that holds {site.Folder} is full. Free some space there.",
-        _ => $"The launcher failed: {problem.Message}",
-    };
+    private string Explain(Exception problem) =>
+        problem switch
+        {
+            InstanceRefusedException => problem.Message,
+            InvalidDataException => $"The artifact can't be unpacked: {problem.Message}",
+            _ when problem.Message.Contains(Marshal.GetPInvokeErrorMessage(NoSpace), StringComparison.Ordinal) =>
+                $"The disk that holds {site.Folder} is full. Free some space there.",
+            _ => $"The launcher failed: {problem.Message}",
+        };
 
     private Reply Answer(Request request, NetworkStream stream, Caller caller)
     {
@@ -176,9 +184,17 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 supervisor.Wake();
                 break;
             case Request.CallOneofCase.Log:
-                return new() { Log = supervisor.Table.Find(request.Log.Id)?.ReadLog(request.Log) ?? new() { Closed = true } };
+                return new()
+                {
+                    Log = supervisor.Table.Find(request.Log.Id)?.ReadLog(request.Log) ?? new() { Closed = true },
+                };
             case Request.CallOneofCase.Check:
-                return new() { Problem = supervisor.Table.Find(request.Check) is { } instance ? instance.Check() ?? "" : "the instance is not running" };
+                return new()
+                {
+                    Problem = supervisor.Table.Find(request.Check) is { } instance
+                        ? instance.Check() ?? ""
+                        : "the instance is not running",
+                };
             case Request.CallOneofCase.Passed:
                 supervisor.Table.Find(request.Passed.Id)?.NotePassed(request.Passed.Run);
                 break;
@@ -199,15 +215,32 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 break;
             case Request.CallOneofCase.Exec:
                 FreezeSession.WaitForEnd(supervisor.Table, request.Exec.Id);
-                return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec, _execRoles, stream) } };
+                return new()
+                {
+                    Exec = new()
+                    {
+                        ExitCode = ExecSession.Run(
+                            supervisor.Table.Find(request.Exec.Id),
+                            request.Exec,
+                            _execRoles,
+                            stream
+                        ),
+                    },
+                };
             case Request.CallOneofCase.Disk:
                 var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;
-                return new() { Disk = new() { FreedBytes = freed, Users = { LauncherDiskUsers.Measure(site, supervisor.Table) } } };
+                return new()
+                {
+                    Disk = new() { FreedBytes = freed, Users = { LauncherDiskUsers.Measure(site, supervisor.Table) } },
+                };
             case Request.CallOneofCase.Shutdown:
                 ShutDown();
                 break;
             default:
-                return new() { Problem = "The launcher does not know this call. Run 'systemctl restart fulcrum-launcher'." };
+                return new()
+                {
+                    Problem = "The launcher does not know this call. Run 'systemctl restart fulcrum-launcher'.",
+                };
         }
         return new() { Revision = supervisor.Revision };
     }
@@ -242,7 +275,8 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             return;
         }
         var id = supervisor.Table.Find(call.Id) is { } instance ? SidecarRules.NetworkOf(instance.Spec) : call.Id;
-        var network = site.Networks.Find(id) ?? throw new InstanceRefusedException("the instance has no private network now");
+        var network = site.Networks.Find(id)
+            ?? throw new InstanceRefusedException("the instance has no private network now");
         if (call.Count > 0)
             network.LendSockets(Math.Min(call.Count, Descriptors.Max), Send);
         else
@@ -271,7 +305,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     // A watcher sends nothing, so a readable socket means that it has closed the connection.
     private void Watch(NetworkStream stream)
     {
-        for (var seen = 0L; !stream.Socket.Poll(TimeSpan.Zero, SelectMode.SelectRead);)
+        for (var seen = 0L; !stream.Socket.Poll(TimeSpan.Zero, SelectMode.SelectRead); )
         {
             if (!supervisor.WaitForChange(seen, HangUpPeriod))
                 continue;
@@ -288,11 +322,16 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         while (true)
         {
             var (seen, starts) = (supervisor.Revision, Interlocked.Add(ref _starts, 0));
-            var unfinished = supervisor.Table.All.Where(instance => !Lifecycle.IsFinished(instance.Spec, instance.View.State));
+            var unfinished = supervisor.Table.All.Where(instance =>
+                !Lifecycle.IsFinished(instance.Spec, instance.View.State)
+            );
             var byProcess = unfinished.ToLookup(instance => instance.Tree is not null);
             var running = byProcess[true].Select(instance => instance.Spec).ToList();
             var due = ShutdownOrder.Due(running, Libc.BootMs - began).Select(spec => spec.Id).ToHashSet();
-            foreach (var instance in byProcess[false].Concat(byProcess[true].Where(instance => due.Contains(instance.Spec.Id))))
+            foreach (
+                var instance in byProcess[false]
+                    .Concat(byProcess[true].Where(instance => due.Contains(instance.Spec.Id)))
+            )
                 instance.Stop(isShutdown: true);
             if (starts == 0 && !supervisor.IsBusy)
                 break;

@@ -7,7 +7,14 @@ namespace Crux.Launcher.Launching;
 /// <param name="Folder">The real path of its state folder.</param>
 /// <param name="NodeUser">The uid that runs <c>fulcrum</c>.</param>
 /// <param name="Log">Takes one line for the launcher's own log.</param>
-public sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isolation, DotnetRuntime Runtime, ArtifactStore Artifacts, Action<string> Log)
+public sealed record LauncherSite(
+    string Folder,
+    uint NodeUser,
+    Isolation Isolation,
+    DotnetRuntime Runtime,
+    ArtifactStore Artifacts,
+    Action<string> Log
+)
 {
     public string Instances => InstancesIn(Folder);
 

@@ -16,7 +16,13 @@ internal sealed class LeaseGuard(Func<IEnumerable<Instance>> instances) : IDispo
     {
         using var registration = stopping.Register(Wake);
         while (!stopping.IsCancellationRequested)
-            _alarm.Wait(instances().Where(instance => instance.Spec.Exclusive).Select(Enforce).DefaultIfEmpty(long.MaxValue).Min());
+            _alarm.Wait(
+                instances()
+                    .Where(instance => instance.Spec.Exclusive)
+                    .Select(Enforce)
+                    .DefaultIfEmpty(long.MaxValue)
+                    .Min()
+            );
     }
 
     public void Dispose() => _alarm.Dispose();

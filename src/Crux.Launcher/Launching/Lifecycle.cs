@@ -6,37 +6,46 @@ namespace Crux.Launcher.Launching;
 /// <summary>Decides what follows an exit, and when a lease allows a process to run. It does no IO. Times are milliseconds of CLOCK_BOOTTIME.</summary>
 internal static class Lifecycle
 {
-    public const int FirstBackoffMs = 250, MaxBackoffMs = 30_000;
+    public const int FirstBackoffMs = 250,
+        MaxBackoffMs = 30_000;
 
     /// <summary>A run of this length resets the back-off.</summary>
     public const int StableMs = 10_000;
 
     /// <summary>An exclusive instance gets SIGTERM and SIGKILL this long before its lease ends.</summary>
-    public const int LeaseTermMs = 1_000, LeaseKillMs = 250;
+    public const int LeaseTermMs = 1_000,
+        LeaseKillMs = 250;
 
     /// <summary>From SIGTERM to SIGKILL if the spec does not say.</summary>
     public const int DefaultStopMs = 10_000;
 
     /// <summary>Whether the launcher has, or will have, a process for an instance in this phase without being asked again.</summary>
-    public static bool IsActive(InstancePhase phase) => phase is InstancePhase.Starting or InstancePhase.Backoff or InstancePhase.Stopping;
+    public static bool IsActive(InstancePhase phase) =>
+        phase is InstancePhase.Starting or InstancePhase.Backoff or InstancePhase.Stopping;
 
     /// <summary>Whether a job has its result, and must not run again.</summary>
-    public static bool IsFinished(InstanceSpec spec, InstanceState state) => spec.Job && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
+    public static bool IsFinished(InstanceSpec spec, InstanceState state) =>
+        spec.Job && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
 
     public static int StopMsOf(InstanceSpec spec) => spec.StopWithinMs > 0 ? spec.StopWithinMs : DefaultStopMs;
 
     /// <summary>How long open connections may delay the stop signal.</summary>
     public static long DrainMsOf(InstanceSpec spec, long leaseMs, long now)
     {
-        long wanted = spec is { Ports.Count: 0, AllPorts: false } ? 0 : spec.HasDrainWithinMs ? spec.DrainWithinMs : StopMsOf(spec);
+        long wanted =
+            spec is { Ports.Count: 0, AllPorts: false } ? 0
+            : spec.HasDrainWithinMs ? spec.DrainWithinMs
+            : StopMsOf(spec);
         // The program must have time to stop in good order before its lease ends.
         return spec.Exclusive ? Math.Clamp((leaseMs - LeaseTermMs - now) / 2, 0, wanted) : wanted;
     }
 
     /// <summary>Whether the stop signal may wait for sidecars. An exclusive program must have time to stop before its lease ends.</summary>
-    public static bool MayDelayStop(InstanceSpec spec, long leaseMs, long now) => MayRun(spec, leaseMs - (2 * LeaseTermMs), now);
+    public static bool MayDelayStop(InstanceSpec spec, long leaseMs, long now) =>
+        MayRun(spec, leaseMs - (2 * LeaseTermMs), now);
 
-    public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
+    public static bool MayRun(InstanceSpec spec, long leaseMs, long now) =>
+        !spec.Exclusive || now < leaseMs - LeaseTermMs;
 
     /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>
     /// <param name="leaseEnded">Whether the launcher ended the process because its lease ran out.</param>
@@ -78,22 +87,24 @@ internal static class Lifecycle
     }
 
     /// <summary>Describes a wait status for people.</summary>
-    public static string Describe(int? waitStatus, bool outOfMemory) => waitStatus switch
-    {
-        // SIGKILL, or the exit code that a shell and the container runtime make of it.
-        null or 9 or (137 << 8) when outOfMemory => "killed: out of memory",
-        not 0 when outOfMemory => $"{Describe(waitStatus, outOfMemory: false)}, after one of its processes was killed: out of memory",
-        null => "exited while the launcher was not its parent; exit code unknown",
-        { } status when (status & 0x7F) == 0 => $"exit code {(status >> 8) & 0xFF}",
-        { } status => (status & 0x7F) switch
+    public static string Describe(int? waitStatus, bool outOfMemory) =>
+        waitStatus switch
         {
-            6 => "killed by signal 6 (SIGABRT)",
-            9 => "killed by signal 9 (SIGKILL)",
-            11 => "killed by signal 11 (SIGSEGV)",
-            15 => "killed by signal 15 (SIGTERM)",
-            var signal => $"killed by signal {signal}",
-        },
-    };
+            // SIGKILL, or the exit code that a shell and the container runtime make of it.
+            null or 9 or (137 << 8) when outOfMemory => "killed: out of memory",
+            not 0 when outOfMemory =>
+                $"{Describe(waitStatus, outOfMemory: false)}, after one of its processes was killed: out of memory",
+            null => "exited while the launcher was not its parent; exit code unknown",
+            { } status when (status & 0x7F) == 0 => $"exit code {(status >> 8) & 0xFF}",
+            { } status => (status & 0x7F) switch
+            {
+                6 => "killed by signal 6 (SIGABRT)",
+                9 => "killed by signal 9 (SIGKILL)",
+                11 => "killed by signal 11 (SIGSEGV)",
+                15 => "killed by signal 15 (SIGTERM)",
+                var signal => $"killed by signal {signal}",
+            },
+        };
 
     // What has been up is a server. It may fail at once only because something that it needs is still away, so it has no limit.
     private static bool HasAttemptsLeft(InstanceSpec spec, InstanceState state) =>

@@ -13,7 +13,8 @@ public static class Modes
     public const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     /// <summary>0555.</summary>
-    public const UnixFileMode Runnable = Readable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+    public const UnixFileMode Runnable =
+        Readable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <summary>0777.</summary>
     public const UnixFileMode Open = Listable | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;

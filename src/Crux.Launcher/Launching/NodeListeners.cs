@@ -28,33 +28,47 @@ internal static class NodeListeners
         catch (SocketException problem)
         {
             socket.Dispose();
-            throw new InstanceRefusedException(problem.SocketErrorCode switch
-            {
-                SocketError.AddressAlreadyInUse => $"Port {address.Port} is in use by {DescribeHolder(address.Port)}.",
-                SocketError.AccessDenied => $"Port {address.Port} needs a launcher that runs as root.",
-                _ => $"Port {address.Port} can't be opened: {problem.Message}.",
-            });
+            throw new InstanceRefusedException(
+                problem.SocketErrorCode switch
+                {
+                    SocketError.AddressAlreadyInUse =>
+                        $"Port {address.Port} is in use by {DescribeHolder(address.Port)}.",
+                    SocketError.AccessDenied => $"Port {address.Port} needs a launcher that runs as root.",
+                    _ => $"Port {address.Port} can't be opened: {problem.Message}.",
+                }
+            );
         }
     }
 
     private static string DescribeHolder(int port)
     {
         const string Listening = "0A";
-        var sockets = ((string[])["tcp", "tcp6"]).Select(name => $"/proc/self/net/{name}").Where(File.Exists).SelectMany(File.ReadLines)
+        var sockets = ((string[])["tcp", "tcp6"])
+            .Select(name => $"/proc/self/net/{name}")
+            .Where(File.Exists)
+            .SelectMany(File.ReadLines)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(fields => fields[3] == Listening && fields[1].EndsWith($":{port:X4}", StringComparison.Ordinal))
-            .Select(fields => $"socket:[{fields[9]}]").ToHashSet();
+            .Select(fields => $"socket:[{fields[9]}]")
+            .ToHashSet();
         // A published port is held by a socket that does not listen.
         if (sockets.Count == 0)
             return "another program, or is published by an instance";
-        return ProcessStat.Find((_, _) => true).Order().Select(pid => Describe(pid, sockets)).FirstOrDefault(it => it is not null) ?? "another program";
+        return ProcessStat
+            .Find((_, _) => true)
+            .Order()
+            .Select(pid => Describe(pid, sockets))
+            .FirstOrDefault(it => it is not null)
+            ?? "another program";
     }
 
     private static string? Describe(int pid, HashSet<string> sockets)
     {
         try
         {
-            return Directory.EnumerateFileSystemEntries($"/proc/{pid}/fd").Any(path => sockets.Contains(new FileInfo(path).LinkTarget ?? ""))
+            return Directory
+                .EnumerateFileSystemEntries($"/proc/{pid}/fd")
+                .Any(path => sockets.Contains(new FileInfo(path).LinkTarget ?? ""))
                 ? $"{File.ReadAllText($"/proc/{pid}/comm").Trim()} (pid {pid})"
                 : null;
         }

@@ -22,7 +22,8 @@ internal sealed class OutputLog
 
     public const int PipeBytes = 1 << 20;
 
-    private const int SetPipeSize = 1031, SpliceNoWait = 2;
+    private const int SetPipeSize = 1031,
+        SpliceNoWait = 2;
 
     private readonly string _folder;
     private readonly OutputTimes _times;
@@ -32,7 +33,15 @@ internal sealed class OutputLog
     public OutputLog(string folder)
     {
         (_folder, _times) = (folder, new OutputTimes(folder));
-        var newest = Directory.GetFiles(folder, "log.*").Select(path => long.TryParse(Path.GetExtension(path).AsSpan(1), CultureInfo.InvariantCulture, out var number) ? number : -1).DefaultIfEmpty(-1).Max();
+        var newest = Directory
+            .GetFiles(folder, "log.*")
+            .Select(path =>
+                long.TryParse(Path.GetExtension(path).AsSpan(1), CultureInfo.InvariantCulture, out var number)
+                    ? number
+                    : -1
+            )
+            .DefaultIfEmpty(-1)
+            .Max();
         _end = newest < 0 ? 0 : (newest * SegmentBytes) + new FileInfo(SegmentPath(newest)).Length;
     }
 
@@ -70,7 +79,7 @@ internal sealed class OutputLog
     public void Pump(int maxBytes = BatchBytes)
     {
         NoteDropped();
-        for (var left = maxBytes; Pipe is not null && left > 0;)
+        for (var left = maxBytes; Pipe is not null && left > 0; )
         {
             int moved;
             try
@@ -132,11 +141,23 @@ internal sealed class OutputLog
     {
         if (Poller.Wait([pipe.Number()], TimeSpan.Zero).Count == 0)
             return 0;
-        return Append((file, offset) =>
-        {
-            var moved = (int)Libc.Splice(pipe, 0, file, ref offset, (nint)Math.Min(maxBytes, SegmentBytes - offset), SpliceNoWait);
-            return moved < 0 && Marshal.GetLastPInvokeError() is Libc.TryAgain or Libc.Interrupted ? 0 : Libc.Demand(moved, "write the log");
-        });
+        return Append(
+            (file, offset) =>
+            {
+                var moved = (int)
+                    Libc.Splice(
+                        pipe,
+                        0,
+                        file,
+                        ref offset,
+                        (nint)Math.Min(maxBytes, SegmentBytes - offset),
+                        SpliceNoWait
+                    );
+                return moved < 0 && Marshal.GetLastPInvokeError() is Libc.TryAgain or Libc.Interrupted
+                    ? 0
+                    : Libc.Demand(moved, "write the log");
+            }
+        );
     }
 
     private int Append(Func<SafeFileHandle, long, int> write)
@@ -170,15 +191,17 @@ internal sealed class OutputLog
     {
         try
         {
-            for (var rest = Encoding.UTF8.GetBytes(IsInsideLine(_end) ? "\n" + text : text); rest.Length > 0;)
+            for (var rest = Encoding.UTF8.GetBytes(IsInsideLine(_end) ? "\n" + text : text); rest.Length > 0; )
             {
                 var part = rest[..(int)Math.Min(rest.Length, SegmentBytes - (_end % SegmentBytes))];
                 rest = rest[part.Length..];
-                Append((file, offset) =>
-                {
-                    RandomAccess.Write(file, part, offset);
-                    return part.Length;
-                });
+                Append(
+                    (file, offset) =>
+                    {
+                        RandomAccess.Write(file, part, offset);
+                        return part.Length;
+                    }
+                );
             }
             return true;
         }
@@ -195,7 +218,7 @@ internal sealed class OutputLog
         if (lines <= 0)
             return _end;
         // The last byte belongs to the last line, whether or not it is a line end.
-        for (var end = _end - 1; end > Start;)
+        for (var end = _end - 1; end > Start; )
         {
             var from = Math.Max(Start, end - Wire.ChunkBytes);
             var data = ReadAt(from, (int)(end - from));
@@ -213,7 +236,7 @@ internal sealed class OutputLog
     private byte[] ReadAt(long offset, int maxBytes)
     {
         var data = new byte[Math.Min(maxBytes, _end - offset)];
-        for (var done = 0; done < data.Length;)
+        for (var done = 0; done < data.Length; )
         {
             var (segment, inner) = Math.DivRem(offset + done, SegmentBytes);
             var count = (int)Math.Min(data.Length - done, SegmentBytes - inner);

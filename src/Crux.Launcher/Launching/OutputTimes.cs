@@ -11,7 +11,8 @@ internal sealed class OutputTimes(string folder)
     private const int MarkBytes = 16;
 
     /// <summary>After so many marks in a segment, marks are at least <see cref="SparseBytes"/> apart. That caps a file at 2 MiB.</summary>
-    private const int MaxDenseMarks = 65_536, SparseBytes = 64;
+    private const int MaxDenseMarks = 65_536,
+        SparseBytes = 64;
 
     private Mark _last;
 
@@ -31,14 +32,21 @@ internal sealed class OutputTimes(string folder)
 
     /// <summary>The offset of the first output at or after a time; <paramref name="end"/> if there is none.</summary>
     public long Find(long unixMs, long start, long end) =>
-        Read(start, end).Where(mark => mark.UnixMs >= unixMs).Select(mark => Math.Clamp(mark.Offset, start, end)).FirstOrDefault(end);
+        Read(start, end)
+            .Where(mark => mark.UnixMs >= unixMs)
+            .Select(mark => Math.Clamp(mark.Offset, start, end))
+            .FirstOrDefault(end);
 
     /// <summary>When each line of <paramref name="data"/> began; 0 if that is unknown.</summary>
     public List<long> OfLines(ReadOnlySpan<byte> data, long offset)
     {
         var times = new List<long>();
         var marks = data.IsEmpty ? [] : Read(offset, offset + data.Length).ToList();
-        for (var (at, next) = (0, 0); at < data.Length; at += data[at..].IndexOf((byte)'\n') is >= 0 and var length ? length + 1 : data.Length)
+        for (
+            var (at, next) = (0, 0);
+            at < data.Length;
+            at += data[at..].IndexOf((byte)'\n') is >= 0 and var length ? length + 1 : data.Length
+        )
         {
             while (next < marks.Count && marks[next].Offset <= offset + at)
                 next++;

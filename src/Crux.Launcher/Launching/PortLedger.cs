@@ -10,7 +10,8 @@ public sealed class PortLedger(string path)
 {
     private const uint Version = 1;
 
-    private readonly Lock _gate = new(), _saving = new();
+    private readonly Lock _gate = new(),
+        _saving = new();
     private readonly Dictionary<int, (string Owner, long Turn)> _ports = [];
     private long _turn;
     private long _changes;

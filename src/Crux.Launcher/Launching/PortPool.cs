@@ -22,8 +22,13 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
 
     public static PortPool ForThisMachine(PortLedger ledger)
     {
-        var range = File.ReadAllText("/proc/sys/net/ipv4/ip_local_port_range").Split(['\t', ' '], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return new(ledger, int.Parse(range[0], CultureInfo.InvariantCulture), int.Parse(range[1], CultureInfo.InvariantCulture));
+        var range = File.ReadAllText("/proc/sys/net/ipv4/ip_local_port_range")
+            .Split(['\t', ' '], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return new(
+            ledger,
+            int.Parse(range[0], CultureInfo.InvariantCulture),
+            int.Parse(range[1], CultureInfo.InvariantCulture)
+        );
     }
 
     /// <summary>Reads which service had which port. Call it before all else.</summary>
@@ -52,16 +57,24 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
             foreach (var port in PortMap.OnNode(spec).OrderBy(port => port.Number == 0))
             {
                 var owner = OwnerOf(spec, port);
-                if (port.Number == 0 && previous?.TryGetValue(port.Name, out var old) == true && TryKeep(spec.Id, owner, address, old))
+                if (
+                    port.Number == 0
+                    && previous?.TryGetValue(port.Name, out var old) == true
+                    && TryKeep(spec.Id, owner, address, old)
+                )
                     ports[port.Name] = Note(old, owner);
                 else if (port.Number == 0)
                     ports[port.Name] = Note(Choose(spec.Id, owner, address), owner);
                 else if (spec.PrivateNetwork && ports.ContainsValue(port.Number))
                     ports[port.Name] = port.Number;
-                else if (IsFree(address, port.Number, reuse: true) && TryClaim(spec.Id, address, port.Number, chosen: false))
+                else if (
+                    IsFree(address, port.Number, reuse: true) && TryClaim(spec.Id, address, port.Number, chosen: false)
+                )
                     ports[port.Name] = Note(port.Number, owner);
                 else
-                    throw new InstanceRefusedException($"Port {port.Number} is in use on this node, or needs root. Stop what uses it, or let the node choose a port.");
+                    throw new InstanceRefusedException(
+                        $"Port {port.Number} is in use on this node, or needs root. Stop what uses it, or let the node choose a port."
+                    );
             }
         }
         return ports;
@@ -73,8 +86,11 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
     {
         if (port.Number != 0)
         {
-            return Listener.At(address, number) is null ? number : throw new InstanceRefusedException(
-                $"Another program listens on port {number}. Stop it ('ss -tlpn' names it), or let the node choose a port.");
+            return Listener.At(address, number) is null
+                ? number
+                : throw new InstanceRefusedException(
+                    $"Another program listens on port {number}. Stop it ('ss -tlpn' names it), or let the node choose a port."
+                );
         }
         lock (_gate)
         {
@@ -112,7 +128,8 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
             _claims.Where(claim => claim.Value.Id == id).Select(claim => claim.Key).ToList().ForEach(Drop);
     }
 
-    private static string OwnerOf(InstanceSpec spec, PortSpec port) => $"{InstanceName.Parse(spec.Instance).Api}:{port.Name}";
+    private static string OwnerOf(InstanceSpec spec, PortSpec port) =>
+        $"{InstanceName.Parse(spec.Instance).Api}:{port.Name}";
 
     // On any address, and for UDP too: the list does not say what a program binds.
     private static bool IsUnused(int port, bool reuse)
@@ -126,7 +143,11 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
     private static bool IsFree(IPAddress? address, int port, bool reuse)
     {
         address ??= Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
-        using var probe = new Socket(address.AddressFamily, SocketType.Stream, reuse ? ProtocolType.Tcp : ProtocolType.Unspecified);
+        using var probe = new Socket(
+            address.AddressFamily,
+            SocketType.Stream,
+            reuse ? ProtocolType.Tcp : ProtocolType.Unspecified
+        );
         if (address.Equals(IPAddress.IPv6Any))
             probe.DualMode = true;
         return TryBind(probe, new IPEndPoint(address, port));
@@ -150,20 +171,31 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
     {
         var known = ledger.OldestFirst;
         var own = known.Where(it => it.Owner == owner).Select(it => it.Number);
-        var unused = Enumerable.Range(FirstPort, ushort.MaxValue - FirstPort + 1).Where(port => ledger.OwnerOf(port) is null);
+        var unused = Enumerable
+            .Range(FirstPort, ushort.MaxValue - FirstPort + 1)
+            .Where(port => ledger.OwnerOf(port) is null);
         foreach (var port in own.Concat(unused).Concat(known.Select(it => it.Number)).Where(MayBeChosen))
         {
-            if (!_claims.ContainsKey(port) && TryClaim(id, address, port, chosen: true, () => IsUnused(port, reuse: false)))
+            if (
+                !_claims.ContainsKey(port)
+                && TryClaim(id, address, port, chosen: true, () => IsUnused(port, reuse: false))
+            )
                 return port;
         }
-        throw new InstanceRefusedException($"No port from {FirstPort} up is free outside the ephemeral range. Narrow net.ipv4.ip_local_port_range, or give the port a number.");
+        throw new InstanceRefusedException(
+            $"No port from {FirstPort} up is free outside the ephemeral range. Narrow net.ipv4.ip_local_port_range, or give the port a number."
+        );
     }
 
     private bool MayBeChosen(int port) =>
-        port >= FirstPort && (port < ephemeralFirst || port > ephemeralLast) && port is not (FlockPort or FlockPort + 1);
+        port >= FirstPort
+        && (port < ephemeralFirst || port > ephemeralLast)
+        && port is not (FlockPort or FlockPort + 1);
 
     private bool TryKeep(string id, string owner, IPAddress address, int port) =>
-        (ledger.OwnerOf(port) ?? owner) == owner && IsUnused(port, reuse: true) && TryClaim(id, address, port, chosen: true);
+        (ledger.OwnerOf(port) ?? owner) == owner
+        && IsUnused(port, reuse: true)
+        && TryClaim(id, address, port, chosen: true);
 
     // A fixed port is noted too, so that it is not chosen for another service later.
     private int Note(int port, string owner)
@@ -185,8 +217,13 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
     private bool TryClaim(string id, IPAddress address, int port, bool chosen, Func<bool>? confirm = null)
     {
         string[] names = chosen ? [$"{port}", $"{port}@{address}"] : [$"{port}@{address}"];
-        var claims = names.Select(_ => new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)).ToList();
-        if (claims.Zip(names).All(it => TryBind(it.First, new UnixDomainSocketEndPoint($"\0crux-port-{it.Second}"))) && confirm?.Invoke() != false)
+        var claims = names
+            .Select(_ => new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
+            .ToList();
+        if (
+            claims.Zip(names).All(it => TryBind(it.First, new UnixDomainSocketEndPoint($"\0crux-port-{it.Second}")))
+            && confirm?.Invoke() != false
+        )
         {
             _claims[port] = (id, [.. _claims.GetValueOrDefault(port).Sockets ?? [], .. claims]);
             return true;

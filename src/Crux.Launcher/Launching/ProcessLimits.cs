@@ -8,7 +8,21 @@ internal static unsafe class ProcessLimits
 {
     // By the kernel's number. The empty ones are not offered.
     private static readonly string[] Resources =
-        ["cpu", "fsize", "data", "stack", "core", "", "nproc", "nofile", "memlock", "as", "locks", "sigpending", "msgqueue"];
+    [
+        "cpu",
+        "fsize",
+        "data",
+        "stack",
+        "core",
+        "",
+        "nproc",
+        "nofile",
+        "memlock",
+        "as",
+        "locks",
+        "sigpending",
+        "msgqueue",
+    ];
 
     public static bool IsKnown(string resource) => resource.Length > 0 && Resources.Contains(resource);
 
@@ -30,8 +44,9 @@ internal static unsafe class ProcessLimits
             {
                 throw new InstanceRefusedException(
                     $"'ulimit {limit.Resource}' is above the launcher's own hard limit of {own}, and the launcher may not raise it. Lower it, "
-                    + $"or set Limit{limit.Resource.ToUpperInvariant()} in fulcrum-launcher.service"
-                    + (limit.Resource == "nofile" ? ", and check 'sysctl fs.nr_open'." : "."));
+                        + $"or set Limit{limit.Resource.ToUpperInvariant()} in fulcrum-launcher.service"
+                        + (limit.Resource == "nofile" ? ", and check 'sysctl fs.nr_open'." : ".")
+                );
             }
             Libc.Demand(result, $"set 'ulimit {limit.Resource}'");
         }

@@ -10,14 +10,21 @@ namespace Crux.Launcher.Launching;
 /// <param name="user">Null if the instance has no uid of its own.</param>
 /// <param name="stopSignal">0 for SIGTERM.</param>
 /// <param name="hasInit">Whether the main process is the runtime of a container with an init.</param>
-public sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, int stopSignal = 0, bool hasInit = false)
+public sealed class ProcessTree(
+    ProcessHandle? main,
+    Cgroup cgroup,
+    uint? user,
+    int stopSignal = 0,
+    bool hasInit = false
+)
 {
     private const int SigStop = 19;
 
     private readonly int _stopSignal = stopSignal > 0 ? stopSignal : Libc.SigTerm;
     private readonly bool _holdsInit = hasInit && ContainerInit.CanBeFound;
     private volatile bool _leaseEnded;
-    private bool _areOthersSignalled, _isSignalOwed;
+    private bool _areOthersSignalled,
+        _isSignalOwed;
 
     public ProcessHandle? Main => main;
 
@@ -26,7 +33,11 @@ public sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, 
     public required ExitSource Exit { get; init; }
 
     /// <summary>Whether it was told to stop because its lease ran out.</summary>
-    public bool LeaseEnded { get => _leaseEnded; set => _leaseEnded = value; }
+    public bool LeaseEnded
+    {
+        get => _leaseEnded;
+        set => _leaseEnded = value;
+    }
 
     /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
     public static ProcessTree? Adopt(InstanceState state)
@@ -117,7 +128,8 @@ public sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, 
         if (user is { } own)
             return ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own));
         // The kernel does not reuse a pid while a session of that number has members.
-        var isOwnSession = main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks;
+        var isOwnSession =
+            main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks;
         return isOwnSession ? ProcessStat.Find((_, stat) => stat.Session == main!.Pid) : [];
     }
 

@@ -37,10 +37,15 @@ public sealed class Sandbox
         (_site, _stored, _folder) = (site, stored, folder);
         _artifact = stored.Start.Spec.Image ? null : site.Artifacts.PathOf(stored.Start.Spec);
         _socketFolder = site.Isolation.Mounts ? Path.Combine(site.Folder, "node") : stored.Start.SocketFolder;
-        if (site.Isolation.Mounts && Encoding.UTF8.GetByteCount(Path.Combine(_socketFolder, SocketName)) > NodeSockets.MaxPathBytes)
+        if (
+            site.Isolation.Mounts
+            && Encoding.UTF8.GetByteCount(Path.Combine(_socketFolder, SocketName)) > NodeSockets.MaxPathBytes
+        )
             _socketFolder = ShortSocketFolder;
         _container = stored.Start.Spec.Image ? new Container(site, stored, folder, _socketFolder) : null;
-        var socket = site.Isolation.Users ? Path.Combine(_container is null ? _socketFolder : ContainerPaths.Node, SocketName) : stored.Start.Socket;
+        var socket = site.Isolation.Users
+            ? Path.Combine(_container is null ? _socketFolder : ContainerPaths.Node, SocketName)
+            : stored.Start.Socket;
         Commands = new CommandLine(stored, folder, _artifact, socket, site.Runtime, PathOf);
     }
 
@@ -48,17 +53,22 @@ public sealed class Sandbox
 
     /// <summary>Whom its processes start as, in the machine's numbers.</summary>
     public (uint User, uint Group) Owner =>
-        _container?.Load().User is { } inside ? (_stored.User + inside.User, _stored.User + inside.Group) : (_stored.User, _stored.User);
+        _container?.Load().User is { } inside
+            ? (_stored.User + inside.User, _stored.User + inside.Group)
+            : (_stored.User, _stored.User);
 
     /// <summary>What asks the main process to stop; 0 for SIGTERM.</summary>
-    public int StopSignal => _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
+    public int StopSignal =>
+        _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
 
     /// <summary>Before the main process starts: makes its private network, unless an earlier run has. Null on the machine's network.</summary>
     public NetworkState? PrepareNetwork()
     {
         if (!_stored.Start.Spec.PrivateNetwork)
             return null;
-        var network = SidecarRules.SharesNetwork(_stored.Start.Spec) ? FindNetwork() : _site.Networks.Ensure(_stored, _site.Isolation.Group);
+        var network = SidecarRules.SharesNetwork(_stored.Start.Spec)
+            ? FindNetwork()
+            : _site.Networks.Ensure(_stored, _site.Isolation.Group);
         lock (_namesGate)
             NameFiles.Write(_folder, _stored.Start.Spec, network);
         return network.State;
@@ -83,16 +93,34 @@ public sealed class Sandbox
     /// <param name="admit">Gets the process, and its keeper if it is a main process whose exit code matters. The caller then owns both.</param>
     /// <exception cref="InstanceRefusedException">The program is missing or can't be run.</exception>
     /// <exception cref="IOException">The machine refuses.</exception>
-    public ProcessHandle Start(string role, Invocation invocation, StandardStreams streams, ProcessHandle? beside, Action<ProcessHandle, ExitKeeper?> admit)
+    public ProcessHandle Start(
+        string role,
+        Invocation invocation,
+        StandardStreams streams,
+        ProcessHandle? beside,
+        Action<ProcessHandle, ExitKeeper?> admit
+    )
     {
         // If the launcher dies, its lock is released too. The link is then missing, so an unrecorded process exits instead of running the program.
-        var (gatePath, link) = (Path.Combine(_folder.Root, $"{role}.gate"), Path.Combine(_folder.Root, $"{role}.setpriv"));
+        var (gatePath, link) = (
+            Path.Combine(_folder.Root, $"{role}.gate"),
+            Path.Combine(_folder.Root, $"{role}.setpriv")
+        );
         File.Delete(link);
         File.Delete(gatePath);
         using var gate = Libc.Open(gatePath, Libc.ReadOnly | Libc.Create);
         Libc.Demand(Libc.Flock(gate, Libc.LockExclusive), $"lock {gatePath}");
         var isKept = beside is null && ExitSource.Matters(_stored.Start.Spec);
-        string[] first = [.. isKept ? ExitKeeper.Command : [], Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs"];
+        string[] first =
+        [
+            .. isKept ? ExitKeeper.Command : [],
+            Spawner.Tool("flock"),
+            "--no-fork",
+            "--shared",
+            gatePath,
+            link,
+            "--no-new-privs",
+        ];
         if (_container?.Load().HasFileCapabilities is true)
             first = first[..^1];
         // Out here, because the instance's view hides the images and the trash.
@@ -102,7 +130,9 @@ public sealed class Sandbox
             var network = JoinNetwork();
             if (_container is null)
                 return StartProgram(first, invocation, streams);
-            var crun = beside is null ? _container.PrepareRun(sources!, invocation, streams, network) : _container.PrepareExec(beside, invocation);
+            var crun = beside is null
+                ? _container.PrepareRun(sources!, invocation, streams, network)
+                : _container.PrepareExec(beside, invocation);
             return Spawner.Start([.. first, "--", .. crun], [], streams);
         });
         ProcessHandle? process = null;
@@ -134,7 +164,8 @@ public sealed class Sandbox
 
     private static void DemandReadable(string path, bool isProgram)
     {
-        const string Advice = "Install it on this machine where every user may run it, or publish it with 'crux publish'.";
+        const string Advice =
+            "Install it on this machine where every user may run it, or publish it with 'crux publish'.";
         var head = new byte[4];
         try
         {
@@ -149,14 +180,17 @@ public sealed class Sandbox
             throw new InstanceRefusedException($"{path} is not executable. Run 'chmod +x' on it.");
         // The C library would pass any other file, and its arguments, to a shell.
         if (isProgram && head is not ([0x7F, (byte)'E', (byte)'L', (byte)'F'] or [(byte)'#', (byte)'!', ..]))
-            throw new InstanceRefusedException($"{path} is neither a Linux program nor a script that starts with '#!'. Name its interpreter in 'exec'.");
+            throw new InstanceRefusedException(
+                $"{path} is neither a Linux program nor a script that starts with '#!'. Name its interpreter in 'exec'."
+            );
     }
 
     private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(SidecarRules.IdOf(_stored.Start.Spec, volume));
 
     // Never fall back to the machine's network.
     private PrivateNetwork FindNetwork() =>
-        _site.Networks.Find(SidecarRules.NetworkOf(_stored.Start.Spec)) ?? throw new IOException("The instance's private network is gone.");
+        _site.Networks.Find(SidecarRules.NetworkOf(_stored.Start.Spec))
+        ?? throw new IOException("The instance's private network is gone.");
 
     // On the thread that starts the process. Null on the machine's network.
     private PrivateNetwork? JoinNetwork()
@@ -165,7 +199,9 @@ public sealed class Sandbox
             return null;
         var network = FindNetwork();
         NetworkNamespace.Join(network.Handle);
-        foreach (var (source, target) in NameFiles.Of(_folder).Where(file => _container is null && Path.Exists(file.Target)))
+        foreach (
+            var (source, target) in NameFiles.Of(_folder).Where(file => _container is null && Path.Exists(file.Target))
+        )
             MountView.Cover(source, target);
         return network;
     }
@@ -173,25 +209,48 @@ public sealed class Sandbox
     private int StartProgram(string[] first, Invocation invocation, StandardStreams streams)
     {
         var step = new EnvironmentStep(invocation.Environment);
-        return Spawner.Start([.. first, .. Credentials(), "--", .. step.Command(_folder.Work, invocation.Arguments)], step.Renamed, streams);
+        return Spawner.Start(
+            [.. first, .. Credentials(), "--", .. step.Command(_folder.Work, invocation.Arguments)],
+            step.Renamed,
+            streams
+        );
     }
 
     private string[] Credentials()
     {
         if (!_site.Isolation.Users)
             return [];
-        var hasLowPort = !_stored.Start.Spec.PrivateNetwork && _stored.Ports.Values.Any(port => port < FirstUnprivilegedPort);
+        var hasLowPort =
+            !_stored.Start.Spec.PrivateNetwork && _stored.Ports.Values.Any(port => port < FirstUnprivilegedPort);
         var capabilities = hasLowPort ? "-all,+net_bind_service" : "-all";
-        return [$"--reuid={_stored.User}", $"--regid={_stored.User}", $"--groups={_site.Isolation.Group}", $"--inh-caps={capabilities}", $"--ambient-caps={capabilities}"];
+        return
+        [
+            $"--reuid={_stored.User}",
+            $"--regid={_stored.User}",
+            $"--groups={_site.Isolation.Group}",
+            $"--inh-caps={capabilities}",
+            $"--ambient-caps={capabilities}",
+        ];
     }
 
     private int Inside(Invocation invocation, Func<int> work)
     {
-        string[] needed = [.. new[] { _folder.Root, _artifact, _site.Runtime.Root, _stored.Start.Spec.Function.Length > 0 ? Path.GetDirectoryName(_site.Runtime.Fulcrum) : null }.OfType<string>()];
+        string[] needed =
+        [
+            .. new[]
+            {
+                _folder.Root,
+                _artifact,
+                _site.Runtime.Root,
+                _stored.Start.Spec.Function.Length > 0 ? Path.GetDirectoryName(_site.Runtime.Fulcrum) : null,
+            }.OfType<string>(),
+        ];
         if (!_site.Isolation.Mounts)
         {
             if (_site.Isolation.Users && MountView.ClosedAncestor(_folder.Root) is { } closed)
-                throw new InstanceRefusedException($"Instances can't reach their files, because the launcher may not create mount namespaces. Run 'chmod o+x {closed}', or give it CAP_SYS_ADMIN.");
+                throw new InstanceRefusedException(
+                    $"Instances can't reach their files, because the launcher may not create mount namespaces. Run 'chmod o+x {closed}', or give it CAP_SYS_ADMIN."
+                );
             return Checked();
         }
         Directory.CreateDirectory(_socketFolder);
@@ -199,7 +258,11 @@ public sealed class Sandbox
         return MountView.Enter(() =>
         {
             using var socketFolder = OpenSocketFolder();
-            MountView.Expose([.. needed, .. SidecarRules.AllVolumesOf(_stored.Start.Spec).Select(PathOf), _socketFolder]);
+            MountView.Expose([
+                .. needed,
+                .. SidecarRules.AllVolumesOf(_stored.Start.Spec).Select(PathOf),
+                _socketFolder,
+            ]);
             if (_stored.Start.Spec.Beside is not null)
                 SharedVolumes.Mount(_stored, Owner, PathOf);
             if (socketFolder is not null)
@@ -246,6 +309,8 @@ public sealed class Sandbox
         if (Libc.OwnerOf(folder.ProcPath()) == _site.NodeUser)
             return folder;
         folder.Dispose();
-        throw new InstanceRefusedException($"{_stored.Start.SocketFolder} does not belong to the user that runs fulcrum. Remove it, and restart fulcrum.");
+        throw new InstanceRefusedException(
+            $"{_stored.Start.SocketFolder} does not belong to the user that runs fulcrum. Remove it, and restart fulcrum."
+        );
     }
 }

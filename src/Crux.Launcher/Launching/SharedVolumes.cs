@@ -18,28 +18,53 @@ internal static class SharedVolumes
         {
             var path = pathOf(volume);
             // Between containers each file keeps its number. A plain program has one uid, which stands for the directory's owner.
-            using var owners = spec.Image && sidecar.MainBlock != 0
-                ? UserNamespace.CreateForMount(sidecar.MainBlock, sidecar.User, sidecar.MainBlock, sidecar.User, UserBlocks.Size)
-                : UserNamespace.CreateForMount(Libc.OwnerOf(path), owner.User, Libc.OwnersOf(path).Group, owner.Group, count: 1);
+            using var owners =
+                spec.Image && sidecar.MainBlock != 0
+                    ? UserNamespace.CreateForMount(
+                        sidecar.MainBlock,
+                        sidecar.User,
+                        sidecar.MainBlock,
+                        sidecar.User,
+                        UserBlocks.Size
+                    )
+                    : UserNamespace.CreateForMount(
+                        Libc.OwnerOf(path),
+                        owner.User,
+                        Libc.OwnersOf(path).Group,
+                        owner.Group,
+                        count: 1
+                    );
             using var source = Libc.Open(path, Libc.PathOnly);
             using var tree = MountTree.Clone(source, volume.ReadOnly);
             if (!MountTree.TryMapOwners(tree, owners))
-                throw new InstanceRefusedException($"{path} can't be shared. That needs Linux 5.19, and ext4, XFS or Btrfs.");
+                throw new InstanceRefusedException(
+                    $"{path} can't be shared. That needs Linux 5.19, and ext4, XFS or Btrfs."
+                );
             MountTree.Attach(tree, path);
         }
     }
 
     /// <summary>Fills from the sidecar's image each empty volume that its main instance only keeps for it. The caller holds the owner's lock.</summary>
     /// <param name="live">The instances that are not stopped.</param>
-    public static void FillUnused(LauncherSite site, StoredSpec sidecar, InstanceSpec main, IEnumerable<InstanceSpec> live)
+    public static void FillUnused(
+        LauncherSite site,
+        StoredSpec sidecar,
+        InstanceSpec main,
+        IEnumerable<InstanceSpec> live
+    )
     {
         var spec = sidecar.Start.Spec;
-        foreach (var volume in spec.Beside.Volumes.Where(volume => spec.Container?.FilledVolumes.Contains(volume.Name) is true))
+        foreach (
+            var volume in spec.Beside.Volumes.Where(volume =>
+                spec.Container?.FilledVolumes.Contains(volume.Name) is true
+            )
+        )
         {
             var id = SidecarRules.IdOf(spec, volume);
             var path = site.Volumes.PathOf(id);
             // The directory is replaced, so whoever has mounted it would lose it.
-            var isUsed = main.Volumes.Any(own => own.Name == volume.Name && own.Path.Length > 0)
+            var isUsed =
+                main.Volumes.Any(own => own.Name == volume.Name && own.Path.Length > 0)
                 || live.Any(other => other.Beside?.Volumes.Any(it => SidecarRules.IdOf(other, it) == id) is true);
             if (isUsed || Directory.EnumerateFileSystemEntries(path).Any())
                 continue;

@@ -18,7 +18,9 @@ internal static class ShutdownOrder
         var needed = running.SelectMany(spec => spec.After).ToHashSet();
         var late = AgentsAndTheirNeeds(running);
         var hasEarly = running.Any(spec => !late.Contains(ServiceOf(spec)));
-        var free = running.Where(spec => !needed.Contains(ServiceOf(spec)) && !(hasEarly && late.Contains(ServiceOf(spec)))).ToList();
+        var free = running
+            .Where(spec => !needed.Contains(ServiceOf(spec)) && !(hasEarly && late.Contains(ServiceOf(spec))))
+            .ToList();
         // Old and new versions of two services can each be after the other.
         if (free.Count == 0)
             free = [.. running.Where(spec => !(hasEarly && late.Contains(ServiceOf(spec))))];

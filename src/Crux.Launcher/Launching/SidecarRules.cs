@@ -6,7 +6,8 @@ namespace Crux.Launcher.Launching;
 internal static class SidecarRules
 {
     /// <summary>The instance's own volumes, and those of its main instance that it sees.</summary>
-    public static IEnumerable<VolumeSpec> AllVolumesOf(InstanceSpec spec) => spec.Volumes.Concat(spec.Beside?.Volumes ?? []);
+    public static IEnumerable<VolumeSpec> AllVolumesOf(InstanceSpec spec) =>
+        spec.Volumes.Concat(spec.Beside?.Volumes ?? []);
 
     /// <summary>The id of one of <see cref="AllVolumesOf"/>.</summary>
     public static VolumeId IdOf(InstanceSpec spec, VolumeSpec volume) =>
@@ -30,11 +31,21 @@ internal static class SidecarRules
     public static string? FindProblem(InstanceSpec sidecar, InstanceSpec main, bool isIsolating)
     {
         var name = sidecar.Beside.Service;
-        var isNamed = InstanceName.Parse(main.Instance).Api == name && HordeNames.HordeOf(name) == HordeNames.HordeOf(sidecar.Instance);
-        if (!isNamed || main.Index != sidecar.Index || main.Beside is not null || sidecar.Volumes.Count > 0
-            || sidecar.PrivateNetwork != sidecar.Beside.OwnNetwork)
+        var isNamed =
+            InstanceName.Parse(main.Instance).Api == name
+            && HordeNames.HordeOf(name) == HordeNames.HordeOf(sidecar.Instance);
+        if (
+            !isNamed
+            || main.Index != sidecar.Index
+            || main.Beside is not null
+            || sidecar.Volumes.Count > 0
+            || sidecar.PrivateNetwork != sidecar.Beside.OwnNetwork
+        )
             return $"It can't be a sidecar of {main.Id}.";
-        if (sidecar.Beside.Volumes.FirstOrDefault(shared => main.Volumes.All(own => own.Name != shared.Name)) is { } missing)
+        if (
+            sidecar.Beside.Volumes.FirstOrDefault(shared => main.Volumes.All(own => own.Name != shared.Name)) is
+            { } missing
+        )
             return $"The running version of {name} has no volume '{missing.Name}'.";
         if (sidecar.Beside.Volumes.Count > 0 && !isIsolating)
             return "'volume … of' needs a launcher that runs as root. Run 'systemctl enable --now fulcrum-launcher'.";

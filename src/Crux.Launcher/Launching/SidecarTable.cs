@@ -15,7 +15,8 @@ public sealed class SidecarTable
     }
 
     /// <summary>The sidecars of an exclusive instance run under its lease.</summary>
-    public void ExtendLeases(string main, long untilMs) => Array.ForEach(Of(main), sidecar => sidecar.ExtendLease(untilMs));
+    public void ExtendLeases(string main, long untilMs) =>
+        Array.ForEach(Of(main), sidecar => sidecar.ExtendLease(untilMs));
 
     public Instance[] Of(string main)
     {

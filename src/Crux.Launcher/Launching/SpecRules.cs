@@ -7,21 +7,34 @@ namespace Crux.Launcher.Launching;
 /// <summary>Validates a spec. The launcher relies on nothing that the node has checked.</summary>
 public static class SpecRules
 {
-    public const int MaxIdLength = 128, MaxPorts = 256, MaxSpecBytes = 96 * 1024, MaxFilesBytes = FolderRules.MaxTotalBytes;
+    public const int MaxIdLength = 128,
+        MaxPorts = 256,
+        MaxSpecBytes = 96 * 1024,
+        MaxFilesBytes = FolderRules.MaxTotalBytes;
 
-    private const int MaxOfAKind = 32, MaxUses = 250, MaxSignal = 31;
+    private const int MaxOfAKind = 32,
+        MaxUses = 250,
+        MaxSignal = 31;
 
     /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
     public static string? FindProblem(InstanceSpec spec)
     {
-        var filesBytes = spec.Files.Sum(file => file.CalculateSize()) + spec.Folders.Sum(folder => folder.CalculateSize());
+        var filesBytes =
+            spec.Files.Sum(file => file.CalculateSize()) + spec.Folders.Sum(folder => folder.CalculateSize());
         if (filesBytes > MaxFilesBytes)
             return $"The templates and folders of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
         if (spec.CalculateSize() - filesBytes > MaxSpecBytes)
             return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
-        if (spec.Id.Length is 0 or > MaxIdLength || spec.Id is "." or ".." || !spec.Id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+        if (
+            spec.Id.Length is 0 or > MaxIdLength
+            || spec.Id is "." or ".."
+            || !spec.Id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+        )
             return $"An instance id needs 1 to {MaxIdLength} letters, digits, '-', '_' or '.'.";
-        if (!InstanceName.TryParse(spec.Instance, out _, out var problem) || (spec.Artifact.Length > 0 && !Checksum.TryParse(spec.Artifact, out _, out problem)))
+        if (
+            !InstanceName.TryParse(spec.Instance, out _, out var problem)
+            || (spec.Artifact.Length > 0 && !Checksum.TryParse(spec.Artifact, out _, out problem))
+        )
             return problem;
         if (spec.Command.Count == 0)
             return "The instance has no command. Add an 'exec' line, or publish it with --exec.";
@@ -31,12 +44,16 @@ public static class SpecRules
             return $"'processes' can be {Linux.Cgroup.MaxTasks} at most, and neither that nor 'attempts' can be negative.";
         if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
             return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
-        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindResourceProblem(spec) ?? FindTextProblem(spec)
+        return FindPortProblem(spec)
+            ?? FindCheckProblem(spec)
+            ?? FindResourceProblem(spec)
+            ?? FindTextProblem(spec)
             ?? ContainerRules.FindProblem(spec);
     }
 
     /// <summary>The limit of its cgroup, in which a container's runtime is one more process; 0 for the default.</summary>
-    public static int MaxTasksOf(InstanceSpec spec) => spec is { Image: true, MaxProcesses: > 0 } ? spec.MaxProcesses + 1 : spec.MaxProcesses;
+    public static int MaxTasksOf(InstanceSpec spec) =>
+        spec is { Image: true, MaxProcesses: > 0 } ? spec.MaxProcesses + 1 : spec.MaxProcesses;
 
     /// <summary>A copy without anything that may hold a secret.</summary>
     public static InstanceSpec Summarize(InstanceSpec spec)
@@ -51,24 +68,44 @@ public static class SpecRules
         return summary;
     }
 
-    private static bool IsInner(string path) => !path.Contains('\0') && path.Split('/').All(part => part is not ("" or "." or ".."));
+    private static bool IsInner(string path) =>
+        !path.Contains('\0') && path.Split('/').All(part => part is not ("" or "." or ".."));
 
     private static string? FindResourceProblem(InstanceSpec spec)
     {
         if (spec.Volumes.Count > MaxOfAKind || spec.Files.Count > MaxOfAKind || spec.Uses.Count > MaxUses)
             return $"An instance may have {MaxOfAKind} each of volumes and files, and {MaxUses} 'uses'.";
-        if (spec.ChangeSignal is < 0 or > MaxSignal || (spec.Image && spec.Artifact.Length == 0) || !spec.Listed.Concat(spec.Uses.Select(use => use.Service)).All(name => Selector.TryParse(name, out _, out _)))
+        if (
+            spec.ChangeSignal is < 0 or > MaxSignal
+            || (spec.Image && spec.Artifact.Length == 0)
+            || !spec
+                .Listed.Concat(spec.Uses.Select(use => use.Service))
+                .All(name => Selector.TryParse(name, out _, out _))
+        )
             return "The instance's signal, its image or the name of another service is not valid.";
-        if (!spec.Uses.All(use => use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && IsHostName(use)))
+        if (
+            !spec.Uses.All(use =>
+                use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && IsHostName(use)
+            )
+        )
             return "'uses' needs an IPv4 loopback address and a port, or in a private network a host name.";
-        if (!IsHostName(spec.HostName) || !spec.Hosts.All(host => host.Name.Length > 0 && IsHostName(host.Name) && IsAddress(host.Address))
-            || !spec.Ports.All(port => IsAddress(port.Address)))
+        if (
+            !IsHostName(spec.HostName)
+            || !spec.Hosts.All(host => host.Name.Length > 0 && IsHostName(host.Name) && IsAddress(host.Address))
+            || !spec.Ports.All(port => IsAddress(port.Address))
+        )
             return "'hostname', 'host' and 'publish … on' need host names and IPv4 addresses.";
-        if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
+        if (
+            spec.Volumes.Select(volume => VolumeId.Of(spec, volume))
+                .Distinct()
+                .Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count
+        )
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
-        if (SidecarRules.AllVolumesOf(spec).Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
-            || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path)))
+        if (
+            SidecarRules.AllVolumesOf(spec).Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
+            || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path))
+        )
             return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
         return FindFolderProblem(spec);
 
@@ -83,7 +120,11 @@ public static class SpecRules
             return $"An instance may have {MaxOfAKind} folders.";
         // Otherwise the launcher could write one through a symbolic link of the other.
         var paths = InstanceFiles.PathsOf(spec).Select(Normal).ToList();
-        if (spec.Folders.Select(folder => Normal(folder.Path)).Any(own => paths.Count(other => Holds(own, other) || Holds(other, own)) > 1))
+        if (
+            spec
+                .Folders.Select(folder => Normal(folder.Path))
+                .Any(own => paths.Count(other => Holds(own, other) || Holds(other, own)) > 1)
+        )
             return "A folder overlaps with a file or another folder.";
         return spec.Folders.Select(FolderRules.FindProblem).FirstOrDefault(it => it is not null) is { } problem
             ? $"A folder can't be used. {problem}"
@@ -96,17 +137,24 @@ public static class SpecRules
 
     // These go into firewall rules and /etc/hosts.
     private static bool IsLoopback(string text) =>
-        NetAddress.TryParse(text, out var address) && address is { IsV4: true, IsLoopback: true, Port: > 0 } && address.ToString() == text;
+        NetAddress.TryParse(text, out var address)
+        && address is { IsV4: true, IsLoopback: true, Port: > 0 }
+        && address.ToString() == text;
 
     private static bool IsAddress(string text) =>
-        text.Length == 0 || (NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1");
+        text.Length == 0
+        || (NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1");
 
-    private static bool IsHostName(UseSpec use) => use is { Address: "", Place: <= Launcher.Networks.NamePlaces.Last } && IsHostName(use.Name);
+    private static bool IsHostName(UseSpec use) =>
+        use is { Address: "", Place: <= Launcher.Networks.NamePlaces.Last } && IsHostName(use.Name);
 
-    private static bool IsHostName(string name) => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
+    private static bool IsHostName(string name) =>
+        name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 
     private static bool IsVariableName(string name) =>
-        name.Length > 0 && (char.IsAsciiLetter(name[0]) || name[0] == '_') && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');
+        name.Length > 0
+        && (char.IsAsciiLetter(name[0]) || name[0] == '_')
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');
 
     private static string? FindPortProblem(InstanceSpec spec)
     {
@@ -114,28 +162,50 @@ public static class SpecRules
             return $"An instance may have {MaxPorts} ports.";
         if (spec.Ports.Any(port => !NameRules.Holds(port.Name) || port.Number is < 0 or > ushort.MaxValue))
             return $"A port needs a name of {NameRules.InWords}, and a number up to {ushort.MaxValue}.";
-        if (spec.Ports.Any(port => port.Published is < 0 or > ushort.MaxValue || ((port.HasPublished || port.Udp) && !spec.PrivateNetwork)))
+        if (
+            spec.Ports.Any(port =>
+                port.Published is < 0 or > ushort.MaxValue || ((port.HasPublished || port.Udp) && !spec.PrivateNetwork)
+            )
+        )
             return $"'udp' and 'publish' need a private network, and a number up to {ushort.MaxValue}.";
-        return spec.Ports.DistinctBy(port => CommandLine.PortVariable(port.Name)).Count() < spec.Ports.Count ? "Two ports have the same name. Rename one." : null;
+        return spec.Ports.DistinctBy(port => CommandLine.PortVariable(port.Name)).Count() < spec.Ports.Count
+            ? "Two ports have the same name. Rename one."
+            : null;
     }
 
-    private static string? FindCheckProblem(InstanceSpec spec) => spec.Check switch
-    {
-        null or { Kind: CheckKind.None } => null,
-        { Kind: CheckKind.Exec } => spec.Check.Command.Count == 0 ? "The exec check has no command." : null,
-        { Kind: not (CheckKind.Http or CheckKind.Tcp or CheckKind.Grpc) } => "This node does not know that kind of check. Upgrade fulcrum.",
-        _ when spec.Ports.All(port => port.Name != spec.Check.Port) => "The check names a port that the instance does not have. Add a 'port' line.",
-        { Kind: CheckKind.Http, Path: [not '/', ..] } => "The path of an HTTP check must start with '/'.",
-        _ => null,
-    };
+    private static string? FindCheckProblem(InstanceSpec spec) =>
+        spec.Check switch
+        {
+            null or { Kind: CheckKind.None } => null,
+            { Kind: CheckKind.Exec } => spec.Check.Command.Count == 0 ? "The exec check has no command." : null,
+            { Kind: not (CheckKind.Http or CheckKind.Tcp or CheckKind.Grpc) } =>
+                "This node does not know that kind of check. Upgrade fulcrum.",
+            _ when spec.Ports.All(port => port.Name != spec.Check.Port) =>
+                "The check names a port that the instance does not have. Add a 'port' line.",
+            { Kind: CheckKind.Http, Path: [not '/', ..] } => "The path of an HTTP check must start with '/'.",
+            _ => null,
+        };
 
     private static string? FindTextProblem(InstanceSpec spec)
     {
-        var known = CommandLine.Variables(spec, "", "", "", spec.Ports.ToDictionary(port => port.Name, port => port.Number), _ => "");
-        var parts = spec.Command.Concat(spec.Check?.Command ?? []).Concat(spec.Environment.Select(variable => variable.Value ?? new())).SelectMany(template => template.Parts).ToList();
+        var known = CommandLine.Variables(
+            spec,
+            "",
+            "",
+            "",
+            spec.Ports.ToDictionary(port => port.Name, port => port.Number),
+            _ => ""
+        );
+        var parts = spec
+            .Command.Concat(spec.Check?.Command ?? [])
+            .Concat(spec.Environment.Select(variable => variable.Value ?? new()))
+            .SelectMany(template => template.Parts)
+            .ToList();
         if (spec.Function.Contains('\0') || parts.Any(part => part.Literal.Contains('\0')))
             return "An argument or a value contains a NUL character, which Linux can't pass to a program.";
-        parts.AddRange(spec.Files.SelectMany(file => file.Content?.Parts ?? []).Where(part => FileRenderer.ServiceOf(part) is null));
+        parts.AddRange(
+            spec.Files.SelectMany(file => file.Content?.Parts ?? []).Where(part => FileRenderer.ServiceOf(part) is null)
+        );
         return parts.FirstOrDefault(part => part.HasVariable && !known.ContainsKey(part.Variable)) is { } unknown
             ? $"${{{unknown.Variable}}} is not known. Use one of: {string.Join(", ", known.Keys)}."
             : null;

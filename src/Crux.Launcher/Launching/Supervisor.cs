@@ -74,20 +74,28 @@ internal sealed class Supervisor : IDisposable
             return _revision != seen || Monitor.Wait(_news, limit);
     }
 
-    public Snapshot Snapshot() => new()
-    {
-        Revision = Revision,
-        Instances = { Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
-        Warnings = { _site.Isolation.Warnings },
-        NetworkProblem = _site.Networks.Warning ?? "",
-        Protocol = ProtocolVersion.Current,
-        Features = { LauncherVersion.EarlierFeatures, _site.HasPrivateNetworks ? [LauncherVersion.PrivateNetworks] : Array.Empty<string>() },
-        Consent = _site.Consent.Last,
-        HasGateway = _site.Gateways.IsWanted,
-        Group = _site.Isolation.Group,
-        Volumes = { _site.Volumes.All },
-        Incoming = { _site.Volumes.AllIncoming },
-    };
+    public Snapshot Snapshot() =>
+        new()
+        {
+            Revision = Revision,
+            Instances =
+            {
+                Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal),
+            },
+            Warnings = { _site.Isolation.Warnings },
+            NetworkProblem = _site.Networks.Warning ?? "",
+            Protocol = ProtocolVersion.Current,
+            Features =
+            {
+                LauncherVersion.EarlierFeatures,
+                _site.HasPrivateNetworks ? [LauncherVersion.PrivateNetworks] : Array.Empty<string>(),
+            },
+            Consent = _site.Consent.Last,
+            HasGateway = _site.Gateways.IsWanted,
+            Group = _site.Isolation.Group,
+            Volumes = { _site.Volumes.All },
+            Incoming = { _site.Volumes.AllIncoming },
+        };
 
     public void Dispose()
     {

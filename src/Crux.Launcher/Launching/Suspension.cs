@@ -15,9 +15,11 @@ internal sealed class Suspension : IDisposable
     private const long AttemptMs = 2_000;
 
     // It collects pids until the launcher's end of the pipe closes, however that comes about.
-    private const string Watcher = """trap '' TERM INT HUP; while read p; do all="$p $all"; done; for p in $all; do kill -CONT $p; done""";
+    private const string Watcher =
+        """trap '' TERM INT HUP; while read p; do all="$p $all"; done; for p in $all; do kill -CONT $p; done""";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2), RetryPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2),
+        RetryPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Func<List<int>> _members;
     private readonly List<int> _stopped = [];
@@ -32,7 +34,9 @@ internal sealed class Suspension : IDisposable
         using var reader = ends.Reader;
         using var nothing = Libc.Open("/dev/null", Libc.WriteOnly);
         _pipe = ends.Writer;
-        _watcher = ProcessHandle.OfChild(Spawner.Start([Spawner.Tool("sh"), "-c", Watcher], [], new(nothing, nothing, reader)));
+        _watcher = ProcessHandle.OfChild(
+            Spawner.Start([Spawner.Tool("sh"), "-c", Watcher], [], new(nothing, nothing, reader))
+        );
     }
 
     /// <summary>Whether none of the suspended processes runs again.</summary>
@@ -46,7 +50,9 @@ internal sealed class Suspension : IDisposable
         {
             Continue();
             if (Libc.BootMs >= endMs)
-                throw new InstanceRefusedException("A process of the instance could not be frozen in time. It may be waiting for its disk.");
+                throw new InstanceRefusedException(
+                    "A process of the instance could not be frozen in time. It may be waiting for its disk."
+                );
             Poller.Wait([], RetryPause);
         }
     }
@@ -66,7 +72,9 @@ internal sealed class Suspension : IDisposable
     {
         try
         {
-            return Directory.GetDirectories($"/proc/{pid}/task").Select(task => File.ReadAllText($"{task}/stat"))
+            return Directory
+                .GetDirectories($"/proc/{pid}/task")
+                .Select(task => File.ReadAllText($"{task}/stat"))
                 .All(stat => stat.ElementAtOrDefault(stat.LastIndexOf(')') + 2) is 'T' or 't' or 'Z' or 'X');
         }
         catch (IOException)

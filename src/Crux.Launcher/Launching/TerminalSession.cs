@@ -13,9 +13,11 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     /// <summary>Reads after the exit. They empty the terminal, and end although a background process may write on.</summary>
     private const int MaxLastReads = 64;
 
-    private const int MaxTypeLength = 64, SetFlags = 4;
+    private const int MaxTypeLength = 64,
+        SetFlags = 4;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10), ProbePeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10),
+        ProbePeriod = TimeSpan.FromSeconds(1);
 
     private readonly byte[] _buffer = new byte[Wire.ChunkBytes];
     private ReadOnlyMemory<byte> _unsent;
@@ -25,14 +27,17 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     public int Run()
     {
         if (call.Terminal.Type.Length is 0 or > MaxTypeLength || call.Terminal.Type.Any(c => c is <= ' ' or > '~'))
-            throw new InstanceRefusedException($"TERM needs 1 to {MaxTypeLength} printable characters. Set it to a type such as xterm.");
+            throw new InstanceRefusedException(
+                $"TERM needs 1 to {MaxTypeLength} printable characters. Set it to a type such as xterm."
+            );
         return instance.Spec.Image ? RunInContainer() : RunProgram();
     }
 
     private int RunProgram()
     {
         var created = PseudoTerminal.Create();
-        using SafeFileHandle master = created.Master, slave = PseudoTerminal.Open(created.Path);
+        using SafeFileHandle master = created.Master,
+            slave = PseudoTerminal.Open(created.Path);
         PseudoTerminal.Resize(master, call.Terminal);
         // Programs open their terminal by its name.
         if (instance.HasOwnUser)
@@ -44,10 +49,21 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     // The runtime creates the terminal, so that it has a name in the container's own /dev/pts.
     private int RunInContainer()
     {
-        using var console = new ConsoleSocket(instance.Folder.Root, $"{role}.console", instance.Stored.User, call.Terminal);
+        using var console = new ConsoleSocket(
+            instance.Folder.Root,
+            $"{role}.console",
+            instance.Stored.User,
+            call.Terminal
+        );
         var pipe = Libc.CreatePipe();
-        using SafeFileHandle complaints = pipe.Reader, writer = pipe.Writer;
-        using var process = instance.Enter(role, call.Command, new(writer), invocation => WithType(invocation) with { Console = console });
+        using SafeFileHandle complaints = pipe.Reader,
+            writer = pipe.Writer;
+        using var process = instance.Enter(role, call.Command, new(writer), invocation =>
+            WithType(invocation) with
+            {
+                Console = console,
+            }
+        );
         return ExecSession.Finish(process, () =>
         {
             using var master = console.Receive(process);
@@ -65,7 +81,10 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     }
 
     private Invocation WithType(Invocation invocation) =>
-        invocation with { Environment = new Dictionary<string, string>(invocation.Environment) { ["TERM"] = call.Terminal.Type } };
+        invocation with
+        {
+            Environment = new Dictionary<string, string>(invocation.Environment) { ["TERM"] = call.Terminal.Type },
+        };
 
     private void Copy(ProcessHandle process, SafeFileHandle master)
     {
@@ -119,7 +138,9 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     {
         var length = (int)Libc.Read(source, _buffer, _buffer.Length);
         if (length > 0)
-            caller.Write(Wire.Frame(new Reply { Exec = wrap(UnsafeByteOperations.UnsafeWrap(_buffer.AsMemory(0, length))) }));
+            caller.Write(
+                Wire.Frame(new Reply { Exec = wrap(UnsafeByteOperations.UnsafeWrap(_buffer.AsMemory(0, length))) })
+            );
         return length > 0;
     }
 }

@@ -19,7 +19,9 @@ public sealed class Trash(string root)
         if (RawFiles.Inspect(tree) is not ({ IsDirectory: true } or { IsLink: true }))
             return;
         var (isRoot, firstError) = (Libc.EffectiveUser() == 0, 0);
-        TreeWalk.Run(tree, RemoveUnlessFilled, leave: (directory, name) => Note(DirectoryEntries.Remove(directory, name)));
+        TreeWalk.Run(tree, RemoveUnlessFilled, leave: (directory, name) =>
+            Note(DirectoryEntries.Remove(directory, name))
+        );
         if (firstError != 0)
             throw new IOException($"Can't remove all of {tree}: {Marshal.GetPInvokeErrorMessage(firstError)}.");
 
@@ -58,7 +60,10 @@ public sealed class Trash(string root)
     {
         if (!Directory.Exists(directory))
             return;
-        Directory.Move(directory, Path.Combine(Directory.CreateDirectory(root, Modes.Private).FullName, Path.GetRandomFileName()));
+        Directory.Move(
+            directory,
+            Path.Combine(Directory.CreateDirectory(root, Modes.Private).FullName, Path.GetRandomFileName())
+        );
         Retry();
     }
 

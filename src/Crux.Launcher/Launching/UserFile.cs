@@ -18,7 +18,8 @@ internal static class UserFile
     {
         if (!File.Exists(Target))
             return false;
-        var own = $"{InstanceName.Parse(stored.Start.Spec.Instance)}:x:{stored.User}:{stored.User}::{folder.Work}:/bin/sh";
+        var own =
+            $"{InstanceName.Parse(stored.Start.Spec.Instance)}:x:{stored.User}:{stored.User}::{folder.Work}:/bin/sh";
         lock (Gate)
         {
             var (path, text) = (PathIn(folder), $"{File.ReadAllText(Target).TrimEnd('\n')}\n{own}\n");

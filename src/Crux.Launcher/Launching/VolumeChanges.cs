@@ -63,7 +63,9 @@ public static class VolumeChanges
                     volumes.Expire(owner, id);
                     break;
                 default:
-                    throw new InstanceRefusedException("The launcher does not know this call. Run 'systemctl restart fulcrum-launcher'.");
+                    throw new InstanceRefusedException(
+                        "The launcher does not know this call. Run 'systemctl restart fulcrum-launcher'."
+                    );
             }
         }
         finally
@@ -91,7 +93,9 @@ public static class VolumeChanges
     // A sidecar has the volumes of its main instance, and may outlast it.
     private static void DemandUnused(StorageUse storage, InstanceTable table)
     {
-        var live = table.All.Where(instance => instance.View.State.Phase != InstancePhase.Stopped).Select(instance => instance.Spec);
+        var live = table
+            .All.Where(instance => instance.View.State.Phase != InstancePhase.Stopped)
+            .Select(instance => instance.Spec);
         if (live.FirstOrDefault(storage.IsUsedBy) is { } user)
             throw new InstanceRefusedException(user.Id + InUse);
     }

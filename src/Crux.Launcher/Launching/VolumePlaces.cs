@@ -22,7 +22,12 @@ internal sealed record VolumePlaces(string Folder, string? Source, string? LockP
             if (incoming.Find(owner, run.SourceCopy)?.Committed != run.SourceCommitted)
                 throw new InstanceRefusedException($"The restore of {owner} is at another step, or has ended.");
             var copy = incoming.FolderOf(owner, run.SourceCopy);
-            return new(volumes.FolderOf(owner), copy, incoming.OpenForReading(owner, run.SourceCopy), UserOf(copy, run.Names, owner));
+            return new(
+                volumes.FolderOf(owner),
+                copy,
+                incoming.OpenForReading(owner, run.SourceCopy),
+                UserOf(copy, run.Names, owner)
+            );
         }
 
         var own = volumes.FolderOf(owner);
@@ -30,13 +35,20 @@ internal sealed record VolumePlaces(string Folder, string? Source, string? LockP
         if (run.Incoming == 0)
         {
             volumes.DemandSettled(owner, run.Mounts.Values);
-            return new(own, Source: null, LockPath: null, volumeNames.Count == 0 ? null : UserOf(own, volumeNames, owner));
+            return new(
+                own,
+                Source: null,
+                LockPath: null,
+                volumeNames.Count == 0 ? null : UserOf(own, volumeNames, owner)
+            );
         }
 
         var folder = incoming.FolderOf(owner, run.Incoming);
         var user = UserOf(folder, run.Names, owner);
         if (run.WithSource && volumeNames.Count > 0 && UserOf(own, volumeNames, owner) != user)
-            throw new InstanceRefusedException($"The volumes of {owner} were removed or replaced. See 'crux volume ls'.");
+            throw new InstanceRefusedException(
+                $"The volumes of {owner} were removed or replaced. See 'crux volume ls'."
+            );
         return new(folder, run.WithSource ? own : null, incoming.OpenForWriting(owner, run.Incoming), user);
     }
 

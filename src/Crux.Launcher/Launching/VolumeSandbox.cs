@@ -13,12 +13,17 @@ namespace Crux.Launcher.Launching;
 /// <param name="user">The first of their uids.</param>
 internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlaces places, uint user)
 {
-    private const string Work = "/volumes", Source = "/source", Users = "/run/users", Lock = "/run/lock", Old = "/run/old";
+    private const string Work = "/volumes",
+        Source = "/source",
+        Users = "/run/users",
+        Lock = "/run/lock",
+        Old = "/run/old";
 
     /// <summary>Where the node's paths are before they get their names.</summary>
     private const string Mounts = "/run/mounts";
 
-    private const nuint NoSetuidOrDevices = 2 | 4, BindAll = 0x1000 | 0x4000;
+    private const nuint NoSetuidOrDevices = 2 | 4,
+        BindAll = 0x1000 | 0x4000;
     private const int Lazily = 2;
 
     private static readonly string[] Programs = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/ld.so.cache"];
@@ -33,7 +38,9 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
         var (folder, source, lockPath, _) = places;
         if (run.Mounts.Count > 0 && !(site.Isolation.Users && ReservedUsers.IsInBlock(user)))
             throw new InstanceRefusedException("A snapshot of a mount needs a launcher that can run containers.");
-        var given = source is null ? run.Environment : run.Environment.Append(new("SOURCE", site.Isolation.Users ? Source : source));
+        var given = source is null
+            ? run.Environment
+            : run.Environment.Append(new("SOURCE", site.Isolation.Users ? Source : source));
         var step = new EnvironmentStep(given.Prepend(new("PATH", "/usr/local/bin:/usr/bin:/bin")));
         // Such a launcher's instances have its own rights, so there is nothing to keep from them.
         if (!site.Isolation.Users)
@@ -44,9 +51,21 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
         string[] command =
         [
             .. Locked(lockPath is null ? null : Lock),
-            Spawner.Tool("unshare"), "--pid", "--fork", "--mount-proc", "--ipc", .. run.Network ? Array.Empty<string>() : ["--net"], "--",
-            Spawner.Tool("setpriv"), "--no-new-privs", "--",
-            Spawner.Tool("nsenter"), $"--user={Users}", "--setuid=0", "--setgid=0", "--",
+            Spawner.Tool("unshare"),
+            "--pid",
+            "--fork",
+            "--mount-proc",
+            "--ipc",
+            .. run.Network ? Array.Empty<string>() : ["--net"],
+            "--",
+            Spawner.Tool("setpriv"),
+            "--no-new-privs",
+            "--",
+            Spawner.Tool("nsenter"),
+            $"--user={Users}",
+            "--setuid=0",
+            "--setgid=0",
+            "--",
             .. step.Command(Work, run.Command),
         ];
         using var users = ReservedUsers.IsInBlock(user)
@@ -60,7 +79,8 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
         });
     }
 
-    private static string[] Locked(string? path) => path is null ? [] : [Spawner.Tool("flock"), "--no-fork", "--timeout", "30", path];
+    private static string[] Locked(string? path) =>
+        path is null ? [] : [Spawner.Tool("flock"), "--no-fork", "--timeout", "30", path];
 
     private static void Mount(string source, string target, bool isReadOnly)
     {
@@ -81,12 +101,25 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
     private ContainerSpec NeededMounts()
     {
         var needed = run.Mounts.Where(_ => run.Incoming == 0 || run.WithSource);
-        return new() { Mounts = { needed.Select(it => new MountSpec { Source = it.Value, Target = it.Key, ReadOnly = !WritesMounts }) } };
+        return new()
+        {
+            Mounts =
+            {
+                needed.Select(it => new MountSpec
+                {
+                    Source = it.Value,
+                    Target = it.Key,
+                    ReadOnly = !WritesMounts,
+                }),
+            },
+        };
     }
 
     private void MountData(string root, SafeFileHandle users, HostMounts mounts)
     {
-        var binds = mounts.Attach(Place(root + Mounts, isDirectory: true), users, user).ToDictionary(it => it.Target, it => it.Source);
+        var binds = mounts
+            .Attach(Place(root + Mounts, isDirectory: true), users, user)
+            .ToDictionary(it => it.Target, it => it.Source);
         foreach (var name in run.Names)
         {
             var work = $"{root}{Work}/{name}";
@@ -111,14 +144,20 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
     private void EnterRoot(SafeFileHandle users, HostMounts mounts)
     {
         var root = site.Instances;
-        Libc.Demand(Libc.Mount("tmpfs", root, "tmpfs", NoSetuidOrDevices, "mode=755,size=512m"), "mount a root directory");
+        Libc.Demand(
+            Libc.Mount("tmpfs", root, "tmpfs", NoSetuidOrDevices, "mode=755,size=512m"),
+            "mount a root directory"
+        );
         foreach (var path in Programs.Where(path => Libc.RealPath(path) is not null))
             Mount(path, root + path, isReadOnly: true);
         MountData(root, users, mounts);
         if (places.LockPath is { } lockPath)
             Mount(lockPath, root + Lock, isReadOnly: false);
         foreach (var device in Devices)
-            Libc.Demand(Libc.Mount(device, Place(root + device, isDirectory: false), null, BindAll, null), $"mount {device}");
+            Libc.Demand(
+                Libc.Mount(device, Place(root + device, isDirectory: false), null, BindAll, null),
+                $"mount {device}"
+            );
         // unshare covers it with that of the new pid namespace. Inside a container, the kernel allows this only if one is mounted.
         Libc.Demand(Libc.Mount("/proc", Place($"{root}/proc", isDirectory: true), null, BindAll, null), "mount /proc");
         MountView.Attach(users, Place(root + Users, isDirectory: false));

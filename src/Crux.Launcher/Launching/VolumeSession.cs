@@ -36,7 +36,10 @@ internal static class VolumeSession
     {
         var sockets = Libc.CreateSocketPair();
         var errors = Libc.CreatePipe();
-        using SafeFileHandle inside = sockets.First, outside = sockets.Second, reader = errors.Reader, writer = errors.Writer;
+        using SafeFileHandle inside = sockets.First,
+            outside = sockets.Second,
+            reader = errors.Reader,
+            writer = errors.Writer;
         var pid = site.VolumePrograms.Add(() => sandbox.Start(new(inside, writer, inside)));
         try
         {
@@ -62,11 +65,16 @@ internal static class VolumeSession
     private static void DemandValid(VolumeRun run)
     {
         VolumeStore.DemandNames(run.Owner, run.Names);
-        var hasPlainVariables = run.Environment.Keys.All(name => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_'));
+        var hasPlainVariables = run.Environment.Keys.All(name =>
+            name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
+        );
         var hasNul = run.Command.Concat(run.Environment.Values).Any(text => text.Contains('\0'));
         if (run.Command is not [{ Length: > 0 } program, ..] || program.Contains('=') || hasNul || !hasPlainVariables)
             throw new InstanceRefusedException("The command or its environment is not valid.");
-        if (run.Names.Count == 0 || run.Mounts.Any(it => !run.Names.Contains(it.Key) || !ConsentRules.IsPlainPath(it.Value)))
+        if (
+            run.Names.Count == 0
+            || run.Mounts.Any(it => !run.Names.Contains(it.Key) || !ConsentRules.IsPlainPath(it.Value))
+        )
             throw new InstanceRefusedException("The volumes or the mounts are not valid.");
     }
 
@@ -81,9 +89,7 @@ internal static class VolumeSession
                 return;
             TryRead();
         }
-        for (var reads = 0; reads < MaxLastReads && TryRead(); reads++)
-        {
-        }
+        for (var reads = 0; reads < MaxLastReads && TryRead(); reads++) { }
 
         bool TryRead()
         {

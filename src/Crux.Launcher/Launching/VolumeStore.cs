@@ -40,16 +40,26 @@ public sealed class VolumeStore(string root)
         get
         {
             lock (_gate)
-                return _listed ??= [.. Owners.SelectMany(ListOf).Where(volume => VolumeId.TryParse(volume.Id, out var id) && !_unconfirmed.Contains(id)).OrderBy(volume => volume.Id, StringComparer.Ordinal)];
+                return _listed ??= [
+                    .. Owners
+                        .SelectMany(ListOf)
+                        .Where(volume => VolumeId.TryParse(volume.Id, out var id) && !_unconfirmed.Contains(id))
+                        .OrderBy(volume => volume.Id, StringComparer.Ordinal),
+                ];
         }
     }
 
     public IEnumerable<uint> Users => Incoming.Users.Concat(Owners.Select(UserOf).OfType<uint>());
 
-    private IEnumerable<string> Owners => new DirectoryInfo(root).GetDirectories().Select(folder => folder.Name).Where(name => VolumeId.TryParse($"{name}.any", out _));
+    private IEnumerable<string> Owners =>
+        new DirectoryInfo(root)
+            .GetDirectories()
+            .Select(folder => folder.Name)
+            .Where(name => VolumeId.TryParse($"{name}.any", out _));
 
     /// <summary>Null for a spec without volumes.</summary>
-    public static string? OwnerOf(InstanceSpec spec) => spec.Volumes is [var first, ..] ? VolumeId.Of(spec, first).Owner : null;
+    public static string? OwnerOf(InstanceSpec spec) =>
+        spec.Volumes is [var first, ..] ? VolumeId.Of(spec, first).Owner : null;
 
     /// <exception cref="InstanceRefusedException">They are not safe as file names.</exception>
     public static void DemandNames(string owner, IEnumerable<string> names)
@@ -62,8 +72,13 @@ public sealed class VolumeStore(string root)
     /// <exception cref="InstanceRefusedException">One has.</exception>
     public void DemandSettled(string? owner, IEnumerable<string> paths)
     {
-        if (Incoming.All.FirstOrDefault(copy => copy.Committed && StorageUse.Of(copy).Overlaps(owner, paths)) is { } restore)
-            throw new InstanceRefusedException($"The restore of {restore.Owner} is not finished. If that lasts, see this node's log.");
+        if (
+            Incoming.All.FirstOrDefault(copy => copy.Committed && StorageUse.Of(copy).Overlaps(owner, paths)) is
+            { } restore
+        )
+            throw new InstanceRefusedException(
+                $"The restore of {restore.Owner} is not finished. If that lasts, see this node's log."
+            );
     }
 
     public string PathOf(VolumeId id) => Path.Combine(root, id.Owner, id.Name);
@@ -73,9 +88,14 @@ public sealed class VolumeStore(string root)
     public uint? UserOf(string owner) => VolumeUser.Read(FolderOf(owner));
 
     /// <summary>0 if the volumes have none.</summary>
-    public ulong SealOf(string owner) => SealFilesOf(owner)
-        .Select(path => ulong.TryParse(Path.GetFileName(path)[SealFile.Length..], CultureInfo.InvariantCulture, out var id) ? id : 0)
-        .FirstOrDefault();
+    public ulong SealOf(string owner) =>
+        SealFilesOf(owner)
+            .Select(path =>
+                ulong.TryParse(Path.GetFileName(path)[SealFile.Length..], CultureInfo.InvariantCulture, out var id)
+                    ? id
+                    : 0
+            )
+            .FirstOrDefault();
 
     /// <summary>Creates a volume on disk. Returns false if it exists.</summary>
     /// <param name="prepare">Sets the owner and the mode of the new directory.</param>
@@ -84,7 +104,9 @@ public sealed class VolumeStore(string root)
     {
         // Whatever the node believes, as after a reboot with an old share: what it wrote here would be lost.
         if (SealOf(id.Owner) != 0)
-            throw new InstanceRefusedException($"The volume {id} is moving to another node, or has moved. See 'crux volume ls'.");
+            throw new InstanceRefusedException(
+                $"The volume {id} is moving to another node, or has moved. See 'crux volume ls'."
+            );
         var parent = Directory.CreateDirectory(Path.Combine(root, id.Owner), Modes.Searchable).FullName;
         if (UserOf(id.Owner) != user)
             VolumeUser.Write(parent, user);
@@ -162,7 +184,9 @@ public sealed class VolumeStore(string root)
         if (!Incoming.IsComplete(owner, id))
             throw new InstanceRefusedException($"The incoming copy of {owner} is not complete.");
         if (!replacesUnsealed && Directory.Exists(FolderOf(owner)) && SealOf(owner) == 0 && ListOf(owner).Any())
-            throw new InstanceRefusedException($"This node has other volumes of {owner}. Delete them with 'crux volume rm'.");
+            throw new InstanceRefusedException(
+                $"This node has other volumes of {owner}. Delete them with 'crux volume rm'."
+            );
 
         lock (_gate)
         {
@@ -195,7 +219,9 @@ public sealed class VolumeStore(string root)
         lock (_gate)
         {
             _sizes[id] = bytes;
-            _listed = _listed?.ConvertAll(volume => volume.Id == id ? new VolumeStatus(volume) { Bytes = bytes } : volume);
+            _listed = _listed?.ConvertAll(volume =>
+                volume.Id == id ? new VolumeStatus(volume) { Bytes = bytes } : volume
+            );
         }
     }
 
@@ -209,7 +235,8 @@ public sealed class VolumeStore(string root)
         }
     }
 
-    private string[] SealFilesOf(string owner) => Directory.Exists(FolderOf(owner)) ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*") : [];
+    private string[] SealFilesOf(string owner) =>
+        Directory.Exists(FolderOf(owner)) ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*") : [];
 
     // The old volumes go only if the new ones are in their place, and on disk.
     private void EndExchange(string owner)
@@ -247,7 +274,12 @@ public sealed class VolumeStore(string root)
         var seal = SealOf(owner);
         foreach (var path in Directory.GetDirectories(FolderOf(owner)))
         {
-            var volume = new VolumeStatus { Id = $"{owner}.{Path.GetFileName(path)}", Path = path, Seal = seal };
+            var volume = new VolumeStatus
+            {
+                Id = $"{owner}.{Path.GetFileName(path)}",
+                Path = path,
+                Seal = seal,
+            };
             lock (_gate)
             {
                 if (_sizes.TryGetValue(volume.Id, out var bytes))

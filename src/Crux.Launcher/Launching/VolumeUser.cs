@@ -12,7 +12,11 @@ internal static class VolumeUser
     public static uint? Read(string folder)
     {
         var path = Path.Combine(folder, FileName);
-        return DurableFile.IsThere(path) && uint.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var user) ? user : null;
+        return
+            DurableFile.IsThere(path)
+            && uint.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var user)
+            ? user
+            : null;
     }
 
     public static void Write(string folder, uint user) =>

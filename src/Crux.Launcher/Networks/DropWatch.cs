@@ -10,9 +10,14 @@ internal sealed partial class DropWatch
     private const int RememberMs = 10 * 60_000;
 
     private static readonly (string Name, string Words)[] Directions =
-        [(NodeRules.Outbound, "outbound connections of private networks"), (NodeRules.Inbound, "connections to published ports")];
+    [
+        (NodeRules.Outbound, "outbound connections of private networks"),
+        (NodeRules.Inbound, "connections to published ports"),
+    ];
 
-    private readonly Dictionary<string, long> _counts = [], _notPassed = [], _droppedAtMs = [];
+    private readonly Dictionary<string, long> _counts = [],
+        _notPassed = [],
+        _droppedAtMs = [];
 
     /// <summary>Whether <see cref="Warning"/> has something to say.</summary>
     public bool SeesDrops => _droppedAtMs.Count > 0;
@@ -20,7 +25,10 @@ internal sealed partial class DropWatch
     [GeneratedRegex(@"counter (\w+) \{\s*packets (\d+)")]
     private static partial Regex Counter { get; }
 
-    [GeneratedRegex(@"^table (\w+ \S+) \{|chain (\S+) \{\s*type filter hook forward [^\n]*policy drop", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^table (\w+ \S+) \{|chain (\S+) \{\s*type filter hook forward [^\n]*policy drop",
+        RegexOptions.Multiline
+    )]
     private static partial Regex TableOrDroppingChain { get; }
 
     /// <summary>Call it when the counters start from zero again.</summary>
@@ -29,7 +37,8 @@ internal sealed partial class DropWatch
     /// <param name="table">The listing of Crux's table.</param>
     public void Observe(string table, long nowMs)
     {
-        var counts = Counter.Matches(table)
+        var counts = Counter
+            .Matches(table)
             .ToDictionary(it => it.Groups[1].Value, it => long.Parse(it.Groups[2].Value, CultureInfo.InvariantCulture));
         foreach (var (name, _) in Directions)
         {
@@ -52,8 +61,13 @@ internal sealed partial class DropWatch
     /// <param name="chains">The output of <c>nft list chains</c>.</param>
     public string Warning(string chains)
     {
-        var what = string.Join(" and ", Directions.Where(it => _droppedAtMs.ContainsKey(it.Name)).Select(it => it.Words));
-        var cause = DroppingChain(chains) is { } chain ? $": {chain} drops forwarded packets by default" : " when it forwards them";
+        var what = string.Join(
+            " and ",
+            Directions.Where(it => _droppedAtMs.ContainsKey(it.Name)).Select(it => it.Words)
+        );
+        var cause = DroppingChain(chains) is { } chain
+            ? $": {chain} drops forwarded packets by default"
+            : " when it forwards them";
         return $"This machine's firewall drops {what}{cause}. Crux changes no rule but its own. "
             + $"Allow forwarding from the interfaces {Links.Prefix}*, and to them for each port that should be open, "
             + "as docs/concepts/networks.md shows.";

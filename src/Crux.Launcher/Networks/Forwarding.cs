@@ -26,7 +26,8 @@ internal sealed class Forwarding(string folder)
     /// <summary>Whether any launcher has a private network on this machine.</summary>
     public static bool HasInstanceLinks => Interfaces().Any(Links.IsOwn);
 
-    public static void Set(string name, string setting, bool isOn) => Cgroup.TryWrite($"{Settings}/{name}/{setting}", isOn ? "1" : "0");
+    public static void Set(string name, string setting, bool isOn) =>
+        Cgroup.TryWrite($"{Settings}/{name}/{setting}", isOn ? "1" : "0");
 
     /// <summary>Reads what an earlier launcher has changed.</summary>
     public void Load()
@@ -34,7 +35,10 @@ internal sealed class Forwarding(string folder)
         if (!File.Exists(_path))
             return;
         var (stored, fresh) = (StoredNetwork.Parser.ParseFrom(File.ReadAllBytes(_path)), Fresh());
-        _stored = (stored.Version, stored.BootId, stored.Namespace) == (fresh.Version, fresh.BootId, fresh.Namespace) ? stored : null;
+        _stored =
+            (stored.Version, stored.BootId, stored.Namespace) == (fresh.Version, fresh.BootId, fresh.Namespace)
+                ? stored
+                : null;
     }
 
     /// <summary>Records which interfaces <see cref="TurnOn"/> will change. Call it before any change of the network.</summary>
@@ -73,7 +77,10 @@ internal sealed class Forwarding(string folder)
     }
 
     private static IEnumerable<string> Interfaces() =>
-        Directory.GetDirectories(Settings).Select(path => Path.GetFileName(path)).Where(name => name is not ("all" or "default" or "lo"));
+        Directory
+            .GetDirectories(Settings)
+            .Select(path => Path.GetFileName(path))
+            .Where(name => name is not ("all" or "default" or "lo"));
 
     private static bool IsOn(string name)
     {
@@ -91,6 +98,11 @@ internal sealed class Forwarding(string folder)
     private static StoredNetwork Fresh()
     {
         using var own = NetworkNamespace.OfThisThread();
-        return new() { Version = Wire.Version, BootId = ProcessStat.BootId, Namespace = NetworkNamespace.InodeOf(own) };
+        return new()
+        {
+            Version = Wire.Version,
+            BootId = ProcessStat.BootId,
+            Namespace = NetworkNamespace.InodeOf(own),
+        };
     }
 }

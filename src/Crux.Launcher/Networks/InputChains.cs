@@ -14,12 +14,19 @@ internal sealed partial class InputChains
     // Matches that single out no port and no client.
     private const string BroadInNft =
         """iif(name)? ((!= )?\{.*?\}|!= \S+|(?!"lo")\S+)|ct state \S*new\S*|(meta l4proto|ip protocol) (tcp|udp|\{.*?\})|meta nfproto ipv4""";
-    private const string BroadInIptables = @"! -i \S+|-i (?!lo\b)\S+|-m (state|conntrack) --\w*state \S*NEW\S*|-[pm] (tcp|udp)";
+    private const string BroadInIptables =
+        @"! -i \S+|-i (?!lo\b)\S+|-m (state|conntrack) --\w*state \S*NEW\S*|-[pm] (tcp|udp)";
 
     private readonly Dictionary<string, List<Rule>> _rules = [];
     private readonly Dictionary<string, bool> _hasDropPolicy = [];
 
-    private enum Verdict { Accept, Return, Drop, Jump }
+    private enum Verdict
+    {
+        Accept,
+        Return,
+        Drop,
+        Jump,
+    }
 
     private bool Drops => _hasDropPolicy.Any(chain => Follow(chain.Key, []) ?? chain.Value);
 
@@ -38,7 +45,10 @@ internal sealed partial class InputChains
         {
             var words = line.Split(' ');
             if (words is ["table", var family, var name, "{", ..])
-                table = family is "ip" or "inet" && !name.StartsWith("crux_", StringComparison.Ordinal) ? $"{family} {name} " : "";
+                table =
+                    family is "ip" or "inet" && !name.StartsWith("crux_", StringComparison.Ordinal)
+                        ? $"{family} {name} "
+                        : "";
             else if (line == "flags dormant")
                 table = "";
             else if (words is ["chain", _, "{", ..])

@@ -11,7 +11,8 @@ public readonly record struct InstanceRange(uint First, int PrefixLength)
     /// <summary>The range of a node without a setting.</summary>
     public const string Default = "10.207.0.0/20";
 
-    private const int ShortestPrefix = 16, LongestPrefix = 29;
+    private const int ShortestPrefix = 16,
+        LongestPrefix = 29;
 
     /// <summary>A route to more addresses counts as a default route. VPNs use two routes of one bit.</summary>
     private const int ShortestConflictingPrefix = 8;
@@ -22,7 +23,10 @@ public readonly record struct InstanceRange(uint First, int PrefixLength)
     public static string? TryParse(string text, out InstanceRange range)
     {
         range = default;
-        if (IPNetwork.TryParse(text.Trim(), out var network) && network.BaseAddress.AddressFamily == AddressFamily.InterNetwork)
+        if (
+            IPNetwork.TryParse(text.Trim(), out var network)
+            && network.BaseAddress.AddressFamily == AddressFamily.InterNetwork
+        )
             range = new(NetAddress.From(network.BaseAddress, 0).V4Bits, network.PrefixLength);
         var isUnicast = range.First >> 24 is > 0 and < 224 and not 127;
         return isUnicast && range.PrefixLength is >= ShortestPrefix and <= LongestPrefix
@@ -39,7 +43,11 @@ public readonly record struct InstanceRange(uint First, int PrefixLength)
     /// <param name="routes">The lines of <c>/proc/net/route</c>, without the heading.</param>
     internal string? FindConflict(IEnumerable<string> routes)
     {
-        foreach (var fields in routes.Select(NetworkLayout.WordsOf).Where(fields => fields.Length > 7 && !Links.IsOwn(fields[0])))
+        foreach (
+            var fields in routes
+                .Select(NetworkLayout.WordsOf)
+                .Where(fields => fields.Length > 7 && !Links.IsOwn(fields[0]))
+        )
         {
             var route = new InstanceRange(Read(fields[1]), (int)uint.PopCount(Read(fields[7])));
             var common = Math.Min(PrefixLength, route.PrefixLength);
@@ -51,6 +59,7 @@ public readonly record struct InstanceRange(uint First, int PrefixLength)
         }
         return null;
 
-        static uint Read(string hex) => BinaryPrimitives.ReverseEndianness(uint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+        static uint Read(string hex) =>
+            BinaryPrimitives.ReverseEndianness(uint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
     }
 }

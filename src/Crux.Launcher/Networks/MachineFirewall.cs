@@ -7,14 +7,17 @@ namespace Crux.Launcher.Networks;
 internal static class MachineFirewall
 {
     /// <summary>The least time between two listings. The old iptables don't say when they change.</summary>
-    private const int LookMs = 1_000, LegacyLookMs = 5_000;
+    private const int LookMs = 1_000,
+        LegacyLookMs = 5_000;
 
     private const string LegacyTables = "/proc/net/ip_tables_names";
 
     private static readonly Lock Gate = new();
     private static uint? s_generation;
-    private static long s_lookAtMs, s_legacyLookAtMs;
-    private static bool s_nftDrops, s_legacyDrops;
+    private static long s_lookAtMs,
+        s_legacyLookAtMs;
+    private static bool s_nftDrops,
+        s_legacyDrops;
 
     /// <summary>False for a process that can't make private networks, and so publishes no port.</summary>
     public static bool DropsByDefault()

@@ -8,7 +8,8 @@ namespace Crux.Launcher.Networks;
 /// <summary>The files with which a program in a private network resolves names.</summary>
 public static class NameFiles
 {
-    public const string Hosts = "/etc/hosts", Resolver = "/etc/resolv.conf";
+    public const string Hosts = "/etc/hosts",
+        Resolver = "/etc/resolv.conf";
 
     /// <summary>Each file in the instance's folder, with the path at which the program sees it.</summary>
     public static (string Source, string Target)[] Of(InstanceFolder folder) =>

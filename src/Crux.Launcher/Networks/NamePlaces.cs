@@ -8,7 +8,9 @@ internal static class NamePlaces
     public const int Last = 254;
 
     public static IEnumerable<(UseSpec Use, uint Place)> Of(InstanceSpec spec) =>
-        spec.Uses.Where(use => use.Name.Length > 0).Select((use, index) => (use, use.Place > 0 ? use.Place : (uint)index + 1));
+        spec
+            .Uses.Where(use => use.Name.Length > 0)
+            .Select((use, index) => (use, use.Place > 0 ? use.Place : (uint)index + 1));
 
     /// <summary>Replaces the names in the spec of a running instance with those of <paramref name="next"/>.</summary>
     /// <remarks>Programs cache addresses. So a name keeps its place, and that of a removed one is given away only when no other is left.</remarks>
@@ -22,7 +24,11 @@ internal static class NamePlaces
         var removed = new Queue<string>(known.Keys.Except(names.Select(use => use.Name)));
         foreach (var use in names)
         {
-            if (!known.TryGetValue(use.Name, out var place) && !unused.TryDequeue(out place) && removed.TryDequeue(out var old))
+            if (
+                !known.TryGetValue(use.Name, out var place)
+                && !unused.TryDequeue(out place)
+                && removed.TryDequeue(out var old)
+            )
                 known.Remove(old, out place);
             use.Place = known[use.Name] = place;
         }

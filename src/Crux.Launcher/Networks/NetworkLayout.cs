@@ -58,8 +58,14 @@ public static class NetworkLayout
 
     /// <summary>The instance's <c>/etc/resolv.conf</c>: the machine's, with the gateway as the only server.</summary>
     public static string ResolverSettings(IEnumerable<string> machine) =>
-        string.Join('\n', machine.Where(line => WordsOf(line) is ["search" or "domain" or "options", ..]).Prepend($"nameserver {Resolver}")) + '\n';
+        string.Join(
+            '\n',
+            machine
+                .Where(line => WordsOf(line) is ["search" or "domain" or "options", ..])
+                .Prepend($"nameserver {Resolver}")
+        ) + '\n';
 
     /// <summary>The words of a line of these two files, without its comment.</summary>
-    public static string[] WordsOf(string line) => line.Split('#')[0].Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
+    public static string[] WordsOf(string line) =>
+        line.Split('#')[0].Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
 }

@@ -70,7 +70,9 @@ public sealed class NetworkTable
             // No link may exist without the rules that confine it, and without the record that leads a later launcher to it.
             ApplyRules();
             using var links = new Links();
-            var handle = stored.Start.Spec.Image ? UserNamespace.CreateWithNetwork(stored.User, sharedGroup) : NetworkNamespace.Create();
+            var handle = stored.Start.Spec.Image
+                ? UserNamespace.CreateWithNetwork(stored.User, sharedGroup)
+                : NetworkNamespace.Create();
             var network = new PrivateNetwork(stored, handle, Claim(range, handle, links));
             Connect(network, stored, links);
             return network;
@@ -108,7 +110,9 @@ public sealed class NetworkTable
             if (!_firewall.IsInUse)
                 return;
             using var links = new Links();
-            foreach (var name in links.List(_group).Except(_networks.Values.Select(network => Links.NameOf(network.Address))))
+            foreach (
+                var name in links.List(_group).Except(_networks.Values.Select(network => Links.NameOf(network.Address)))
+            )
                 links.Delete(name);
         });
         Maintain();
@@ -136,7 +140,7 @@ public sealed class NetworkTable
     public void Run(Action changed, CancellationToken stopping)
     {
         using var registration = stopping.Register(Wake);
-        for (var shown = (Warning, IsPossible); !stopping.IsCancellationRequested;)
+        for (var shown = (Warning, IsPossible); !stopping.IsCancellationRequested; )
         {
             lock (_news)
             {
@@ -202,7 +206,8 @@ public sealed class NetworkTable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            var text = $"The firewall rules of private networks can't be kept, so published ports and outbound calls may fail. {problem.Message}";
+            var text =
+                $"The firewall rules of private networks can't be kept, so published ports and outbound calls may fail. {problem.Message}";
             if (text != _failure)
                 _log(text);
             _failure = text;
@@ -214,16 +219,27 @@ public sealed class NetworkTable
         lock (_gate)
         {
             var networks = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal).ToList();
-            var published = networks
-                .SelectMany(network => network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress)));
+            var published = networks.SelectMany(network =>
+                network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress))
+            );
             // The planner has asked for consent too, but the firewall or the file may have changed since.
             var closed = networks.SelectMany(network => network.FindClosed(Consent.Last.Grants)).ToList();
-            _firewall.Apply(new NodeRules(_group, [.. published], _openPorts, Switched: [])
-            {
-                Closed = [.. closed.Select(it => it.Port)],
-                ReachLinkLocal = [.. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address)],
-                OutboundOff = [.. networks.Where(it => it.Owner is { Confined: true, OutboundOff: true }).Select(it => it.Address)],
-            });
+            _firewall.Apply(
+                new NodeRules(_group, [.. published], _openPorts, Switched: [])
+                {
+                    Closed = [.. closed.Select(it => it.Port)],
+                    ReachLinkLocal =
+                    [
+                        .. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address),
+                    ],
+                    OutboundOff =
+                    [
+                        .. networks
+                            .Where(it => it.Owner is { Confined: true, OutboundOff: true })
+                            .Select(it => it.Address),
+                    ],
+                }
+            );
             _closedPorts = closed is [var (port, line), ..]
                 ? $"This machine's firewall drops by default, so the published port {port.Outside} is closed to other machines. "
                     + $"To open it, add the line '{line}' to {Consent.Location}."
@@ -236,9 +252,13 @@ public sealed class NetworkTable
     {
         try
         {
-            var addresses = Enumerable.Range(0, range.Count).Select(_ => range.At(Interlocked.Increment(ref _nextAddress) & int.MaxValue));
-            return addresses.FirstOrDefault(address => links.TryCreate(address, _group, handle)) ?? throw new InstanceRefusedException(
-                $"All addresses of {range} are in use. Choose a larger range with 'fulcrum run --instance-network'.");
+            var addresses = Enumerable
+                .Range(0, range.Count)
+                .Select(_ => range.At(Interlocked.Increment(ref _nextAddress) & int.MaxValue));
+            return addresses.FirstOrDefault(address => links.TryCreate(address, _group, handle))
+                ?? throw new InstanceRefusedException(
+                    $"All addresses of {range} are in use. Choose a larger range with 'fulcrum run --instance-network'."
+                );
         }
         catch
         {
@@ -254,7 +274,8 @@ public sealed class NetworkTable
             if (network.HoldPorts() is { } taken)
                 throw new InstanceRefusedException(
                     $"Port {taken.Outside}/{taken.Protocol} is in use on this node{(taken.Address is { } one ? $", or the node lacks the address {one}" : "")}. "
-                    + "Stop what uses it, or publish another.");
+                        + "Stop what uses it, or publish another."
+                );
             network.Connect(stored, links);
             _networks[stored.Start.Spec.Id] = network;
             ApplyRules();

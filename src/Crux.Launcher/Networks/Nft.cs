@@ -20,10 +20,12 @@ internal static class Nft
     }
 
     /// <summary>The output of <c>nft list</c>; null if it fails.</summary>
-    public static string? List(params string[] what) => Run(["list", .. what], "") is (true, var output) ? output : null;
+    public static string? List(params string[] what) =>
+        Run(["list", .. what], "") is (true, var output) ? output : null;
 
     /// <summary>All tables, without the elements of their sets; null if that fails.</summary>
-    public static string? ListRuleset() => Run(["--terse", "list", "ruleset"], "") is (true, var output) ? output : null;
+    public static string? ListRuleset() =>
+        Run(["--terse", "list", "ruleset"], "") is (true, var output) ? output : null;
 
     /// <summary>The table "filter" of the iptables that don't use nftables; null if it can't be read.</summary>
     public static string? ListLegacyFilter()
@@ -35,24 +37,31 @@ internal static class Nft
     /// <summary>Changes with every transaction of any program. It is much cheaper than a listing.</summary>
     public static uint ReadGeneration()
     {
-        const ushort GetGeneration = (10 << 8) | 16, Id = 1, HeadBytes = 4;
+        const ushort GetGeneration = (10 << 8) | 16,
+            Id = 1,
+            HeadBytes = 4;
         using var kernel = new Netlink(Netlink.Netfilter);
         var generation = 0u;
-        kernel.Ask(new NetlinkMessage(GetGeneration, 0, new byte[HeadBytes]), "read the firewall's generation",
-            reply => generation = BitConverter.ToUInt32(NetlinkMessage.Find(reply[HeadBytes..], Id)));
+        kernel.Ask(new NetlinkMessage(GetGeneration, 0, new byte[HeadBytes]), "read the firewall's generation", reply =>
+            generation = BitConverter.ToUInt32(NetlinkMessage.Find(reply[HeadBytes..], Id))
+        );
         return generation;
     }
 
     private static (bool Succeeded, string Output) Run(string[] arguments, string script)
     {
-        var path = Spawner.FindTool(Program) ?? throw new IOException("The program nft is missing. Run 'apt-get install nftables'.");
+        var path = Spawner.FindTool(Program)
+            ?? throw new IOException("The program nft is missing. Run 'apt-get install nftables'.");
         return Run(path, arguments, script);
     }
 
     private static (bool Succeeded, string Output) Run(string path, string[] arguments, string script)
     {
         var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
-        using SafeFileHandle inReader = input.Reader, inWriter = input.Writer, outReader = output.Reader, outWriter = output.Writer;
+        using SafeFileHandle inReader = input.Reader,
+            inWriter = input.Writer,
+            outReader = output.Reader,
+            outWriter = output.Writer;
         var pid = Spawner.Start([path, .. arguments], [], new(outWriter, Input: inReader));
         inReader.Dispose();
         outWriter.Dispose();

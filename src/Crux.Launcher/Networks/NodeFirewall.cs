@@ -62,7 +62,9 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
         var listing = Nft.List("table", "inet", NodeRules.TableOf(group));
         if (listing is null || Counts.Replace(listing, "") != Counts.Replace(_listing ?? "", ""))
         {
-            log($"Another program has removed or changed the firewall table {NodeRules.TableOf(group)}. It is put back.");
+            log(
+                $"Another program has removed or changed the firewall table {NodeRules.TableOf(group)}. It is put back."
+            );
             _applied = null;
             return;
         }
@@ -79,7 +81,9 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
         // In this order, so that the machine never routes for others.
         _forwarding.TurnOff();
         Nft.Apply(NodeRules.Removal(group));
-        UdpFlows.Forget((_applied?.Published ?? []).Where(it => it.Port.IsUdp).Select(it => it.Port.Outside).ToHashSet());
+        UdpFlows.Forget(
+            (_applied?.Published ?? []).Where(it => it.Port.IsUdp).Select(it => it.Port.Outside).ToHashSet()
+        );
         _forwarding.Forget();
         _applied = null;
         Warning = null;

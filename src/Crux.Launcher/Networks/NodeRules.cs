@@ -8,11 +8,15 @@ namespace Crux.Launcher.Networks;
 /// <param name="OpenPorts">The TCP ports of the node that instances may reach.</param>
 /// <param name="Switched">The interfaces that forward only because of Crux.</param>
 internal sealed record NodeRules(
-    int Group, IReadOnlyList<(PublishedPort Port, IPAddress Instance, IPAddress? Node)> Published, IReadOnlyList<int> OpenPorts,
-    IReadOnlyList<string> Switched)
+    int Group,
+    IReadOnlyList<(PublishedPort Port, IPAddress Instance, IPAddress? Node)> Published,
+    IReadOnlyList<int> OpenPorts,
+    IReadOnlyList<string> Switched
+)
 {
     /// <summary>Counters of new connections, each with the ending "_offered" before the other tables and "_passed" after them.</summary>
-    public const string Outbound = "outbound", Inbound = "inbound";
+    public const string Outbound = "outbound",
+        Inbound = "inbound";
 
     private const string AnyInstance = $"\"{Links.Prefix}*\"";
 
@@ -31,81 +35,89 @@ internal sealed record NodeRules(
     public static string Removal(int group) => $"table inet {TableOf(group)}\ndelete table inet {TableOf(group)}\n";
 
     /// <summary>A script that replaces the table. It changes no other, and its "accept" only ends its own chain.</summary>
-    public string Script() => Removal(Group) + $$"""
-        table inet {{TableOf(Group)}} {
-          counter {{Outbound}}_offered {}
-          counter {{Outbound}}_passed {}
-          counter {{Inbound}}_offered {}
-          counter {{Inbound}}_passed {}
-          chain refuse {
-            meta l4proto tcp reject with tcp reset
-            reject
-          }
-          chain published {
-            {{Lines(Published.Where(it => !Closed.Contains(it.Port)).Select(Translation))}}
-          }
-          chain from_outside {
-            type nat hook prerouting priority -100
-            ip daddr != 127.0.0.0/8 fib daddr type local jump published
-          }
-          chain from_node {
-            type nat hook output priority -100
-            meta nfproto ipv4 fib daddr type local jump published
-            {{Lines(Published.Where(it => Closed.Contains(it.Port)).Select(it => $"meta nfproto ipv4 fib daddr type local {Translation(it)}"))}}
-          }
-          chain sources {
-            type nat hook postrouting priority 100
-            oifgroup {{Group}} ip saddr 127.0.0.0/8 snat ip to {{NetworkLayout.Router}}
-            {{Lines(Published.Select(it => it.Instance).Distinct().Select(CallOfItself))}}
-            iifgroup {{Group}} oifname != {{AnyInstance}} masquerade
-          }
-          chain to_node {
-            type filter hook input priority -10
-            iifgroup != {{Group}} accept
-            ct state established,related accept
-            {{Lines(OutboundOff.Select(NoOutbound))}}
-            {{Lines(OpenPorts.Select(port => $"ip daddr != 127.0.0.0/8 tcp dport {port} accept"))}}
-            goto refuse
-          }
-          chain to_instance {
-            type filter hook output priority -10
-            oifgroup {{Group}} ct state new ct status & dnat == 0 goto refuse
-          }
-          chain before_others {
-            type filter hook forward priority -250
-            iifgroup {{Group}} tcp flags & syn == syn tcp option maxseg size set rt mtu
-            ct state established,related accept
-            iifgroup {{Group}} ct state invalid drop
-            iifgroup {{Group}} fib saddr . iif oif missing drop
-            {{Lines(OutboundOff.Select(NoOutbound))}}
-            oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
-            oifgroup {{Group}} goto refuse
-            oifname {{AnyInstance}} accept
-            iifgroup {{Group}} ip daddr {{NetworkLayout.LinkLocal}} {{Except(ReachLinkLocal)}}goto refuse
-            iifgroup {{Group}} counter name {{Outbound}}_offered accept
-            {{Lines(Switched.Select(NoRouting))}}
-          }
-          chain after_others {
-            type filter hook forward priority 250
-            ct state established,related accept
-            oifgroup {{Group}} counter name {{Inbound}}_passed
-            iifgroup {{Group}} oifname != {{AnyInstance}} counter name {{Outbound}}_passed
-          }
-        }
+    public string Script() =>
+        Removal(Group)
+        + $$"""
+            table inet {{TableOf(Group)}} {
+              counter {{Outbound}}_offered {}
+              counter {{Outbound}}_passed {}
+              counter {{Inbound}}_offered {}
+              counter {{Inbound}}_passed {}
+              chain refuse {
+                meta l4proto tcp reject with tcp reset
+                reject
+              }
+              chain published {
+                {{Lines(Published.Where(it => !Closed.Contains(it.Port)).Select(Translation))}}
+              }
+              chain from_outside {
+                type nat hook prerouting priority -100
+                ip daddr != 127.0.0.0/8 fib daddr type local jump published
+              }
+              chain from_node {
+                type nat hook output priority -100
+                meta nfproto ipv4 fib daddr type local jump published
+                {{Lines(
+                Published.Where(it => Closed.Contains(it.Port)).Select(it =>
+                    $"meta nfproto ipv4 fib daddr type local {Translation(it)}"
+                )
+            )}}
+              }
+              chain sources {
+                type nat hook postrouting priority 100
+                oifgroup {{Group}} ip saddr 127.0.0.0/8 snat ip to {{NetworkLayout.Router}}
+                {{Lines(Published.Select(it => it.Instance).Distinct().Select(CallOfItself))}}
+                iifgroup {{Group}} oifname != {{AnyInstance}} masquerade
+              }
+              chain to_node {
+                type filter hook input priority -10
+                iifgroup != {{Group}} accept
+                ct state established,related accept
+                {{Lines(OutboundOff.Select(NoOutbound))}}
+                {{Lines(OpenPorts.Select(port => $"ip daddr != 127.0.0.0/8 tcp dport {port} accept"))}}
+                goto refuse
+              }
+              chain to_instance {
+                type filter hook output priority -10
+                oifgroup {{Group}} ct state new ct status & dnat == 0 goto refuse
+              }
+              chain before_others {
+                type filter hook forward priority -250
+                iifgroup {{Group}} tcp flags & syn == syn tcp option maxseg size set rt mtu
+                ct state established,related accept
+                iifgroup {{Group}} ct state invalid drop
+                iifgroup {{Group}} fib saddr . iif oif missing drop
+                {{Lines(OutboundOff.Select(NoOutbound))}}
+                oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
+                oifgroup {{Group}} goto refuse
+                oifname {{AnyInstance}} accept
+                iifgroup {{Group}} ip daddr {{NetworkLayout.LinkLocal}} {{Except(ReachLinkLocal)}}goto refuse
+                iifgroup {{Group}} counter name {{Outbound}}_offered accept
+                {{Lines(Switched.Select(NoRouting))}}
+              }
+              chain after_others {
+                type filter hook forward priority 250
+                ct state established,related accept
+                oifgroup {{Group}} counter name {{Inbound}}_passed
+                iifgroup {{Group}} oifname != {{AnyInstance}} counter name {{Outbound}}_passed
+              }
+            }
 
-        """;
+            """;
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
 
     private static string NoOutbound(IPAddress instance) => $"iifname {AnyInstance} ip saddr {instance} goto refuse";
 
-    private static string Except(IReadOnlyList<IPAddress> sources) => sources.Count == 0 ? "" : $"ip saddr != {{ {string.Join(", ", sources)} }} ";
+    private static string Except(IReadOnlyList<IPAddress> sources) =>
+        sources.Count == 0 ? "" : $"ip saddr != {{ {string.Join(", ", sources)} }} ";
 
     private static string Translation((PublishedPort Port, IPAddress Instance, IPAddress? Node) it) =>
         $"{(it.Node is null ? "" : $"ip daddr {it.Node} ")}{it.Port.Protocol} dport {it.Port.Outside} dnat ip to {it.Instance}:{it.Port.Inside}";
 
     // Its answer would otherwise never leave its own namespace.
-    private static string CallOfItself(IPAddress instance) => $"ip saddr {instance} ip daddr {instance} snat ip to {NetworkLayout.Router}";
+    private static string CallOfItself(IPAddress instance) =>
+        $"ip saddr {instance} ip daddr {instance} snat ip to {NetworkLayout.Router}";
 
     // The machine must not become a router. Frames within one bridge may pass this hook too, and are left alone.
     private static string NoRouting(string name) => $"iifname \"{name}\" oifname != \"{name}\" drop";

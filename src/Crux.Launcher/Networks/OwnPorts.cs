@@ -16,7 +16,10 @@ public sealed class OwnPorts(IPAddress node)
     private const int MaxRemembered = 4_096;
 
     // A program may listen on all addresses, on the node's, or on loopback. Callers get the first.
-    private readonly IPAddress[] _addresses = [.. new[] { node, IPAddress.Loopback, IPAddress.IPv6Loopback }.Distinct()];
+    private readonly IPAddress[] _addresses =
+    [
+        .. new[] { node, IPAddress.Loopback, IPAddress.IPv6Loopback }.Distinct(),
+    ];
     private readonly ConcurrentDictionary<(int Pid, Listener Listener), bool> _found = [];
 
     /// <summary>Whether another program has the port on the node's address, or has it on loopback while the instance has it nowhere.</summary>
@@ -61,7 +64,9 @@ public sealed class OwnPorts(IPAddress node)
         try
         {
             var name = $"socket:[{listener.Inode}]";
-            return Directory.EnumerateFileSystemEntries($"/proc/{pid}/fd").Any(path => new FileInfo(path).LinkTarget == name);
+            return Directory
+                .EnumerateFileSystemEntries($"/proc/{pid}/fd")
+                .Any(path => new FileInfo(path).LinkTarget == name);
         }
         catch (UnauthorizedAccessException)
         {
@@ -84,7 +89,12 @@ public sealed class OwnPorts(IPAddress node)
         stat is not null && (stat.Session == main || (stat.Parent > 1 && Descends(ProcessStat.Of(stat.Parent), main)));
 
     // Null for a stranger's listener.
-    private async Task<Socket?> TryConnectAsync(InstanceState instance, IPAddress address, int port, CancellationToken cancellationToken)
+    private async Task<Socket?> TryConnectAsync(
+        InstanceState instance,
+        IPAddress address,
+        int port,
+        CancellationToken cancellationToken
+    )
     {
         var holder = HolderOf(instance, address, port);
         if (holder == PortHolder.Stranger)

@@ -14,7 +14,10 @@ namespace Crux.Launcher.Networks;
 /// </remarks>
 public sealed class PrivateNetwork : IDisposable
 {
-    private const int SocketLevel = 1, ReuseAddress = 2, Transparent = 19, Backlog = 4_096;
+    private const int SocketLevel = 1,
+        ReuseAddress = 2,
+        Transparent = 19,
+        Backlog = 4_096;
 
     private readonly Lock _gate = new();
     private readonly List<Socket> _heldPorts = [];
@@ -48,9 +51,12 @@ public sealed class PrivateNetwork : IDisposable
     public IPAddress? NodeAddress { get; }
 
     /// <summary>The published ports that lack the node's consent, each with the line that it needs.</summary>
-    public IEnumerable<(PublishedPort Port, string Line)> FindClosed(IEnumerable<string> grants) => NodeAddress is not null
-        ? []
-        : PortConsent.FindClosed(Owner, grants).Select(it => (PortMap.Published(Owner, _owner.Ports, it.Port), it.Line));
+    public IEnumerable<(PublishedPort Port, string Line)> FindClosed(IEnumerable<string> grants) =>
+        NodeAddress is not null
+            ? []
+            : PortConsent
+                .FindClosed(Owner, grants)
+                .Select(it => (PortMap.Published(Owner, _owner.Ports, it.Port), it.Line));
 
     /// <summary>Sets up both ends of its new link, its firewall, and the gateway's sockets.</summary>
     public void Connect(StoredSpec stored, Links links)
@@ -88,7 +94,11 @@ public sealed class PrivateNetwork : IDisposable
     public void LendGatewaySockets(Action<IReadOnlyList<SafeSocketHandle>> send)
     {
         lock (_gate)
-            send([.. (_gatewaySockets ??= NetworkNamespace.Enter(Handle, OpenGatewaySockets)).Select(socket => socket.SafeHandle)]);
+            send([
+                .. (_gatewaySockets ??= NetworkNamespace.Enter(Handle, OpenGatewaySockets)).Select(socket =>
+                    socket.SafeHandle
+                ),
+            ]);
     }
 
     /// <summary>Passes new TCP sockets, which can reach the instance's ports.</summary>
@@ -98,11 +108,11 @@ public sealed class PrivateNetwork : IDisposable
         try
         {
             send(NetworkNamespace.Enter(Handle, () =>
-            {
-                while (sockets.Count < count)
-                    sockets.Add(RawSockets.OpenTcp());
-                return sockets;
-            }));
+                {
+                    while (sockets.Count < count)
+                        sockets.Add(RawSockets.OpenTcp());
+                    return sockets;
+                }));
         }
         finally
         {

@@ -7,7 +7,11 @@ namespace Crux.Launcher.Protocol;
 public static class ArtifactSender
 {
     /// <summary>Sends the next file whenever the launcher asks for one, and returns its first other reply.</summary>
-    public static async Task<Reply> AnswerAsync(LauncherCall call, IReadOnlyList<string> paths, CancellationToken cancellationToken)
+    public static async Task<Reply> AnswerAsync(
+        LauncherCall call,
+        IReadOnlyList<string> paths,
+        CancellationToken cancellationToken
+    )
     {
         var reply = await call.ReceiveAsync(cancellationToken);
         for (var sent = 0; reply.SendArtifact; sent++)
@@ -22,12 +26,22 @@ public static class ArtifactSender
     {
         try
         {
-            await using var file = File.OpenRead(path ?? throw new InstanceRefusedException("This node has no copy of the artifact. See 'crux files where'."));
+            await using var file = File.OpenRead(
+                path
+                    ?? throw new InstanceRefusedException(
+                        "This node has no copy of the artifact. See 'crux files where'."
+                    )
+            );
             var buffer = new byte[Wire.ChunkBytes];
-            for (var count = -1; count != 0;)
+            for (var count = -1; count != 0; )
             {
                 count = await file.ReadAsync(buffer, cancellationToken);
-                if (!await call.TrySendAsync(new Request { Chunk = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, cancellationToken))
+                if (
+                    !await call.TrySendAsync(
+                        new Request { Chunk = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) },
+                        cancellationToken
+                    )
+                )
                     return;
             }
         }

@@ -21,7 +21,12 @@ public static class InsideSockets
         Task.Run(() => new Socket(Ask(launcherFolder, new SocketsCall { Listen = $"{address}" })[0]));
 
     /// <summary>Connects such a socket to the instance's own address. Programs often trust callers from 127.0.0.1.</summary>
-    public static async Task<Socket> ConnectAsync(SafeSocketHandle handle, NetworkState network, int port, CancellationToken cancellationToken)
+    public static async Task<Socket> ConnectAsync(
+        SafeSocketHandle handle,
+        NetworkState network,
+        int port,
+        CancellationToken cancellationToken
+    )
     {
         var socket = new Socket(handle) { NoDelay = true };
         try
@@ -44,7 +49,16 @@ public static class InsideSockets
             using (var folder = Libc.Open(launcherFolder, Libc.PathOnly))
                 socket.Connect(Wire.EndPoint(folder));
             using var stream = new NetworkStream(socket) { ReadTimeout = LimitMs };
-            stream.Write(Wire.Frame(new Request { Version = Wire.Version, Protocol = ProtocolVersion.Current, Sockets = call }));
+            stream.Write(
+                Wire.Frame(
+                    new Request
+                    {
+                        Version = Wire.Version,
+                        Protocol = ProtocolVersion.Current,
+                        Sockets = call,
+                    }
+                )
+            );
             var reply = Wire.Read(Reply.Parser, stream, Wire.MaxReplyBytes);
             return reply.Descriptors ? Descriptors.Receive(socket) : throw new InstanceRefusedException(reply.Problem);
         }

@@ -11,7 +11,11 @@ public sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
     private CancellationTokenRegistration _ending;
 
     /// <summary>Connects and sends the first message.</summary>
-    public static async Task<LauncherCall> OpenAsync(string folder, Request request, CancellationToken cancellationToken)
+    public static async Task<LauncherCall> OpenAsync(
+        string folder,
+        Request request,
+        CancellationToken cancellationToken
+    )
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
@@ -28,7 +32,10 @@ public sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
         {
             socket.Dispose();
             if (problem is IOException or SocketException)
-                throw new InstanceRefusedException($"No launcher answers in {folder}. See 'systemctl status fulcrum-launcher'.", problem);
+                throw new InstanceRefusedException(
+                    $"No launcher answers in {folder}. See 'systemctl status fulcrum-launcher'.",
+                    problem
+                );
             throw;
         }
     }

@@ -10,16 +10,17 @@ public static class LauncherVersion
 
     /// <summary>The entries of <see cref="Snapshot.Features"/> that a node of the release before looks for.</summary>
     public static IReadOnlyList<string> EarlierFeatures { get; } =
-        ["gateway", "folders", "terminals", "image-settings", "sidecars", "volume-runs", "snapshots", "early-unpacking"];
+    ["gateway", "folders", "terminals", "image-settings", "sidecars", "volume-runs", "snapshots", "early-unpacking"];
 
     /// <summary>The protocol version of the launcher that sent this. One that has not answered yet counts as of this build.</summary>
-    public static uint Of(Snapshot snapshot) => snapshot switch
-    {
-        { Revision: 0 } => ProtocolVersion.Current,
-        { Protocol: > 0 } => snapshot.Protocol,
-        { Features.Count: > 0 } => ProtocolVersion.Oldest,
-        _ => 0,
-    };
+    public static uint Of(Snapshot snapshot) =>
+        snapshot switch
+        {
+            { Revision: 0 } => ProtocolVersion.Current,
+            { Protocol: > 0 } => snapshot.Protocol,
+            { Features.Count: > 0 } => ProtocolVersion.Oldest,
+            _ => 0,
+        };
 
     /// <summary>Why that launcher can't do work that needs this version; null if it can.</summary>
     public static string? FindRefusal(Snapshot snapshot, uint needed = ProtocolVersion.Oldest) =>

@@ -24,7 +24,8 @@ public static class Wire
     public const string SocketName = "launcher.sock";
 
     /// <summary>The launcher's socket in an open folder. The path is short enough for a socket, however long the folder's is.</summary>
-    public static UnixDomainSocketEndPoint EndPoint(SafeFileHandle folder, string name = SocketName) => new($"{folder.ProcPath()}/{name}");
+    public static UnixDomainSocketEndPoint EndPoint(SafeFileHandle folder, string name = SocketName) =>
+        new($"{folder.ProcPath()}/{name}");
 
     public static byte[] Frame(IMessage message)
     {
@@ -49,7 +50,12 @@ public static class Wire
     }
 
     /// <exception cref="IOException">The stream ends, or holds no such message.</exception>
-    public static async Task<T> ReadAsync<T>(MessageParser<T> parser, Stream stream, int maxBytes, CancellationToken cancellationToken)
+    public static async Task<T> ReadAsync<T>(
+        MessageParser<T> parser,
+        Stream stream,
+        int maxBytes,
+        CancellationToken cancellationToken
+    )
         where T : IMessage<T>
     {
         var head = new byte[sizeof(int)];
@@ -59,7 +65,8 @@ public static class Wire
         return parser.ParseFrom(body);
     }
 
-    private static int LengthOf(byte[] head, int max) => BinaryPrimitives.ReadInt32LittleEndian(head) is >= 0 and var length && length <= max
-        ? length
-        : throw new IOException($"The message is longer than {max} bytes.");
+    private static int LengthOf(byte[] head, int max) =>
+        BinaryPrimitives.ReadInt32LittleEndian(head) is >= 0 and var length && length <= max
+            ? length
+            : throw new IOException($"The message is longer than {max} bytes.");
 }

@@ -9,11 +9,16 @@ internal static class FormerNodes
     public static IEnumerable<HealthSeries> Merge(IReadOnlyCollection<HealthSeries> all, HealthQuestion question)
     {
         var newest = all.GroupBy(series => (series.NodeName, series.Subject.Node))
-            .Select(node => (Name: node.Key.NodeName, Id: node.Key.Node, Since: node.Min(series => series.FirstAtUnixMs)))
+            .Select(node =>
+                (Name: node.Key.NodeName, Id: node.Key.Node, Since: node.Min(series => series.FirstAtUnixMs))
+            )
             .GroupBy(node => node.Name)
             .ToDictionary(namesakes => namesakes.Key, namesakes => namesakes.MaxBy(node => node.Since));
-        var byFormer = all.Where(question.Fits).ToLookup(series => !series.HasPoints && newest[series.NodeName].Id != series.Subject.Node);
-        return byFormer[true].Select(series => HandOver(series, newest[series.NodeName].Id, newest[series.NodeName].Since)).Concat(byFormer[false]);
+        var byFormer = all.Where(question.Fits)
+            .ToLookup(series => !series.HasPoints && newest[series.NodeName].Id != series.Subject.Node);
+        return byFormer[true]
+            .Select(series => HandOver(series, newest[series.NodeName].Id, newest[series.NodeName].Since))
+            .Concat(byFormer[false]);
     }
 
     private static HealthSeries HandOver(HealthSeries series, NodeId successor, long atUnixMs)
@@ -21,7 +26,19 @@ internal static class FormerNodes
         var copy = new HealthSeries(series.Subject with { Node = successor }, series.NodeName);
         var endsAt = Math.Max(atUnixMs, series.Last.AtUnixMs);
         copy.Load(series.Export(), int.MaxValue);
-        copy.Take(new HealthRecord(0, endsAt, copy.Subject, series.NodeName, "", HealthRecordKind.Gone, HealthState.Left, Replaced), int.MaxValue);
+        copy.Take(
+            new HealthRecord(
+                0,
+                endsAt,
+                copy.Subject,
+                series.NodeName,
+                "",
+                HealthRecordKind.Gone,
+                HealthState.Left,
+                Replaced
+            ),
+            int.MaxValue
+        );
         return copy;
     }
 }

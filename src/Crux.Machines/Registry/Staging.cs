@@ -7,16 +7,28 @@ namespace Crux.Machines.Registry;
 /// <param name="Share">The fraction of all calls that an instance on trial gets.</param>
 public sealed record Staging(string Id, TrafficStage Stage, double Share = 0)
 {
-    private const string IdLabel = "crux.id", StageLabel = "crux.stage", ShareLabel = "crux.share";
+    private const string IdLabel = "crux.id",
+        StageLabel = "crux.stage",
+        ShareLabel = "crux.share";
 
     private static readonly string[] StageNames = ["active", "staged", "trial", "retiring"];
 
     /// <summary>Null for a service that nobody placed.</summary>
     public static Staging? Of(ServiceEntry entry)
     {
-        if (Find(entry, IdLabel) is not { } id || Array.IndexOf(StageNames, Find(entry, StageLabel)) is not (>= 0 and var stage))
+        if (
+            Find(entry, IdLabel) is not { } id
+            || Array.IndexOf(StageNames, Find(entry, StageLabel)) is not (>= 0 and var stage)
+        )
             return null;
-        return new(id, (TrafficStage)stage, double.TryParse(Find(entry, ShareLabel), CultureInfo.InvariantCulture, out var share) && share is > 0 and <= 1 ? share : 0);
+        return new(
+            id,
+            (TrafficStage)stage,
+            double.TryParse(Find(entry, ShareLabel), CultureInfo.InvariantCulture, out var share)
+            && share is > 0 and <= 1
+                ? share
+                : 0
+        );
     }
 
     /// <summary>The entry with these labels. If that exceeds the limits of a label set, the service's own last labels are dropped.</summary>

@@ -5,25 +5,50 @@ public static class HordeRules
 {
     /// <summary>The mode and the rules of a service. One in a horde is always strict: the operator's mode applies only to callers of the horde itself and of its peers.</summary>
     /// <param name="peers">Null for a service of the flock's own group.</param>
-    public static (TrustMode Mode, IEnumerable<TrustRule> Rules) About(RuleSet set, TrustParty target, IEnumerable<PeerAccess>? peers)
+    public static (TrustMode Mode, IEnumerable<TrustRule> Rules) About(
+        RuleSet set,
+        TrustParty target,
+        IEnumerable<PeerAccess>? peers
+    )
     {
         var api = TrustParty.ApiOf(target.Name) ?? target.Name;
         if (peers is null)
             return (set.ModeOf(target.Group, target.Name, api), set.About(target.Group, target.Name, api));
-        var (rules, mode) = (set.About(target.Group, target.Name, api).ToList(), set.FindMode(target.Group, target.Name, api));
+        var (rules, mode) = (
+            set.About(target.Group, target.Name, api).ToList(),
+            set.FindMode(target.Group, target.Name, api)
+        );
         foreach (var (group, exports, isForeign) in peers.Append(new(target.Group, [api], IsForeign: false)))
         {
-            var isStrict = mode is null ? rules.Exists(rule => rule is { Effect: TrustEffect.Allow, To.IsNamed: true } && rule.From.Group == group) : mode == TrustMode.Strict;
+            var isStrict = mode is null
+                ? rules.Exists(rule =>
+                    rule is { Effect: TrustEffect.Allow, To.IsNamed: true } && rule.From.Group == group
+                )
+                : mode == TrustMode.Strict;
             if (exports.Contains(api) ? !isStrict : isForeign)
-                rules.Add(new(exports.Contains(api) ? TrustEffect.Allow : TrustEffect.Deny, new(group, TrustParty.Any), target with { Name = api }, []));
+                rules.Add(
+                    new(
+                        exports.Contains(api) ? TrustEffect.Allow : TrustEffect.Deny,
+                        new(group, TrustParty.Any),
+                        target with
+                        {
+                            Name = api,
+                        },
+                        []
+                    )
+                );
         }
         return (TrustMode.Strict, rules);
     }
 
     /// <summary>Whether a confined instance of a horde may connect to a service of the flock's own group, which then judges each call.</summary>
     public static bool MayCallOwnGroup(RuleSet set, TrustParty caller, TrustParty target) =>
-        set.About(target.Group, target.Name, TrustParty.ApiOf(target.Name)).Any(rule => rule.Effect == TrustEffect.Allow
-            && !BuiltInRules.All.Contains(rule) && rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name)));
+        set.About(target.Group, target.Name, TrustParty.ApiOf(target.Name))
+            .Any(rule =>
+                rule.Effect == TrustEffect.Allow
+                && !BuiltInRules.All.Contains(rule)
+                && rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name))
+            );
 
     /// <summary>What to say if <see cref="MayCallOwnGroup"/> is false.</summary>
     public static string DescribeMissingRule(TrustParty caller, TrustParty target) =>
@@ -35,7 +60,14 @@ public static class HordeRules
     public static bool MayCallOut(RuleSet set, TrustParty caller, TrustParty target)
     {
         var api = TrustParty.ApiOf(target.Name);
-        var rules = set.About(target.Group, target.Name, api).Where(rule => !BuiltInRules.All.Contains(rule) && rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name))).ToList();
-        return rules.Count > 0 ? rules.TrueForAll(rule => rule.Effect == TrustEffect.Allow) : set.ModeOf(target.Group, target.Name, api) != TrustMode.Strict;
+        var rules = set.About(target.Group, target.Name, api)
+            .Where(rule =>
+                !BuiltInRules.All.Contains(rule)
+                && rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name))
+            )
+            .ToList();
+        return rules.Count > 0
+            ? rules.TrueForAll(rule => rule.Effect == TrustEffect.Allow)
+            : set.ModeOf(target.Group, target.Name, api) != TrustMode.Strict;
     }
 }

@@ -11,7 +11,10 @@ internal sealed class EventDriver(NodeContext node)
     /// <summary>A crash loses at most the events of this time.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(15);
 
-    private readonly EventStore _store = new(Path.Combine(node.FlockDirectory, "events"), new MonitorReporter(node.Loggers));
+    private readonly EventStore _store = new(
+        Path.Combine(node.FlockDirectory, "events"),
+        new MonitorReporter(node.Loggers)
+    );
     private readonly Channel<bool> _unsaved = Channel.CreateBounded<bool>(1);
     private volatile HashSet<string> _placed = [];
 
@@ -21,7 +24,10 @@ internal sealed class EventDriver(NodeContext node)
 
     public void Add(FlockEvent happened)
     {
-        (happened.Node, happened.UnixMs) = (node.Facts.Name, happened.UnixMs != 0 ? happened.UnixMs : node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        (happened.Node, happened.UnixMs) = (
+            node.Facts.Name,
+            happened.UnixMs != 0 ? happened.UnixMs : node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()
+        );
         _store.Add(happened);
         _unsaved.Writer.TryWrite(true);
     }
@@ -32,7 +38,12 @@ internal sealed class EventDriver(NodeContext node)
         Add(new() { Kind = "node", Text = $"fulcrum {node.Facts.Version} started on {node.Facts.Name}." });
         try
         {
-            await Task.WhenAll(FollowNodeAsync(stopping), FollowDeparturesAsync(stopping), FollowPicketAsync(stopping), SaveAsync(stopping));
+            await Task.WhenAll(
+                FollowNodeAsync(stopping),
+                FollowDeparturesAsync(stopping),
+                FollowPicketAsync(stopping),
+                SaveAsync(stopping)
+            );
         }
         finally
         {
@@ -46,9 +57,20 @@ internal sealed class EventDriver(NodeContext node)
         await foreach (var happened in node.Events.WatchAsync(stopping))
         {
             // The other two loops record these with their cause.
-            var isDuplicate = (happened.Kind == "service" && _placed.Contains(happened.Instance)) || happened.Text.EndsWith(" left the view.", StringComparison.Ordinal);
+            var isDuplicate =
+                (happened.Kind == "service" && _placed.Contains(happened.Instance))
+                || happened.Text.EndsWith(" left the view.", StringComparison.Ordinal);
             if (happened.Kind != "boot" && !isDuplicate)
-                Add(new() { UnixMs = happened.UnixMs, Kind = happened.Kind, Text = happened.Text, Service = ServiceNames.ApiOf(happened.Instance), Trouble = happened.Kind == "alarm" });
+                Add(
+                    new()
+                    {
+                        UnixMs = happened.UnixMs,
+                        Kind = happened.Kind,
+                        Text = happened.Text,
+                        Service = ServiceNames.ApiOf(happened.Instance),
+                        Trouble = happened.Kind == "alarm",
+                    }
+                );
         }
     }
 
@@ -57,7 +79,14 @@ internal sealed class EventDriver(NodeContext node)
         await foreach (var left in Departures.WatchAsync(node, stopping))
         {
             Lost.Add(left);
-            Add(new() { Kind = "member", Text = left.Text, Trouble = left.Why == Machines.Flock.Events.Departure.Evicted });
+            Add(
+                new()
+                {
+                    Kind = "member",
+                    Text = left.Text,
+                    Trouble = left.Why == Machines.Flock.Events.Departure.Evicted,
+                }
+            );
         }
     }
 
@@ -69,9 +98,15 @@ internal sealed class EventDriver(NodeContext node)
             _placed = [.. statuses.Select(status => status.Instance)];
             foreach (var status in statuses)
             {
-                if (before is not null && EventTexts.OfInstance(before.GetValueOrDefault(status.Id), status, node.Facts.Name) is { } happened)
+                if (
+                    before is not null
+                    && EventTexts.OfInstance(before.GetValueOrDefault(status.Id), status, node.Facts.Name)
+                        is { } happened
+                )
                     Add(happened);
-                foreach (var action in EventTexts.OfKernel(before?.GetValueOrDefault(status.Id), status, node.Facts.Name))
+                foreach (
+                    var action in EventTexts.OfKernel(before?.GetValueOrDefault(status.Id), status, node.Facts.Name)
+                )
                     Add(action);
             }
             before = statuses.ToDictionary(status => status.Id);

@@ -10,7 +10,8 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
     /// <summary>Beyond this, the service or kind with the most events loses its oldest, so a crash loop does not erase the rest.</summary>
     public const int MaxEvents = 1_000;
 
-    private const int Version = 1, MaxTextLength = 1_000;
+    private const int Version = 1,
+        MaxTextLength = 1_000;
 
     private readonly List<FlockEvent> _events = [];
     private readonly Dictionary<(string, string), int> _counts = [];
@@ -39,13 +40,18 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
         }
     }
 
-    public void Load() => Try(() =>
-    {
-        if (File.Exists(path) && StoredEvents.Parser.ParseFrom(File.ReadAllBytes(path)) is { Version: Version } stored)
-            stored.Events.ToList().ForEach(Add);
-    });
+    public void Load() =>
+        Try(() =>
+        {
+            if (
+                File.Exists(path)
+                && StoredEvents.Parser.ParseFrom(File.ReadAllBytes(path)) is { Version: Version } stored
+            )
+                stored.Events.ToList().ForEach(Add);
+        });
 
-    public void Save() => Try(() => DurableFile.Replace(path, new StoredEvents { Version = Version, Events = { List() } }.ToByteArray()));
+    public void Save() =>
+        Try(() => DurableFile.Replace(path, new StoredEvents { Version = Version, Events = { List() } }.ToByteArray()));
 
     private static (string, string) SourceOf(FlockEvent happened) => (happened.Kind, happened.Service);
 

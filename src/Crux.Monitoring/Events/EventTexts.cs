@@ -9,7 +9,12 @@ internal static class EventTexts
     public static bool IsSeenByAll(FlockEvent happened) => happened.Kind is "member" or "leader" or "steward";
 
     public static bool Matches(Question question, FlockEvent happened) =>
-        happened.UnixMs >= question.SinceUnixMs && (question.Service.Length == 0 || question.Service == happened.Service || ServiceNames.ApiOf(question.Service) == happened.Service);
+        happened.UnixMs >= question.SinceUnixMs
+        && (
+            question.Service.Length == 0
+            || question.Service == happened.Service
+            || ServiceNames.ApiOf(question.Service) == happened.Service
+        );
 
     /// <summary>Null if nothing of note has changed.</summary>
     public static FlockEvent? OfInstance(InstanceStatus? before, InstanceStatus now, string node)
@@ -20,7 +25,10 @@ internal static class EventTexts
         var missedExit = before is { Phase: not InstancePhase.Backoff } && now.Restarts > before.Restarts;
         var (what, isTrouble) = now.Phase switch
         {
-            InstancePhase.Starting or InstancePhase.Serving when missedExit => ($"ended and was restarted: {now.LastExit}", true),
+            InstancePhase.Starting or InstancePhase.Serving when missedExit => (
+                $"ended and was restarted: {now.LastExit}",
+                true
+            ),
             InstancePhase.Starting => (now.Restarts > 0 ? null : $"is starting {now.Instance}", false),
             InstancePhase.Serving => ($"is serving {now.Instance}", false),
             InstancePhase.Unhealthy => ($"is unhealthy: {now.Reason}", true),
@@ -32,7 +40,15 @@ internal static class EventTexts
             _ => (null, false),
         };
         var service = ServiceNames.ApiOf(now.Instance);
-        return what is null ? null : new() { Kind = "instance", Service = service, Trouble = isTrouble, Text = $"{service}.{now.Index} on {node} {what.TrimEnd('.')}." };
+        return what is null
+            ? null
+            : new()
+            {
+                Kind = "instance",
+                Service = service,
+                Trouble = isTrouble,
+                Text = $"{service}.{now.Index} on {node} {what.TrimEnd('.')}.",
+            };
     }
 
     /// <summary>One event when the kernel begins to act against an instance, and none while it goes on.</summary>
@@ -58,8 +74,15 @@ internal static class EventTexts
             "manifest" => "its manifest changed",
             var other => other,
         };
-        var name = $"Rollout {rollout.Number} of {service} ({(rollout.From.Length == 0 || rollout.From == rollout.To ? "" : $"{rollout.From} to ")}{rollout.To})";
-        yield return new() { UnixMs = rollout.StartedUnixMs, Kind = "rollout", Service = service, Text = $"{name} began: {cause}." };
+        var name =
+            $"Rollout {rollout.Number} of {service} ({(rollout.From.Length == 0 || rollout.From == rollout.To ? "" : $"{rollout.From} to ")}{rollout.To})";
+        yield return new()
+        {
+            UnixMs = rollout.StartedUnixMs,
+            Kind = "rollout",
+            Service = service,
+            Text = $"{name} began: {cause}.",
+        };
         var end = rollout.Phase switch
         {
             RolloutPhase.Done => "is done",
@@ -67,6 +90,13 @@ internal static class EventTexts
             _ => $"was reverted: {rollout.Reason.TrimEnd('.')}",
         };
         if (rollout.EndedUnixMs != 0)
-            yield return new() { UnixMs = rollout.EndedUnixMs, Kind = "rollout", Service = service, Trouble = rollout.Phase == RolloutPhase.Reverted, Text = $"{name} {end}." };
+            yield return new()
+            {
+                UnixMs = rollout.EndedUnixMs,
+                Kind = "rollout",
+                Service = service,
+                Trouble = rollout.Phase == RolloutPhase.Reverted,
+                Text = $"{name} {end}.",
+            };
     }
 }

@@ -26,8 +26,17 @@ internal sealed class LostNodes(NodeContext node)
     {
         var present = node.View.Current.Members.Select(member => member.Address).ToHashSet();
         return from it in _departures.Reverse().DistinctBy(it => it.Left.Member.Address)
-               let member = it.Left.Member
-               where it.Left.Why == Departure.Evicted && node.Clock.Now() - it.At < ShownFor && !present.Contains(member.Address) && node.View.Current.Find(member.Id) is null
-               select new LostNode { Name = member.Name, Rack = member.Rack, Address = member.Address.ToString() };
+            let member = it.Left.Member
+            where
+                it.Left.Why == Departure.Evicted
+                && node.Clock.Now() - it.At < ShownFor
+                && !present.Contains(member.Address)
+                && node.View.Current.Find(member.Id) is null
+            select new LostNode
+            {
+                Name = member.Name,
+                Rack = member.Rack,
+                Address = member.Address.ToString(),
+            };
     }
 }

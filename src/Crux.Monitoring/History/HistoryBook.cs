@@ -78,7 +78,11 @@ internal sealed class HistoryBook
     public StoredHistory Export()
     {
         lock (_gate)
-            return new() { Version = Version, Services = { _services.Select(it => new ServiceHistory { Service = it.Key, Points = { it.Value } }) } };
+            return new()
+            {
+                Version = Version,
+                Services = { _services.Select(it => new ServiceHistory { Service = it.Key, Points = { it.Value } }) },
+            };
     }
 
     /// <summary>Ignores another version.</summary>
@@ -91,7 +95,8 @@ internal sealed class HistoryBook
         }
     }
 
-    private HistoryPoint OpenPointOf(string service) => _open.TryGetValue(service, out var point) ? point : _open[service] = new();
+    private HistoryPoint OpenPointOf(string service) =>
+        _open.TryGetValue(service, out var point) ? point : _open[service] = new();
 
     private void Add(ProcessReading now, double seconds)
     {

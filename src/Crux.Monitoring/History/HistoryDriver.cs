@@ -76,8 +76,7 @@ internal sealed class HistoryDriver
                 var due = (((now + ShortestStepMs) / HistoryPoints.StepMs) + 1) * HistoryPoints.StepMs;
                 await Task.Delay(TimeSpan.FromMilliseconds(due - now), _node.Clock.Time, stopping);
                 Book.EndStep(UnixMs, await ReadAsync(stopping));
-            }
-            while (!Book.IsEmpty);
+            } while (!Book.IsEmpty);
         }
     }
 
@@ -86,14 +85,22 @@ internal sealed class HistoryDriver
         var uses = _node.Get<IPicket>().ReadUsage();
         if (uses.Count == 0)
             return [];
-        var calls = (await _node.Heartbeater.ListCallsAsync(stopping)).ToLookup(it => Staging.Of(it.Entry)?.Id, it => it.Calls);
+        var calls = (await _node.Heartbeater.ListCallsAsync(stopping)).ToLookup(
+            it => Staging.Of(it.Entry)?.Id,
+            it => it.Calls
+        );
         return
         [
             .. from use in uses
-               let own = calls[use.Status.Id].ToList()
-               select new ProcessReading(
-                   ServiceNames.ApiOf(use.Status.Instance), $"{use.Status.Id} {use.Status.Pid}", use.Status.StartedUnixMs, use.CpuSeconds,
-                   use.MemoryBytes, own.Count == 0 ? null : (own.Sum(it => it.Finished), own.Sum(it => it.Failed))),
+            let own = calls[use.Status.Id].ToList()
+            select new ProcessReading(
+                ServiceNames.ApiOf(use.Status.Instance),
+                $"{use.Status.Id} {use.Status.Pid}",
+                use.Status.StartedUnixMs,
+                use.CpuSeconds,
+                use.MemoryBytes,
+                own.Count == 0 ? null : (own.Sum(it => it.Finished), own.Sum(it => it.Failed))
+            ),
         ];
     }
 

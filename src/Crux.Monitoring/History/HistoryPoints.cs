@@ -11,17 +11,20 @@ public static class HistoryPoints
 
     /// <summary>One point for each time, the oldest first.</summary>
     public static List<HistoryPoint> Sum(IEnumerable<HistoryPoint> points) =>
-    [
-        .. points.GroupBy(point => point.UnixMs).OrderBy(same => same.Key).Select(same => new HistoryPoint
-        {
-            UnixMs = same.Key,
-            Instances = same.Sum(it => it.Instances),
-            Cpu = same.Sum(it => it.Cpu),
-            MemoryBytes = same.Sum(it => it.MemoryBytes),
-            Routed = same.Sum(it => it.Routed),
-            RoutedErrors = same.Sum(it => it.RoutedErrors),
-            Served = same.Sum(it => it.Served),
-            ServedErrors = same.Sum(it => it.ServedErrors),
-        }),
-    ];
+        [
+            .. points
+                .GroupBy(point => point.UnixMs)
+                .OrderBy(same => same.Key)
+                .Select(same => new HistoryPoint
+                {
+                    UnixMs = same.Key,
+                    Instances = same.Sum(it => it.Instances),
+                    Cpu = same.Sum(it => it.Cpu),
+                    MemoryBytes = same.Sum(it => it.MemoryBytes),
+                    Routed = same.Sum(it => it.Routed),
+                    RoutedErrors = same.Sum(it => it.RoutedErrors),
+                    Served = same.Sum(it => it.Served),
+                    ServedErrors = same.Sum(it => it.ServedErrors),
+                }),
+        ];
 }

@@ -4,4 +4,10 @@ namespace Crux.Monitoring.History;
 /// <param name="Process">Differs for each start.</param>
 /// <param name="Calls">Null until the process reports any.</param>
 internal sealed record ProcessReading(
-    string Service, string Process, long StartedUnixMs, double CpuSeconds, long MemoryBytes, (long Finished, long Failed)? Calls = null);
+    string Service,
+    string Process,
+    long StartedUnixMs,
+    double CpuSeconds,
+    long MemoryBytes,
+    (long Finished, long Failed)? Calls = null
+);

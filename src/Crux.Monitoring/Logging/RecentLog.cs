@@ -7,7 +7,8 @@ namespace Crux.Monitoring.Logging;
 public sealed class RecentLog : ILoggerProvider
 {
     /// <summary>Older lines are dropped, and longer ones cut.</summary>
-    private const int MaxLines = 1_000, MaxLength = 4_000;
+    private const int MaxLines = 1_000,
+        MaxLength = 4_000;
 
     private readonly ConcurrentQueue<string> _lines = [];
 
@@ -25,13 +26,21 @@ public sealed class RecentLog : ILoggerProvider
             where TState : notnull => null;
 
         // At lower levels the web server logs URLs, and those of S3 can carry a signature.
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning || category.StartsWith("Crux.", StringComparison.Ordinal);
+        public bool IsEnabled(LogLevel logLevel) =>
+            logLevel >= LogLevel.Warning || category.StartsWith("Crux.", StringComparison.Ordinal);
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
             if (!IsEnabled(logLevel))
                 return;
-            var line = $"{DateTime.UtcNow:O} {logLevel} {category}[{eventId.Id}] {formatter(state, exception)} {exception}".TrimEnd();
+            var line =
+                $"{DateTime.UtcNow:O} {logLevel} {category}[{eventId.Id}] {formatter(state, exception)} {exception}".TrimEnd();
             lines.Enqueue(line[..Math.Min(line.Length, MaxLength)]);
             if (lines.Count > MaxLines)
                 lines.TryDequeue(out _);

@@ -18,14 +18,23 @@ internal sealed class ServiceLevels : IDisposable
     private readonly List<IReadOnlyList<string>> _followers = [];
 
     public ServiceLevels(MonotonicClock clock) =>
-        (_clock, _expiry) = (clock, clock.Time.CreateTimer(_ => Update(null), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        (_clock, _expiry) = (
+            clock,
+            clock.Time.CreateTimer(_ => Update(null), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
+        );
 
     /// <exception cref="InvalidOperationException">There are too many.</exception>
-    public void Set(string service, string category, LogLevel level, TimeSpan time) => Update(new(service, category, level, _clock.Now() + time));
+    public void Set(string service, string category, LogLevel level, TimeSpan time) =>
+        Update(new(service, category, level, _clock.Now() + time));
 
     /// <summary>The levels for a process with these names. Of two for one category, the newer wins.</summary>
     public IReadOnlyList<(string Category, LogLevel Level, TimeSpan ExpiresIn)> List(IReadOnlyList<string> names) =>
-        [.. _settings.Current.Where(it => names.Any(name => ServiceNames.Matches(it.Service, name))).DistinctBy(it => it.Category).Select(it => (it.Category, it.Level, it.Until - _clock.Now()))];
+        [
+            .. _settings
+                .Current.Where(it => names.Any(name => ServiceNames.Matches(it.Service, name)))
+                .DistinctBy(it => it.Category)
+                .Select(it => (it.Category, it.Level, it.Until - _clock.Now())),
+        ];
 
     public int CountFollowers(string service)
     {
@@ -33,7 +42,10 @@ internal sealed class ServiceLevels : IDisposable
             return _followers.Count(names => names.Any(name => ServiceNames.Matches(service, name)));
     }
 
-    public async IAsyncEnumerable<IReadOnlyList<(string Category, LogLevel Level, TimeSpan ExpiresIn)>> FollowAsync(IReadOnlyList<string> names, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<IReadOnlyList<(string Category, LogLevel Level, TimeSpan ExpiresIn)>> FollowAsync(
+        IReadOnlyList<string> names,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         lock (_gate)
             _followers.Add(names);
@@ -56,9 +68,25 @@ internal sealed class ServiceLevels : IDisposable
         lock (_gate)
         {
             var now = _clock.Now();
-            var kept = _settings.Current.Prepend(added).OfType<Setting>().Where(it => it.Until > now).DistinctBy(it => (it.Service, it.Category.ToUpperInvariant())).ToList();
-            _settings.Publish(kept.Count <= MaxSettings ? kept : throw new InvalidOperationException($"{MaxSettings} log levels are set already; wait until one has expired."));
-            _expiry.Change(kept.Count == 0 ? Timeout.InfiniteTimeSpan : kept.Min(it => it.Until - now) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+            var kept = _settings
+                .Current.Prepend(added)
+                .OfType<Setting>()
+                .Where(it => it.Until > now)
+                .DistinctBy(it => (it.Service, it.Category.ToUpperInvariant()))
+                .ToList();
+            _settings.Publish(
+                kept.Count <= MaxSettings
+                    ? kept
+                    : throw new InvalidOperationException(
+                        $"{MaxSettings} log levels are set already; wait until one has expired."
+                    )
+            );
+            _expiry.Change(
+                kept.Count == 0
+                    ? Timeout.InfiniteTimeSpan
+                    : kept.Min(it => it.Until - now) + TimeSpan.FromMilliseconds(1),
+                Timeout.InfiniteTimeSpan
+            );
         }
     }
 

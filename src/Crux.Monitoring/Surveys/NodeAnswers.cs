@@ -12,12 +12,27 @@ namespace Crux.Monitoring.Surveys;
 
 /// <summary>This node's own answer to a survey.</summary>
 internal sealed class NodeAnswers(
-    NodeContext node, UsageSampler usage, EventDriver events, HistoryBook history, ServiceLevels serviceLevels, LogLevelOverrides daemonLevels)
+    NodeContext node,
+    UsageSampler usage,
+    EventDriver events,
+    HistoryBook history,
+    ServiceLevels serviceLevels,
+    LogLevelOverrides daemonLevels
+)
 {
     private readonly MonitorReporter _reporter = new(node.Loggers);
 
     public static IEnumerable<(SeenCalls Calls, string Outcome)> Outcomes(CallLog log) =>
-        log.Seen.Select(it => (it, it.Denied ? "denied" : it.Passed ? "passed" : "refused")).Concat(log.Allowed.Seen.Select(it => (it, "allowed")));
+        log
+            .Seen.Select(it =>
+                (
+                    it,
+                    it.Denied ? "denied"
+                    : it.Passed ? "passed"
+                    : "refused"
+                )
+            )
+            .Concat(log.Allowed.Seen.Select(it => (it, "allowed")));
 
     public async Task<SurveyReply> AnswerAsync(Question question, CancellationToken cancellationToken)
     {
@@ -26,7 +41,15 @@ internal sealed class NodeAnswers(
         var reply = question.Topic switch
         {
             Topic.Usage => await usage.ReadAsync(question.Service, cancellationToken),
-            Topic.Events => new() { Events = { events.NewestFirst.Where(it => EventTexts.Matches(question, it) && (isWitness || !EventTexts.IsSeenByAll(it))) } },
+            Topic.Events => new()
+            {
+                Events =
+                {
+                    events.NewestFirst.Where(it =>
+                        EventTexts.Matches(question, it) && (isWitness || !EventTexts.IsSeenByAll(it))
+                    ),
+                },
+            },
             Topic.Calls => new() { Calls = { CallsOf(question.Service) } },
             Topic.History => new() { History = { history.Of(question.Service) } },
             Topic.Levels => Levels(question.Service, question.SetLevel),
@@ -52,7 +75,8 @@ internal sealed class NodeAnswers(
             LastUnixMs = it.Calls.LastUnixMs,
         };
 
-    private string NameOf(TrustParty party) => (party.Group == node.Facts.Group ? "" : $"{party.Group}/") + ServiceNames.ApiOf(party.Name);
+    private string NameOf(TrustParty party) =>
+        (party.Group == node.Facts.Group ? "" : $"{party.Group}/") + ServiceNames.ApiOf(party.Name);
 
     private SurveyReply Levels(string service, LevelSetting? set)
     {
@@ -66,8 +90,15 @@ internal sealed class NodeAnswers(
         {
             reply.Warnings.Add($"{node.Facts.Name}: {full.Message}");
         }
-        reply.Levels.AddRange((service.Length > 0 ? serviceLevels.List([service]) : daemonLevels.List())
-            .Select(it => new LevelSetting { Category = it.Category, Level = it.Level.ToString(), LeftMs = (long)it.ExpiresIn.TotalMilliseconds, Nodes = 1 }));
+        reply.Levels.AddRange(
+            (service.Length > 0 ? serviceLevels.List([service]) : daemonLevels.List()).Select(it => new LevelSetting
+            {
+                Category = it.Category,
+                Level = it.Level.ToString(),
+                LeftMs = (long)it.ExpiresIn.TotalMilliseconds,
+                Nodes = 1,
+            })
+        );
         return reply;
     }
 
@@ -77,6 +108,10 @@ internal sealed class NodeAnswers(
             serviceLevels.Set(service, category, level, time);
         else
             daemonLevels.Set(category, level, time);
-        node.Events.Publish("log", $"An operator set {(category.Length > 0 ? category : "*")}={level} in {(service.Length > 0 ? service : "fulcrum")} for {time:c}.", service);
+        node.Events.Publish(
+            "log",
+            $"An operator set {(category.Length > 0 ? category : "*")}={level} in {(service.Length > 0 ? service : "fulcrum")} for {time:c}.",
+            service
+        );
     }
 }

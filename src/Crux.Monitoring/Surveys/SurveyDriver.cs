@@ -26,20 +26,44 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
             return await RelayAsync(request, cancellationToken);
         }
         if (node.View.Current.IsPartial)
-            await ((Task)node.Orders.MeetEverybodyAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)node.Orders.MeetEverybodyAsync(cancellationToken)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
         var view = node.View.Current;
-        var members = view.Members.ToLookup(it => it.Status == MemberStatus.Alive, it => new SurveyNode { Id = it.Id.ToString(), Name = it.Name, Address = it.Address.ToString() });
+        var members = view.Members.ToLookup(
+            it => it.Status == MemberStatus.Alive,
+            it => new SurveyNode
+            {
+                Id = it.Id.ToString(),
+                Name = it.Name,
+                Address = it.Address.ToString(),
+            }
+        );
         request.Nodes.AddRange(members[true]);
         question.Witness = view.Self.ToString();
         var absent = SurveyMerge.Missing([.. members[false]]);
         absent.Missing += view.Size - view.Members.Length;
-        return SurveyMerge.Of(question, [absent, .. await Task.WhenAll(RelayAsync(request, cancellationToken), ReadRolloutsAsync(request, cancellationToken))]);
+        return SurveyMerge.Of(
+            question,
+            [
+                absent,
+                .. await Task.WhenAll(
+                    RelayAsync(request, cancellationToken),
+                    ReadRolloutsAsync(request, cancellationToken)
+                ),
+            ]
+        );
     }
 
     public Task<SurveyReply> RelayAsync(SurveyRequest request, CancellationToken cancellationToken)
     {
         Check(request);
-        var tree = new SurveyTree(node.Facts.Id.ToString(), question => answers.AnswerAsync(question, cancellationToken), (to, part) => AskAsync(to, part, cancellationToken), node.Clock.Time);
+        var tree = new SurveyTree(
+            node.Facts.Id.ToString(),
+            question => answers.AnswerAsync(question, cancellationToken),
+            (to, part) => AskAsync(to, part, cancellationToken),
+            node.Clock.Time
+        );
         return tree.RunAsync(request);
     }
 
@@ -50,14 +74,21 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
         {
             null => "The survey has no question.",
             { Limit: < 0 or > SurveyMerge.MaxLimit } => $"The limit is at most {SurveyMerge.MaxLimit}.",
-            { Service: { Length: > 0 } name } when !NameRules.Holds(name) => $"The name of a service needs {NameRules.InWords}.",
-            { SetLevel: { } set } when !Enum.GetNames<LogLevel>().Contains(set.Level) => $"The log levels are {string.Join(", ", Enum.GetNames<LogLevel>())}.",
-            { SetLevel.Category: { Length: > 0 } name } when name.Length > 256 || !name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_' or '-') =>
+            { Service: { Length: > 0 } name } when !NameRules.Holds(name) =>
+                $"The name of a service needs {NameRules.InWords}.",
+            { SetLevel: { } set } when !Enum.GetNames<LogLevel>().Contains(set.Level) =>
+                $"The log levels are {string.Join(", ", Enum.GetNames<LogLevel>())}.",
+            { SetLevel.Category: { Length: > 0 } name }
+                when name.Length > 256 || !name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_' or '-') =>
                 "A log category is a dotted name such as Shop.Orders, and includes its subcategories.",
-            { SetLevel.LeftMs: var ms } when ms < LogLevelOverrides.Shortest.TotalMilliseconds || ms > LogLevelOverrides.Longest.TotalMilliseconds => "A log level is set for 1s to 24h.",
+            { SetLevel.LeftMs: var ms }
+                when ms < LogLevelOverrides.Shortest.TotalMilliseconds
+                    || ms > LogLevelOverrides.Longest.TotalMilliseconds => "A log level is set for 1s to 24h.",
             _ => null,
         };
-        return problem is null ? request.Question! : throw new RpcException(new Status(StatusCode.InvalidArgument, problem));
+        return problem is null
+            ? request.Question!
+            : throw new RpcException(new Status(StatusCode.InvalidArgument, problem));
     }
 
     private async Task<SurveyReply?> AskAsync(SurveyNode to, SurveyRequest request, CancellationToken cancellationToken)
@@ -68,9 +99,16 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
             if (await FindAsync(to, cancellationToken) is not { Status: MemberStatus.Alive } member)
                 return null;
             request.WithinMs = (int)(deadline - DateTime.UtcNow).TotalMilliseconds;
-            return await new MonitorPeers.MonitorPeersClient(node.Peers.Connect(member)).SurveyAsync(request, deadline: deadline, cancellationToken: cancellationToken);
+            return await new MonitorPeers.MonitorPeersClient(node.Peers.Connect(member)).SurveyAsync(
+                request,
+                deadline: deadline,
+                cancellationToken: cancellationToken
+            );
         }
-        catch (Exception problem) when (problem is RpcException or OperationCanceledException or InvalidOperationException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is RpcException or OperationCanceledException or InvalidOperationException
+                && !cancellationToken.IsCancellationRequested
+            )
         {
             return null;
         }
@@ -99,15 +137,32 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
         try
         {
             var rollouts = await new PlacementView(node).ListRolloutsAsync(limit.Token);
-            return MonitorScopes.Filter(new() { Events = { rollouts.SelectMany(it => EventTexts.OfRollout(it.Service, it.Rollout).Reverse()).Where(it => EventTexts.Matches(request.Question, it)) } }, request.Question.Horde);
+            return MonitorScopes.Filter(
+                new()
+                {
+                    Events =
+                    {
+                        rollouts
+                            .SelectMany(it => EventTexts.OfRollout(it.Service, it.Rollout).Reverse())
+                            .Where(it => EventTexts.Matches(request.Question, it)),
+                    },
+                },
+                request.Question.Horde
+            );
         }
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.NotCreated)
         {
             return new();
         }
-        catch (Exception problem) when (problem is GroupInfoException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is GroupInfoException or OperationCanceledException
+                && !cancellationToken.IsCancellationRequested
+            )
         {
-            return new() { Warnings = { "Rollouts are left out, because group info did not answer. See 'crux info status'." } };
+            return new()
+            {
+                Warnings = { "Rollouts are left out, because group info did not answer. See 'crux info status'." },
+            };
         }
     }
 }

@@ -26,16 +26,27 @@ internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationTo
     private readonly Lock _gate = new();
     private (Task<PlacementState>? State, Instant Until) _cached;
 
-    public static async Task<WebApplication> StartAsync(Socket socket, MeterProvider metrics, NodeContext node, CancellationToken stopping)
+    public static async Task<WebApplication> StartAsync(
+        Socket socket,
+        MeterProvider metrics,
+        NodeContext node,
+        CancellationToken stopping
+    )
     {
         var address = (IPEndPoint)socket.LocalEndPoint!;
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "crux" });
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            (kestrel.AddServerHeader, kestrel.Limits.MaxConcurrentConnections, kestrel.Limits.MaxRequestBodySize) = (false, MaxConnections, 0);
-            kestrel.Listen(address);
-        });
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton(metrics).Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => socket);
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                (kestrel.AddServerHeader, kestrel.Limits.MaxConcurrentConnections, kestrel.Limits.MaxRequestBodySize) =
+                    (false, MaxConnections, 0);
+                kestrel.Listen(address);
+            });
+        builder
+            .Services.AddSingleton<IHostLifetime, NoSignals>()
+            .AddSingleton(metrics)
+            .Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => socket);
         var app = builder.Build();
         app.UseOpenTelemetryPrometheusScrapingEndpoint();
         app.Run(new MetricsEndpoint(node, address.Port, stopping).DiscoverAsync);
@@ -48,17 +59,24 @@ internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationTo
         var (status, text) = context.Request.Path.Value switch
         {
             "/discovery/nodes" => ListNodes(),
-            "/discovery/services" => ListServices(await GetStateAsync(), context.Request.Query["port"].FirstOrDefault() ?? "metrics"),
+            "/discovery/services" => ListServices(
+                await GetStateAsync(),
+                context.Request.Query["port"].FirstOrDefault() ?? "metrics"
+            ),
             _ => (StatusCodes.Status404NotFound, "This server has /metrics, /discovery/nodes and /discovery/services."),
         };
-        (context.Response.StatusCode, context.Response.ContentType) = (status, status == StatusCodes.Status200OK ? "application/json" : "text/plain; charset=utf-8");
+        (context.Response.StatusCode, context.Response.ContentType) = (
+            status,
+            status == StatusCodes.Status200OK ? "application/json" : "text/plain; charset=utf-8"
+        );
         await context.Response.WriteAsync(text + "\n", context.RequestAborted);
     }
 
     // After an error Prometheus keeps its last targets, which is better than a partial list.
-    private static (int, string) ListServices(PlacementState state, string portName) => state.Unavailable + state.Holding is { Length: > 0 } problem
-        ? (StatusCodes.Status503ServiceUnavailable, problem)
-        : (StatusCodes.Status200OK, ScrapeTargets.OfInstances(state.Instances, portName));
+    private static (int, string) ListServices(PlacementState state, string portName) =>
+        state.Unavailable + state.Holding is { Length: > 0 } problem
+            ? (StatusCodes.Status503ServiceUnavailable, problem)
+            : (StatusCodes.Status200OK, ScrapeTargets.OfInstances(state.Instances, portName));
 
     private (int, string) ListNodes()
     {

@@ -31,7 +31,11 @@ internal sealed class NodeMetrics : IDisposable
         AddNode();
         AddInstances(Shared(node.Get<IPicket>().ReadUsage));
         AddKernel(node.Get<PicketSystem>());
-        AddServices(Shared(() => overviews.Find(new()) is { State.Holding.Length: 0 } overview ? overview : new() { State = new() }));
+        AddServices(
+            Shared(() =>
+                overviews.Find(new()) is { State.Holding.Length: 0 } overview ? overview : new() { State = new() }
+            )
+        );
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -45,44 +49,112 @@ internal sealed class NodeMetrics : IDisposable
     // Not the instance's id or version, which would start new series at each update.
     private static (string, int) SlotOf(InstanceStatus status) => (ServiceNames.ApiOf(status.Instance), status.Index);
 
-    private static IEnumerable<Measurement<double>> BySlot(IEnumerable<KeyValuePair<(string Service, int Index), double>> values) =>
-        values.Select(it => new Measurement<double>(it.Value, new("crux.service", it.Key.Service), new("crux.index", it.Key.Index)));
+    private static IEnumerable<Measurement<double>> BySlot(
+        IEnumerable<KeyValuePair<(string Service, int Index), double>> values
+    ) =>
+        values.Select(it => new Measurement<double>(
+            it.Value,
+            new("crux.service", it.Key.Service),
+            new("crux.index", it.Key.Index)
+        ));
 
-    private static Measurement<double> Tagged(double value, string key, string tag) => new(value, new KeyValuePair<string, object?>(key, tag));
+    private static Measurement<double> Tagged(double value, string key, string tag) =>
+        new(value, new KeyValuePair<string, object?>(key, tag));
 
     private void AddNode()
     {
         var view = _node.View;
-        _meter.CreateObservableGauge("crux.flock.has_leader", () => view.Current.Grade == LeaderGrade.Fenced ? 1 : 0, description: "1 if this node knows an elected leader.");
-        _meter.CreateObservableGauge("crux.flock.is_leader", () => view.Current.Leader == _node.Facts.Id ? 1 : 0, description: "1 on the leader.");
         _meter.CreateObservableGauge(
-            "crux.flock.unreachable", () => view.Current.UnnamedUnreachable + view.Current.Members.Count(it => it.Status == MemberStatus.Unreachable), "{node}", "Unreachable members.");
-        (string Name, INodeSystem System)[] systems = [("info", _node.Get<GroupInfoSystem>()), ("pastiche", _node.Get<PasticheSystem>()), ("picket", _node.Get<PicketSystem>())];
+            "crux.flock.has_leader",
+            () => view.Current.Grade == LeaderGrade.Fenced ? 1 : 0,
+            description: "1 if this node knows an elected leader."
+        );
         _meter.CreateObservableGauge(
-            "crux.node.warnings", () => systems.Select(it => Tagged(it.System.Warnings.Count(), "crux.system", it.Name)), "{warning}", "Warnings of a system in crux status.");
+            "crux.flock.is_leader",
+            () => view.Current.Leader == _node.Facts.Id ? 1 : 0,
+            description: "1 on the leader."
+        );
+        _meter.CreateObservableGauge(
+            "crux.flock.unreachable",
+            () =>
+                view.Current.UnnamedUnreachable
+                + view.Current.Members.Count(it => it.Status == MemberStatus.Unreachable),
+            "{node}",
+            "Unreachable members."
+        );
+        (string Name, INodeSystem System)[] systems =
+        [
+            ("info", _node.Get<GroupInfoSystem>()),
+            ("pastiche", _node.Get<PasticheSystem>()),
+            ("picket", _node.Get<PicketSystem>()),
+        ];
+        _meter.CreateObservableGauge(
+            "crux.node.warnings",
+            () => systems.Select(it => Tagged(it.System.Warnings.Count(), "crux.system", it.Name)),
+            "{warning}",
+            "Warnings of a system in crux status."
+        );
         var totals = new RunningTotals<(string Service, string Outcome)>();
         _meter.CreateObservableCounter(
             "crux.trust.calls",
-            () => totals.Update(NodeAnswers.Outcomes(_node.Calls).Select(it =>
-                    ((ServiceNames.ApiOf(it.Calls.Target.Name), it.Outcome), $"{it.Calls.Caller} {it.Calls.Target} {it.Outcome} {it.Calls.Path}", (double)it.Calls.Count)))
-                .Select(it => new Measurement<double>(it.Value, new("crux.service", it.Key.Service), new("crux.outcome", it.Key.Outcome))),
+            () =>
+                totals
+                    .Update(
+                        NodeAnswers
+                            .Outcomes(_node.Calls)
+                            .Select(it =>
+                                (
+                                    (ServiceNames.ApiOf(it.Calls.Target.Name), it.Outcome),
+                                    $"{it.Calls.Caller} {it.Calls.Target} {it.Outcome} {it.Calls.Path}",
+                                    (double)it.Calls.Count
+                                )
+                            )
+                    )
+                    .Select(it => new Measurement<double>(
+                        it.Value,
+                        new("crux.service", it.Key.Service),
+                        new("crux.outcome", it.Key.Outcome)
+                    )),
             "{call}",
-            "Calls to this node's services, by what the trust rules decided.");
+            "Calls to this node's services, by what the trust rules decided."
+        );
     }
 
     private void AddInstances(Func<IReadOnlyList<ResourceUse>> usage)
     {
-        void Sum(string name, string unit, string description, Func<ResourceUse, double> value) => _meter.CreateObservableGauge(
-            name, () => BySlot(usage().AggregateBy(it => SlotOf(it.Status), 0.0, (sum, it) => sum + value(it))), unit, description);
+        void Sum(string name, string unit, string description, Func<ResourceUse, double> value) =>
+            _meter.CreateObservableGauge(
+                name,
+                () => BySlot(usage().AggregateBy(it => SlotOf(it.Status), 0.0, (sum, it) => sum + value(it))),
+                unit,
+                description
+            );
 
         var (cpu, restarts) = (new RunningTotals<(string, int)>(), new RunningTotals<(string, int)>());
         _meter.CreateObservableCounter(
-            "crux.instance.cpu.time", () => BySlot(cpu.Update(usage().Select(it => (SlotOf(it.Status), $"{it.Status.Id} {it.Status.Pid}", it.CpuSeconds)))), "s", "CPU time of an instance.");
+            "crux.instance.cpu.time",
+            () =>
+                BySlot(
+                    cpu.Update(
+                        usage().Select(it => (SlotOf(it.Status), $"{it.Status.Id} {it.Status.Pid}", it.CpuSeconds))
+                    )
+                ),
+            "s",
+            "CPU time of an instance."
+        );
         _meter.CreateObservableCounter(
-            "crux.instance.restarts", () => BySlot(restarts.Update(_statuses.Select(it => (SlotOf(it), it.Id, (double)it.Restarts)))), "{restart}", "Restarts after an instance's process ended.");
-        Sum("crux.instance.cpu.limit", "{cpu}", "The cores that an instance may use; 0 for no limit.", it => it.CpuLimitMillis / 1000.0);
+            "crux.instance.restarts",
+            () => BySlot(restarts.Update(_statuses.Select(it => (SlotOf(it), it.Id, (double)it.Restarts)))),
+            "{restart}",
+            "Restarts after an instance's process ended."
+        );
+        Sum("crux.instance.cpu.limit", "{cpu}", "The cores that an instance may use; 0 for no limit.", it =>
+            it.CpuLimitMillis / 1000.0
+        );
         Sum("crux.instance.memory.usage", "By", "The working set of an instance.", it => it.MemoryBytes);
-        Sum("crux.instance.memory.limit", "By", "The memory that an instance may use; 0 for no limit.", it => it.MemoryLimitBytes);
+        Sum("crux.instance.memory.limit", "By", "The memory that an instance may use; 0 for no limit.", it =>
+            it.MemoryLimitBytes
+        );
     }
 
     private void AddKernel(PicketSystem picket)
@@ -92,34 +164,81 @@ internal sealed class NodeMetrics : IDisposable
             var totals = new RunningTotals<(string, int)>();
             _meter.CreateObservableCounter(
                 name,
-                () => BySlot(totals.Update(_statuses.Select(it => (SlotOf(it), it.Id, value(picket.KernelTotals.GetValueOrDefault(it.Id)))))),
+                () =>
+                    BySlot(
+                        totals.Update(
+                            _statuses.Select(it =>
+                                (SlotOf(it), it.Id, value(picket.KernelTotals.GetValueOrDefault(it.Id)))
+                            )
+                        )
+                    ),
                 unit,
-                description);
+                description
+            );
         }
 
-        Add("crux.instance.oom_kills", "{process}", "An instance's processes that were killed for lack of memory.", it => it.OomKills);
-        Add("crux.instance.refused_forks", "{fork}", "Processes and threads that the limit on their number refused.", it => it.RefusedForks);
-        Add("crux.instance.cpu.throttled_time", "s", "How long an instance waited at its CPU limit.", it => it.ThrottledMicroseconds / 1e6);
+        Add(
+            "crux.instance.oom_kills",
+            "{process}",
+            "An instance's processes that were killed for lack of memory.",
+            it => it.OomKills
+        );
+        Add(
+            "crux.instance.refused_forks",
+            "{fork}",
+            "Processes and threads that the limit on their number refused.",
+            it => it.RefusedForks
+        );
+        Add("crux.instance.cpu.throttled_time", "s", "How long an instance waited at its CPU limit.", it =>
+            it.ThrottledMicroseconds / 1e6
+        );
     }
 
     private void AddServices(Func<Overview> overview)
     {
         void Add(string name, string? unit, string description, Func<ServiceState, int> value, bool ofJobs = false) =>
-            _meter.CreateObservableGauge(name, () => overview().State.Services.Where(it => (it.Job is not null) == ofJobs).Select(it => Tagged(value(it), "crux.service", it.Name)), unit, description);
+            _meter.CreateObservableGauge(
+                name,
+                () =>
+                    overview()
+                        .State.Services.Where(it => (it.Job is not null) == ofJobs)
+                        .Select(it => Tagged(value(it), "crux.service", it.Name)),
+                unit,
+                description
+            );
 
         Add("crux.placement.wanted", "{instance}", "The instances that a service should have.", it => it.Wanted);
-        Add("crux.placement.serving", "{instance}", "Its instances that serve any version.", it => overview().ServingByService.GetValueOrDefault(it.Name));
+        Add("crux.placement.serving", "{instance}", "Its instances that serve any version.", it =>
+            overview().ServingByService.GetValueOrDefault(it.Name)
+        );
         Add("crux.placement.ready", "{instance}", "Its instances that serve the wanted version.", it => it.Ready);
         Add("crux.placement.unplaced", "{instance}", "Its instances that no node can take.", it => it.Unplaced);
-        Add("crux.job.failed", null, "1 if a job's last finished run failed.", it => it.Job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs != 0)?.Failure.Length > 0 ? 1 : 0, ofJobs: true);
-        Add("crux.rollout.active", null, "1 during a service's rollout.", it => it.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting ? 1 : 0);
-        Add("crux.rollout.stalled", null, "1 if its rollout has missed its deadline and can't be reverted.", it => it.Rollout?.State == RolloutStates.Stalled ? 1 : 0);
-        Add("crux.rollout.reverted", null, "1 if its last rollout was reverted.", it => it.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted ? 1 : 0);
+        Add(
+            "crux.job.failed",
+            null,
+            "1 if a job's last finished run failed.",
+            it => it.Job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs != 0)?.Failure.Length > 0 ? 1 : 0,
+            ofJobs: true
+        );
+        Add("crux.rollout.active", null, "1 during a service's rollout.", it =>
+            it.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting ? 1 : 0
+        );
+        Add("crux.rollout.stalled", null, "1 if its rollout has missed its deadline and can't be reverted.", it =>
+            it.Rollout?.State == RolloutStates.Stalled ? 1 : 0
+        );
+        Add("crux.rollout.reverted", null, "1 if its last rollout was reverted.", it =>
+            it.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted ? 1 : 0
+        );
     }
 
     private Func<T> Shared<T>(Func<T> read)
     {
         Tuple<T, Instant>? last = null;
-        return () => (last is { } known && _node.Clock.Now() < known.Item2 ? known : last = new(read(), _node.Clock.Now() + ReadingAge)).Item1;
+        return () =>
+            (
+                last is { } known && _node.Clock.Now() < known.Item2
+                    ? known
+                    : last = new(read(), _node.Clock.Now() + ReadingAge)
+            ).Item1;
     }
 }

@@ -9,14 +9,18 @@ internal sealed class RunningTotals<TSeries>
     private Dictionary<string, double> _sources = [];
     private Dictionary<TSeries, double> _totals = [];
 
-    public IReadOnlyDictionary<TSeries, double> Update(IEnumerable<(TSeries Series, string Source, double Value)> readings)
+    public IReadOnlyDictionary<TSeries, double> Update(
+        IEnumerable<(TSeries Series, string Source, double Value)> readings
+    )
     {
         lock (_gate)
         {
             var (sources, totals) = (new Dictionary<string, double>(), new Dictionary<TSeries, double>());
             foreach (var (series, source, value) in readings)
             {
-                totals[series] = totals.GetValueOrDefault(series, _totals.GetValueOrDefault(series)) + Math.Max(0, value - _sources.GetValueOrDefault(source));
+                totals[series] =
+                    totals.GetValueOrDefault(series, _totals.GetValueOrDefault(series))
+                    + Math.Max(0, value - _sources.GetValueOrDefault(source));
                 sources[source] = value;
             }
             _sources = sources;

@@ -10,7 +10,8 @@ using OpenTelemetry.Trace;
 namespace Crux.Monitoring.Telemetry;
 
 /// <summary>Runs the OpenTelemetry exporters.</summary>
-internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options, OverviewSource overviews) : IDisposable
+internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options, OverviewSource overviews)
+    : IDisposable
 {
     /// <summary>A collector that is away delays the node's stop by this, for each signal.</summary>
     private const int FlushMs = 1_000;
@@ -49,18 +50,33 @@ internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options
         catch (SocketException problem)
         {
             socket.Dispose();
-            throw new NodeStartException($"Metrics can't be served on {address}: {problem.Message}. Give --metrics a free port on an address of this machine.", problem);
+            throw new NodeStartException(
+                $"Metrics can't be served on {address}: {problem.Message}. Give --metrics a free port on an address of this machine.",
+                problem
+            );
         }
     }
 
     private async Task ExportAsync(CancellationToken stopping)
     {
-        var resource = ResourceBuilder.CreateEmpty()
+        var resource = ResourceBuilder
+            .CreateEmpty()
             .AddService("fulcrum", serviceVersion: node.Facts.Version, serviceInstanceId: node.Facts.Id.ToString())
-            .AddAttributes([new("crux.node", node.Facts.Name), new("crux.flock", node.Facts.FlockId), new("crux.rack", node.Facts.Rack)])
-            .AddTelemetrySdk().AddEnvironmentVariableDetector();
-        var builder = Sdk.CreateMeterProviderBuilder().SetResourceBuilder(resource).AddMeter("Crux.*", "System.Runtime")
-            .AddView(instrument => instrument.Meter.Name == NodeMetrics.Name ? new MetricStreamConfiguration { CardinalityLimit = MaxSeries } : null);
+            .AddAttributes([
+                new("crux.node", node.Facts.Name),
+                new("crux.flock", node.Facts.FlockId),
+                new("crux.rack", node.Facts.Rack),
+            ])
+            .AddTelemetrySdk()
+            .AddEnvironmentVariableDetector();
+        var builder = Sdk.CreateMeterProviderBuilder()
+            .SetResourceBuilder(resource)
+            .AddMeter("Crux.*", "System.Runtime")
+            .AddView(instrument =>
+                instrument.Meter.Name == NodeMetrics.Name
+                    ? new MetricStreamConfiguration { CardinalityLimit = MaxSeries }
+                    : null
+            );
         if (_socket is not null)
             builder.AddPrometheusExporter();
         if (options.PushesMetrics)
@@ -69,9 +85,15 @@ internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options
         using var metrics = builder.Build();
         // Not Crux.Health, which has a span for each heartbeat.
         using var traces = options.PushesTraces
-            ? Sdk.CreateTracerProviderBuilder().SetResourceBuilder(resource).AddSource(CallTelemetry.Name, "Crux.Reeve", "Crux.Steward").AddOtlpExporter().Build()
+            ? Sdk.CreateTracerProviderBuilder()
+                .SetResourceBuilder(resource)
+                .AddSource(CallTelemetry.Name, "Crux.Reeve", "Crux.Steward")
+                .AddOtlpExporter()
+                .Build()
             : null;
-        await using var server = _socket is null ? null : await MetricsEndpoint.StartAsync(_socket, metrics, node, stopping);
+        await using var server = _socket is null
+            ? null
+            : await MetricsEndpoint.StartAsync(_socket, metrics, node, stopping);
         if (options.Listen is not null)
             _reporter.Serving(options.Listen);
         await instruments.RunAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -21,7 +21,10 @@ internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
             var peer = new MonitorPeers.MonitorPeersClient(node.Peers.Connect(member));
             return await peer.MeasureDiskAsync(new() { Prune = prune }, cancellationToken: context.CancellationToken);
         }
-        catch (RpcException problem) when (problem.StatusCode != StatusCode.FailedPrecondition && !context.CancellationToken.IsCancellationRequested)
+        catch (RpcException problem)
+            when (problem.StatusCode != StatusCode.FailedPrecondition
+                && !context.CancellationToken.IsCancellationRequested
+            )
         {
             throw Refusal($"{member.Name} did not answer. See 'crux doctor {member.Name}'.");
         }
@@ -34,7 +37,10 @@ internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
         {
             var use = await node.Get<IPicket>().MeasureDiskAsync(prune, cancellationToken);
             if (prune)
-                node.Events.Publish("operator", $"An operator removed {DiskText.Size(use.FreedBytes)} of what has ended on {name}.");
+                node.Events.Publish(
+                    "operator",
+                    $"An operator removed {DiskText.Size(use.FreedBytes)} of what has ended on {name}."
+                );
             return new() { Node = name, Use = use };
         }
         catch (InstanceRefusedException problem)

@@ -10,15 +10,22 @@ internal sealed class HordeClaims(LocalNames map, Func<IHordeAccess?> hordes) : 
     public string? FindProblem(ServerCallContext context, string name)
     {
         var features = context.GetHttpContext().Features;
-        return map.FindProblem(context, name) ?? (features.Get<OperatorSession>() is null && features.Get<PeerProcess>() is { } process
-            ? FindProblem(process.User, process.FindCgroup, name)
-            : null);
+        return map.FindProblem(context, name)
+            ?? (
+                features.Get<OperatorSession>() is null && features.Get<PeerProcess>() is { } process
+                    ? FindProblem(process.User, process.FindCgroup, name)
+                    : null
+            );
     }
 
     /// <summary>For a name that the map allows.</summary>
     public string? FindProblem(uint user, Func<(string? Path, string Problem)> findCgroup, string name)
     {
-        if (HordeNames.HordeOf(name) is not { Length: > 0 } horde || hordes() is not { } known || map.Names(user, findCgroup, name))
+        if (
+            HordeNames.HordeOf(name) is not { Length: > 0 } horde
+            || hordes() is not { } known
+            || map.Names(user, findCgroup, name)
+        )
             return null;
         // A name of release 0.1.0 may have two dashes. This waits only until the node has first read its hordes.
         return known.ExistsAsync(horde, CancellationToken.None).GetAwaiter().GetResult() switch

@@ -9,8 +9,9 @@ namespace Crux.Node.Security;
 internal sealed class InstanceNames(InstanceUsers instances, ILocalNames others) : ILocalNames
 {
     public string? FindProblem(ServerCallContext context, string name) =>
-        context.GetHttpContext().Features.Get<PeerProcess>() is { } process && ReservedUsers.IsInstance(process.User)
-            && !name.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal)
+        context.GetHttpContext().Features.Get<PeerProcess>() is { } process
+        && ReservedUsers.IsInstance(process.User)
+        && !name.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal)
             ? instances.FindProblem(process.User, name)
             : others.FindProblem(context, name);
 }

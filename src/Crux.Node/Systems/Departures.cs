@@ -8,5 +8,7 @@ public static class Departures
 {
     /// <summary>The departures from now on. A slow reader misses some.</summary>
     public static IAsyncEnumerable<MemberLeft> WatchAsync(NodeContext node, CancellationToken cancellationToken) =>
-        node.View is FlockDriver flock ? flock.WatchEventsAsync(news => news is MemberLeft, cancellationToken).OfType<MemberLeft>() : AsyncEnumerable.Empty<MemberLeft>();
+        node.View is FlockDriver flock
+            ? flock.WatchEventsAsync(news => news is MemberLeft, cancellationToken).OfType<MemberLeft>()
+            : AsyncEnumerable.Empty<MemberLeft>();
 }

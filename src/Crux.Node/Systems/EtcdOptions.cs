@@ -19,18 +19,29 @@ public sealed class EtcdOptions
     public string Prefix { get; set; } = "/crux/";
 
     /// <summary>The entries of <see cref="Endpoints"/>.</summary>
-    public string[] SplitEndpoints() => Endpoints?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+    public string[] SplitEndpoints() =>
+        Endpoints?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 
     /// <summary>What is wrong with these options, a sentence each.</summary>
     public IEnumerable<string> Problems()
     {
         if (SplitEndpoints().Length == 0)
             yield return "Crux:Etcd has no Endpoints: set Crux:Etcd:Endpoints to one text with commas, such as \"https://10.0.0.5:2379,https://10.0.0.6:2379\".";
-        if (!SplitEndpoints().All(text => Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "https", PathAndQuery: "/", UserInfo: "" }))
+        if (
+            !SplitEndpoints()
+                .All(text =>
+                    Uri.TryCreate(text, UriKind.Absolute, out var url)
+                    && url is { Scheme: "https", PathAndQuery: "/", UserInfo: "" }
+                )
+        )
             yield return "Each of Crux:Etcd:Endpoints must have the form https://HOST:PORT. Crux does not use etcd without TLS.";
         if (!string.IsNullOrEmpty(KeyFile) && string.IsNullOrEmpty(CertFile))
             yield return "Crux:Etcd:KeyFile needs Crux:Etcd:CertFile.";
-        foreach (var file in new[] { CaFile, CertFile, KeyFile }.Where(file => !string.IsNullOrEmpty(file) && !File.Exists(file)))
+        foreach (
+            var file in new[] { CaFile, CertFile, KeyFile }.Where(file =>
+                !string.IsNullOrEmpty(file) && !File.Exists(file)
+            )
+        )
             yield return $"Crux:Etcd names the file {file}, which does not exist.";
     }
 }

@@ -23,29 +23,26 @@ public interface INodeSystem
     IEnumerable<string> Warnings => [];
 
     /// <summary>The problems that only other nodes can tell of, within 2.5 seconds. Both <c>crux status</c> and <c>crux doctor</c> show them.</summary>
-    Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>([]);
+    Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<Finding>>([]);
 
     /// <summary>Its findings for <c>crux doctor</c>, within three seconds.</summary>
-    Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>([]);
+    Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<Finding>>([]);
 
     /// <summary>Registers what its gRPC services need. Called once for each of the node's two servers.</summary>
-    void AddServices(IServiceCollection services)
-    {
-    }
+    void AddServices(IServiceCollection services) { }
 
     /// <summary>Maps the services that <c>crux</c> calls, over the Unix socket or with <c>--host</c>.</summary>
-    void MapOperatorServices(IEndpointRouteBuilder routes)
-    {
-    }
+    void MapOperatorServices(IEndpointRouteBuilder routes) { }
 
     /// <summary>Maps the services that other nodes call.</summary>
-    void MapPeerServices(IEndpointRouteBuilder routes)
-    {
-    }
+    void MapPeerServices(IEndpointRouteBuilder routes) { }
 
     /// <summary>Runs until <paramref name="stopping"/> is cancelled. Any other exception stops the daemon.</summary>
     Task RunAsync(CancellationToken stopping);
 
     /// <summary>Its line in <c>crux boot</c>, now and after each change. Report idle, not waiting, while the flock is unsealed: scripts wait for the boot before they seal.</summary>
-    IAsyncEnumerable<Standing> FollowBootAsync(CancellationToken cancellationToken) => new[] { Standing.Done }.ToAsyncEnumerable();
+    IAsyncEnumerable<Standing> FollowBootAsync(CancellationToken cancellationToken) =>
+        new[] { Standing.Done }.ToAsyncEnumerable();
 }

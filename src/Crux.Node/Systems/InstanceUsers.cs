@@ -26,9 +26,13 @@ public sealed class InstanceUsers
         _confined.TryRemove(user, out _);
     }
 
-    internal bool IsConfined(uint user) => _confined.TryGetValue(user, out var own) ? own : _confined.GetValueOrDefault(ReservedUsers.OwnerOf(user));
+    internal bool IsConfined(uint user) =>
+        _confined.TryGetValue(user, out var own) ? own : _confined.GetValueOrDefault(ReservedUsers.OwnerOf(user));
 
-    internal string? HordeOf(uint user) => _names.TryGetValue(user, out var own) || _names.TryGetValue(ReservedUsers.OwnerOf(user), out own) ? HordeNames.HordeOf(own) : null;
+    internal string? HordeOf(uint user) =>
+        _names.TryGetValue(user, out var own) || _names.TryGetValue(ReservedUsers.OwnerOf(user), out own)
+            ? HordeNames.HordeOf(own)
+            : null;
 
     internal string? FindProblem(uint user, string name)
     {

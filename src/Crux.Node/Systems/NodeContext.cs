@@ -67,5 +67,7 @@ public sealed class NodeContext
 
     /// <summary>The system of type <typeparamref name="T"/>, which must come earlier in the list.</summary>
     /// <exception cref="InvalidOperationException">There is none.</exception>
-    public T Get<T>() => Systems.OfType<T>().FirstOrDefault() ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
+    public T Get<T>() =>
+        Systems.OfType<T>().FirstOrDefault()
+        ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
 }

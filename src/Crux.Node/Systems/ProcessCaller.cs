@@ -9,5 +9,6 @@ public static class ProcessCaller
 {
     /// <summary>Whether it runs as an instance, as root or as the daemon's user, and is not merely in the socket's group.</summary>
     public static bool IsInstanceOrOwner(ServerCallContext context) =>
-        context.GetHttpContext().Features.Get<PeerProcess>() is { User: var user } && (ReservedUsers.IsInstance(user) || SecretFile.Trusts(user, Posix.EffectiveUser));
+        context.GetHttpContext().Features.Get<PeerProcess>() is { User: var user }
+        && (ReservedUsers.IsInstance(user) || SecretFile.Trusts(user, Posix.EffectiveUser));
 }

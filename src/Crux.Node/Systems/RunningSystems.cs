@@ -27,20 +27,26 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
 
     public NodeContext Context => _context;
 
-    public IEnumerable<ServiceDescriptor> OperatorServices => _context.Systems.SelectMany(system => system.OperatorServices);
+    public IEnumerable<ServiceDescriptor> OperatorServices =>
+        _context.Systems.SelectMany(system => system.OperatorServices);
 
-    public IEnumerable<ServiceDescriptor> ProcessServices => _context.Systems.SelectMany(system => system.ProcessServices);
+    public IEnumerable<ServiceDescriptor> ProcessServices =>
+        _context.Systems.SelectMany(system => system.ProcessServices);
 
     public IEnumerable<string> Warnings => _context.Systems.SelectMany(system => system.Warnings);
 
     /// <summary>One boot step for each entry.</summary>
-    public static IEnumerable<Step> Steps(IReadOnlyList<SystemEntry> entries, Func<RunningSystems> systems) => entries.Select((entry, index) => new Step
-    {
-        Name = entry.Name,
-        After = ["socket", "heartbeater"],
-        Start = _ => systems().StartAsync(index),
-        Follow = cancellation => systems()._context.Systems[index].FollowBootAsync(cancellation),
-    });
+    public static IEnumerable<Step> Steps(IReadOnlyList<SystemEntry> entries, Func<RunningSystems> systems) =>
+        entries.Select(
+            (entry, index) =>
+                new Step
+                {
+                    Name = entry.Name,
+                    After = ["socket", "heartbeater"],
+                    Start = _ => systems().StartAsync(index),
+                    Follow = cancellation => systems()._context.Systems[index].FollowBootAsync(cancellation),
+                }
+        );
 
     public IServiceCollection AddServices(IServiceCollection services)
     {
@@ -49,15 +55,21 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
         return services;
     }
 
-    public void MapOperatorServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapOperatorServices(routes));
+    public void MapOperatorServices(IEndpointRouteBuilder routes) =>
+        _context.Systems.ForEach(system => system.MapOperatorServices(routes));
 
-    public void MapPeerServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapPeerServices(routes));
+    public void MapPeerServices(IEndpointRouteBuilder routes) =>
+        _context.Systems.ForEach(system => system.MapPeerServices(routes));
 
     public async Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_context.Systems.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(findings => findings);
+        (await Task.WhenAll(_context.Systems.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(
+            findings => findings
+        );
 
     public async Task<IEnumerable<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_context.Systems.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(findings => findings);
+        (await Task.WhenAll(_context.Systems.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(
+            findings => findings
+        );
 
     public async Task StopAsync()
     {

@@ -7,7 +7,13 @@ namespace Crux.Pastiche.Audit;
 
 /// <summary>On the leader, compares the files that group info names with the table of holders. It does so only when it is asked.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class FileAudit(FileRetention retention, HolderTable table, HolderLookup lookup, FileNetwork network, CopyPromise promise)
+internal sealed class FileAudit(
+    FileRetention retention,
+    HolderTable table,
+    HolderLookup lookup,
+    FileNetwork network,
+    CopyPromise promise
+)
 {
     /// <summary>Files that an answer names. The others are only counted.</summary>
     private const int MaxNamed = 20;
@@ -38,11 +44,19 @@ internal sealed class FileAudit(FileRetention retention, HolderTable table, Hold
         await foreach (var view in network.View.WatchAsync(stopping))
         {
             var before = live;
-            live = view.Leader == view.Self ? view.Size - view.UnnamedUnreachable - view.Members.Count(it => it.Status != MemberStatus.Alive) : 0;
+            live =
+                view.Leader == view.Self
+                    ? view.Size - view.UnnamedUnreachable - view.Members.Count(it => it.Status != MemberStatus.Alive)
+                    : 0;
             var wait = ReportTime + (before == 0 ? 2 * Stagger.SpreadOf(view) : Stagger.FirstPerMember * view.Size);
             var due = network.Time.GetTimestamp() + (long)(wait.TotalSeconds * network.Time.TimestampFrequency);
             if (live == 0 || live > before)
-                Volatile.Write(ref _reportedAt, live == 0 ? long.MaxValue : before == 0 ? due : Math.Max(due, _reportedAt));
+                Volatile.Write(
+                    ref _reportedAt,
+                    live == 0 ? long.MaxValue
+                        : before == 0 ? due
+                        : Math.Max(due, _reportedAt)
+                );
         }
     }
 
@@ -64,7 +78,9 @@ internal sealed class FileAudit(FileRetention retention, HolderTable table, Hold
         // With enough nodes the repairs make the copies, and warn if they can't.
         var promised = promise.Copies;
         var lacksNodes = !view.IsPartial && FileNetwork.LiveMembers(view).Count() < promised;
-        var scarce = lacksNodes ? copies.Where(file => file.Value > 0 && file.Value < promised).Select(file => file.Key).ToList() : [];
+        var scarce = lacksNodes
+            ? copies.Where(file => file.Value > 0 && file.Value < promised).Select(file => file.Key).ToList()
+            : [];
         return new AuditReply
         {
             Lost = Describe(haveAllReported ? missing : [], owners),
@@ -84,8 +100,14 @@ internal sealed class FileAudit(FileRetention retention, HolderTable table, Hold
     {
         lock (_gate)
         {
-            if (_owners is not var (reading, startedAt) || (reading.IsCompleted && network.Time.GetElapsedTime(startedAt) > OwnersKept))
-                _owners = (Task.Run(() => retention.ReadOwnersAsync(_stopping), CancellationToken.None), network.Time.GetTimestamp());
+            if (
+                _owners is not var (reading, startedAt)
+                || (reading.IsCompleted && network.Time.GetElapsedTime(startedAt) > OwnersKept)
+            )
+                _owners = (
+                    Task.Run(() => retention.ReadOwnersAsync(_stopping), CancellationToken.None),
+                    network.Time.GetTimestamp()
+                );
             return _owners.Value.Reading;
         }
     }

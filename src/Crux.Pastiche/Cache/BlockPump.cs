@@ -11,7 +11,10 @@ internal static class BlockPump
 
     /// <summary>Each consumer gets all blocks in order. Every block but the last is one piece long.</summary>
     /// <param name="read">Fills a part of the buffer and returns its length, or 0 at the end.</param>
-    public static async Task RunAsync(Func<Memory<byte>, ValueTask<int>> read, IReadOnlyList<Action<ReadOnlyMemory<byte>>> consumers)
+    public static async Task RunAsync(
+        Func<Memory<byte>, ValueTask<int>> read,
+        IReadOnlyList<Action<ReadOnlyMemory<byte>>> consumers
+    )
     {
         List<byte[]> buffers = [ArrayPool<byte>.Shared.Rent(PasticheLimits.PieceBytes)];
         try
@@ -33,7 +36,11 @@ internal static class BlockPump
     }
 
     private static async Task RunLanesAsync(
-        Func<Memory<byte>, ValueTask<int>> read, IReadOnlyList<Action<ReadOnlyMemory<byte>>> consumers, Memory<byte> first, List<byte[]> buffers)
+        Func<Memory<byte>, ValueTask<int>> read,
+        IReadOnlyList<Action<ReadOnlyMemory<byte>>> consumers,
+        Memory<byte> first,
+        List<byte[]> buffers
+    )
     {
         var lanes = consumers.Select(consumer => new Lane(consumer)).ToList();
         var inUse = new Task[Depth];
@@ -63,7 +70,10 @@ internal static class BlockPump
     private static async ValueTask<Memory<byte>> FillAsync(Func<Memory<byte>, ValueTask<int>> read, byte[] buffer)
     {
         var length = 0;
-        while (length < PasticheLimits.PieceBytes && await read(buffer.AsMemory(length..PasticheLimits.PieceBytes)) is > 0 and var count)
+        while (
+            length < PasticheLimits.PieceBytes
+            && await read(buffer.AsMemory(length..PasticheLimits.PieceBytes)) is > 0 and var count
+        )
             length += count;
         return buffer.AsMemory(0, length);
     }
@@ -105,7 +115,7 @@ internal static class BlockPump
 
         private void Run(Action<ReadOnlyMemory<byte>> consumer)
         {
-            for (Exception? failure = null; Take() is (var block, { } done);)
+            for (Exception? failure = null; Take() is (var block, { } done); )
             {
                 try
                 {

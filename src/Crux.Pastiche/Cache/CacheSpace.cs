@@ -5,7 +5,8 @@ namespace Crux.Pastiche.Cache;
 
 /// <summary>Keeps the cache within its quota, its number of files, and the disk's minimum of free space.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOptions options, TimeProvider time) : IDisposable
+internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOptions options, TimeProvider time)
+    : IDisposable
 {
     /// <summary>The default minimum of free space, so that group info and the logs can still write. On a small disk it is a twentieth of the disk.</summary>
     private const long DefaultMinFreeBytes = 256 << 20;
@@ -59,7 +60,8 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
 
     public void Dispose() => _evicting.Dispose();
 
-    private static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{Math.Max(0, bytes) / 1e6:0.0##} MB");
+    private static string Megabytes(long bytes) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Math.Max(0, bytes) / 1e6:0.0##} MB");
 
     /// <summary>Returns whether there may be room now.</summary>
     private async Task<bool> EvictAsync(Need? need, HashSet<CachedFile> tried, CancellationToken cancellationToken)
@@ -73,7 +75,9 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
             if (FindShortfall(need) is not { } shortfall)
                 return true;
             // Partial downloads go first, the oldest first. They don't count as files.
-            var partials = shortfall.IsOfCount ? [] : store.ListIdlePartials().OrderBy(file => file.LastWriteTimeUtc).ToList();
+            var partials = shortfall.IsOfCount
+                ? []
+                : store.ListIdlePartials().OrderBy(file => file.LastWriteTimeUtc).ToList();
             var partialBytes = partials.Sum(file => file.Length);
             var plan = await PlanAsync(shortfall.Bytes - partialBytes, tried, isRepair, cancellationToken);
             var goalBytes = shortfall.Bytes;
@@ -99,36 +103,61 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
         }
     }
 
-    private async Task<List<EvictionPlan.Candidate>> PlanAsync(long bytes, HashSet<CachedFile> tried, bool isRepair, CancellationToken cancellationToken) =>
-        bytes <= 0 ? [] : await evictor.PlanAsync(store.All().Except(tried), bytes, surplusOnly: isRepair, cancellationToken);
+    private async Task<List<EvictionPlan.Candidate>> PlanAsync(
+        long bytes,
+        HashSet<CachedFile> tried,
+        bool isRepair,
+        CancellationToken cancellationToken
+    ) =>
+        bytes <= 0
+            ? []
+            : await evictor.PlanAsync(store.All().Except(tried), bytes, surplusOnly: isRepair, cancellationToken);
 
-    private Shortfall? FindShortfall(Need? need) => store.Write(() =>
-    {
-        const string Advice = "Eviction can't free enough: other files are pinned, in use or needed as a copy. Delete files with 'crux files rm' or 'crux muster rm'";
-        var (reservedBytes, (count, usedBytes)) = (Interlocked.Read(ref _reservedBytes), store.Usage());
-        var disk = new DriveInfo(Path.GetFullPath(Disk.MakeDirectory(store.Layout.Files)));
-        var minFreeBytes = options.MinFreeBytes ?? Math.Min(DefaultMinFreeBytes, disk.TotalSize / SmallDiskShare);
-        var diskRoom = need is { IsAllocated: true } ? long.MaxValue : disk.AvailableFreeSpace - minFreeBytes;
-        var quotaRoom = need is not { IsOutsideCache: true } && options.QuotaBytes is { } quota
-            ? quota - usedBytes - reservedBytes - store.ListIdlePartials().Sum(file => file.Length)
-            : long.MaxValue;
-        var room = Math.Min(diskRoom, quotaRoom);
-        var missing = (need?.SizeBytes ?? 0) - room;
-        if (missing <= 0)
-            return need is { IsOutsideCache: false } && count >= PasticheLimits.MaxFiles
-                ? new Shortfall(1, $"Node {store.NodeName} holds {count:N0} files, which is the limit. {Advice}.") { IsOfCount = true }
-                : null;
-        var amounts = need is null ? $"it is {Megabytes(missing)} over the limit" : $"the file needs {Megabytes(need.SizeBytes)}, and there is room for {Megabytes(room)}";
-        return new Shortfall(missing, diskRoom < quotaRoom
-            ? $"The disk of node {store.NodeName} is full: {amounts}. {Advice}, or free some space in {store.Layout.Root}."
-            : $"The cache of node {store.NodeName} has reached its quota of {options.Quota}: {amounts}. {Advice}, or raise --files-quota.")
-        { OverQuotaBytes = -quotaRoom };
-    });
+    private Shortfall? FindShortfall(Need? need) =>
+        store.Write(() =>
+        {
+            const string Advice =
+                "Eviction can't free enough: other files are pinned, in use or needed as a copy. Delete files with 'crux files rm' or 'crux muster rm'";
+            var (reservedBytes, (count, usedBytes)) = (Interlocked.Read(ref _reservedBytes), store.Usage());
+            var disk = new DriveInfo(Path.GetFullPath(Disk.MakeDirectory(store.Layout.Files)));
+            var minFreeBytes = options.MinFreeBytes ?? Math.Min(DefaultMinFreeBytes, disk.TotalSize / SmallDiskShare);
+            var diskRoom = need is { IsAllocated: true } ? long.MaxValue : disk.AvailableFreeSpace - minFreeBytes;
+            var quotaRoom =
+                need is not { IsOutsideCache: true } && options.QuotaBytes is { } quota
+                    ? quota - usedBytes - reservedBytes - store.ListIdlePartials().Sum(file => file.Length)
+                    : long.MaxValue;
+            var room = Math.Min(diskRoom, quotaRoom);
+            var missing = (need?.SizeBytes ?? 0) - room;
+            if (missing <= 0)
+                return need is { IsOutsideCache: false } && count >= PasticheLimits.MaxFiles
+                    ? new Shortfall(1, $"Node {store.NodeName} holds {count:N0} files, which is the limit. {Advice}.")
+                    {
+                        IsOfCount = true,
+                    }
+                    : null;
+            var amounts = need is null
+                ? $"it is {Megabytes(missing)} over the limit"
+                : $"the file needs {Megabytes(need.SizeBytes)}, and there is room for {Megabytes(room)}";
+            return new Shortfall(
+                missing,
+                diskRoom < quotaRoom
+                    ? $"The disk of node {store.NodeName} is full: {amounts}. {Advice}, or free some space in {store.Layout.Root}."
+                    : $"The cache of node {store.NodeName} has reached its quota of {options.Quota}: {amounts}. {Advice}, or raise --files-quota."
+            )
+            {
+                OverQuotaBytes = -quotaRoom,
+            };
+        });
 
     /// <param name="IsRepair">A repair evicts only surplus copies, so that it never causes another repair.</param>
     /// <param name="IsAllocated">An interrupted download has its space on the disk already, however full that is now.</param>
     /// <param name="IsOutsideCache">A part of an upload needs room on the disk, but not within the quota.</param>
-    public sealed record Need(long SizeBytes, bool IsRepair = false, bool IsAllocated = false, bool IsOutsideCache = false);
+    public sealed record Need(
+        long SizeBytes,
+        bool IsRepair = false,
+        bool IsAllocated = false,
+        bool IsOutsideCache = false
+    );
 
     private sealed record Shortfall(long Bytes, string Message)
     {

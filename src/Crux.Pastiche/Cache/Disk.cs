@@ -6,7 +6,8 @@ namespace Crux.Pastiche.Cache;
 /// <summary>The file operations that large files need.</summary>
 internal static class Disk
 {
-    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode DirectoryMode =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
     private const int WritebackBytes = 8 << 20;
     private const uint StartWriting = 2;
@@ -22,7 +23,8 @@ internal static class Disk
         return path;
     }
 
-    public static FileInfo[] List(string directory) => Directory.Exists(directory) ? new DirectoryInfo(directory).GetFiles() : [];
+    public static FileInfo[] List(string directory) =>
+        Directory.Exists(directory) ? new DirectoryInfo(directory).GetFiles() : [];
 
     /// <summary>Creates a file with its space allocated, so that a full disk fails before the transfer.</summary>
     public static SafeFileHandle Create(string path, long sizeBytes)
@@ -38,7 +40,8 @@ internal static class Disk
         {
             return File.OpenHandle(path, FileMode.Open, access, Shared);
         }
-        catch (Exception problem) when (problem is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException)
         {
             return null;
         }
@@ -100,11 +103,12 @@ internal static class Disk
     }
 
     /// <summary>Runs long disk work on its own thread, because the pool's few threads also serve the flock.</summary>
-    public static Task RunAsync(Action work) => RunAsync(() =>
-    {
-        work();
-        return true;
-    });
+    public static Task RunAsync(Action work) =>
+        RunAsync(() =>
+        {
+            work();
+            return true;
+        });
 
     /// <inheritdoc cref="RunAsync(Action)"/>
     public static Task<T> RunAsync<T>(Func<T> work)

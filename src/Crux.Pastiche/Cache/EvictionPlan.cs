@@ -10,7 +10,12 @@ internal static class EvictionPlan
     public static List<Candidate> Choose(IEnumerable<Candidate> candidates, long neededBytes)
     {
         var chosen = new List<Candidate>();
-        foreach (var candidate in candidates.Where(it => it.OtherHolders.Count >= it.MinOtherCopies).OrderByDescending(it => it.IsSurplus).ThenBy(it => it.File.LastUse))
+        foreach (
+            var candidate in candidates
+                .Where(it => it.OtherHolders.Count >= it.MinOtherCopies)
+                .OrderByDescending(it => it.IsSurplus)
+                .ThenBy(it => it.File.LastUse)
+        )
         {
             if (neededBytes <= 0)
                 break;

@@ -7,7 +7,13 @@ namespace Crux.Pastiche.Cache;
 
 /// <summary>The copies on this node's disk, with their marks and their last use.</summary>
 /// <remarks>Thread-safe. The directory is read on first use and made on the first write.</remarks>
-internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetention retention, TimeProvider time, PasticheReporter reporter)
+internal sealed class FileStore(
+    CacheLayout layout,
+    string nodeName,
+    FileRetention retention,
+    TimeProvider time,
+    PasticheReporter reporter
+)
 {
     private static readonly FileMarks[] AllMarks = [FileMarks.Pinned, FileMarks.Standalone];
 
@@ -44,32 +50,51 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
 
     public FileMarks MarksOf(Checksum sum) => Locked(() => _marks.GetValueOrDefault(sum));
 
-    public List<Checksum> ListMissingPins() => Locked(() => _marks.Where(it => it.Value.HasFlag(FileMarks.Pinned) && !_files.ContainsKey(it.Key)).Select(it => it.Key).ToList());
+    public List<Checksum> ListMissingPins() =>
+        Locked(() =>
+            _marks
+                .Where(it => it.Value.HasFlag(FileMarks.Pinned) && !_files.ContainsKey(it.Key))
+                .Select(it => it.Key)
+                .ToList()
+        );
 
     /// <summary>Those of the files that are here.</summary>
-    public List<HeldFile> List(IEnumerable<Checksum> files) => Locked(() => files.Where(_files.ContainsKey)
-        .Select(sum => new HeldFile { Checksum = sum.ToString(), SizeBytes = _files[sum].SizeBytes, Marks = (uint)_marks.GetValueOrDefault(sum) }).ToList());
+    public List<HeldFile> List(IEnumerable<Checksum> files) =>
+        Locked(() =>
+            files
+                .Where(_files.ContainsKey)
+                .Select(sum => new HeldFile
+                {
+                    Checksum = sum.ToString(),
+                    SizeBytes = _files[sum].SizeBytes,
+                    Marks = (uint)_marks.GetValueOrDefault(sum),
+                })
+                .ToList()
+        );
 
     /// <summary>Collects changes for <see cref="TakeChanges"/> until the lease is disposed. At first every file counts as changed.</summary>
-    public Lease TrackChanges() => Locked(() =>
-    {
-        _unreported = [.. _files.Keys];
-        return new Lease(() => Locked(() => _unreported = null));
-    });
+    public Lease TrackChanges() =>
+        Locked(() =>
+        {
+            _unreported = [.. _files.Keys];
+            return new Lease(() => Locked(() => _unreported = null));
+        });
 
     /// <summary>The files that were added, marked or deleted since the last call.</summary>
     public HashSet<Checksum> TakeChanges() => Locked(() => Interlocked.Exchange(ref _unreported, []) ?? []);
 
     /// <summary>Records a use, and protects the file or its partial download from deletion until the lease is disposed.</summary>
-    public Lease Use(Checksum sum) => Locked(() =>
-    {
-        _leases[sum] = _leases.GetValueOrDefault(sum) + 1;
-        Touch(sum);
-        return new Lease(() => Locked(() => --_leases[sum] == 0 && _leases.Remove(sum)));
-    });
+    public Lease Use(Checksum sum) =>
+        Locked(() =>
+        {
+            _leases[sum] = _leases.GetValueOrDefault(sum) + 1;
+            Touch(sum);
+            return new Lease(() => Locked(() => --_leases[sum] == 0 && _leases.Remove(sum)));
+        });
 
     /// <summary>Why this node must keep its copy, as a sentence; null if it need not.</summary>
-    public string? FindReasonToKeep(Checksum sum) => retention.IsNeededHere(sum) ? "A program on this node needs it." : Locked(() => FindOwnReason(sum));
+    public string? FindReasonToKeep(Checksum sum) =>
+        retention.IsNeededHere(sum) ? "A program on this node needs it." : Locked(() => FindOwnReason(sum));
 
     /// <summary>Adds or removes marks durably.</summary>
     /// <exception cref="DiskException">The disk refuses.</exception>
@@ -77,46 +102,53 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
     {
         foreach (var mark in AllMarks.Where(mark => marks.HasFlag(mark) && MarksOf(sum).HasFlag(mark) != isSet))
         {
-            await Disk.RunAsync(() => Write(() =>
-            {
-                var folder = Disk.MakeDirectory(layout.FolderOf(mark));
-                using (Enter())
+            await Disk.RunAsync(() =>
+                Write(() =>
                 {
-                    if (isSet)
-                        File.WriteAllBytes(Path.Join(folder, sum.Hex), []);
-                    else
-                        File.Delete(Path.Join(folder, sum.Hex));
-                    _marks[sum] = isSet ? _marks.GetValueOrDefault(sum) | mark : _marks.GetValueOrDefault(sum) & ~mark;
-                    _unreported?.Add(sum);
-                }
-                Posix.FlushDirectory(folder);
-            }));
+                    var folder = Disk.MakeDirectory(layout.FolderOf(mark));
+                    using (Enter())
+                    {
+                        if (isSet)
+                            File.WriteAllBytes(Path.Join(folder, sum.Hex), []);
+                        else
+                            File.Delete(Path.Join(folder, sum.Hex));
+                        _marks[sum] = isSet
+                            ? _marks.GetValueOrDefault(sum) | mark
+                            : _marks.GetValueOrDefault(sum) & ~mark;
+                        _unreported?.Add(sum);
+                    }
+                    Posix.FlushDirectory(folder);
+                })
+            );
             Changed.Raise();
         }
     }
 
     /// <summary>Flushes a complete and verified file, and renames it into the cache.</summary>
     /// <exception cref="DiskException">The disk refuses.</exception>
-    public Task AddAsync(Checksum sum, PieceTable? table, PieceChecks checks, SafeFileHandle content, string path) => Disk.RunAsync(() => Write(() =>
-    {
-        var file = new CachedFile(sum, RandomAccess.GetLength(content), time.GetUtcNow());
-        FlushOrDelete(content, path);
-        Hashes.Save(file, table, checks);
-        Disk.MakeDirectory(layout.Files);
-        using (Disk.TryHold(layout.FileOf(sum)))
-        using (Enter())
-        {
-            File.Move(path, layout.FileOf(sum), overwrite: true);
-            _unreadable.Remove(sum);
-            // A reader that finds the old copy damaged must not delete the new one.
-            if (Uncount(_files.GetValueOrDefault(sum)))
-                Count(file);
-        }
-        _directoryFlush.Run();
-        Locked(() => Count(file));
-        reporter.Stored(sum, file.SizeBytes);
-        Changed.Raise();
-    }));
+    public Task AddAsync(Checksum sum, PieceTable? table, PieceChecks checks, SafeFileHandle content, string path) =>
+        Disk.RunAsync(() =>
+            Write(() =>
+            {
+                var file = new CachedFile(sum, RandomAccess.GetLength(content), time.GetUtcNow());
+                FlushOrDelete(content, path);
+                Hashes.Save(file, table, checks);
+                Disk.MakeDirectory(layout.Files);
+                using (Disk.TryHold(layout.FileOf(sum)))
+                using (Enter())
+                {
+                    File.Move(path, layout.FileOf(sum), overwrite: true);
+                    _unreadable.Remove(sum);
+                    // A reader that finds the old copy damaged must not delete the new one.
+                    if (Uncount(_files.GetValueOrDefault(sum)))
+                        Count(file);
+                }
+                _directoryFlush.Run();
+                Locked(() => Count(file));
+                reporter.Stored(sum, file.SizeBytes);
+                Changed.Raise();
+            })
+        );
 
     /// <summary>Deletes a copy if <paramref name="mayDelete"/> agrees and nothing uses it meanwhile. Other nodes don't count the copy while that runs.</summary>
     public async Task<bool> TryDeleteAsync(CachedFile file, string reason, Func<Task<bool>> mayDelete)
@@ -126,7 +158,11 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         try
         {
             var lastUse = file.LastUse;
-            if (!await mayDelete() || retention.IsNeededHere(file.Sum) || !Delete(file, () => file.LastUse == lastUse && FindOwnReason(file.Sum) is null))
+            if (
+                !await mayDelete()
+                || retention.IsNeededHere(file.Sum)
+                || !Delete(file, () => file.LastUse == lastUse && FindOwnReason(file.Sum) is null)
+            )
                 return false;
         }
         finally
@@ -154,7 +190,9 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
 
     public void SetReadable(CachedFile file)
     {
-        if (Locked(() => _unreadable.GetValueOrDefault(file.Sum) == file && _unreadable.Remove(file.Sum) && Count(file)))
+        if (
+            Locked(() => _unreadable.GetValueOrDefault(file.Sum) == file && _unreadable.Remove(file.Sum) && Count(file))
+        )
             Changed.Raise();
     }
 
@@ -165,12 +203,17 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
     }
 
     /// <summary>The partial downloads that no transfer is working on.</summary>
-    public List<FileInfo> ListIdlePartials() => Locked(() => CacheLayout.List(layout.Partials).Where(it => !_leases.ContainsKey(it.Sum)).Select(it => it.File).ToList());
+    public List<FileInfo> ListIdlePartials() =>
+        Locked(() =>
+            CacheLayout.List(layout.Partials).Where(it => !_leases.ContainsKey(it.Sum)).Select(it => it.File).ToList()
+        );
 
     public void DeleteIdlePartials(TimeSpan minAge)
     {
         using (Enter())
-            ListIdlePartials().FindAll(file => time.GetUtcNow() - file.LastWriteTimeUtc >= minAge).ForEach(file => Disk.TryDelete(file.FullName));
+            ListIdlePartials()
+                .FindAll(file => time.GetUtcNow() - file.LastWriteTimeUtc >= minAge)
+                .ForEach(file => Disk.TryDelete(file.FullName));
     }
 
     /// <summary>Deletes those of the partial downloads that are still idle.</summary>
@@ -192,16 +235,19 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         }
         catch (Exception problem) when (PasticheFault.IsOfDisk(problem) && problem is not DiskException)
         {
-            throw new DiskException($"The disk of node {nodeName} is full or can't be written: {problem.Message.TrimEnd('.')}. Free some space in {layout.Root}, or repair the disk.");
+            throw new DiskException(
+                $"The disk of node {nodeName} is full or can't be written: {problem.Message.TrimEnd('.')}. Free some space in {layout.Root}, or repair the disk."
+            );
         }
     }
 
     /// <inheritdoc cref="Write{T}"/>
-    public void Write(Action write) => Write(() =>
-    {
-        write();
-        return true;
-    });
+    public void Write(Action write) =>
+        Write(() =>
+        {
+            write();
+            return true;
+        });
 
     // After a failed flush, what reads back correctly may not be on the disk.
     private static void FlushOrDelete(SafeFileHandle content, string path)
@@ -218,7 +264,9 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
     }
 
     private string? FindOwnReason(Checksum sum) =>
-        _marks.GetValueOrDefault(sum).HasFlag(FileMarks.Pinned) ? "It is pinned; see 'crux files unpin'." : _leases.ContainsKey(sum) ? "It is being transferred; try again." : null;
+        _marks.GetValueOrDefault(sum).HasFlag(FileMarks.Pinned) ? "It is pinned; see 'crux files unpin'."
+        : _leases.ContainsKey(sum) ? "It is being transferred; try again."
+        : null;
 
     /// <summary>Adds a copy unless there is one. Call it with the lock held.</summary>
     private bool Count(CachedFile file)
@@ -296,7 +344,11 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
                     _marks[sum] = _marks.GetValueOrDefault(sum) | mark;
             }
             // A copy that was cut to nothing has no piece whose hash could fail.
-            foreach (var (sum, file) in CacheLayout.List(layout.Files).Where(it => it.File.Length > 0 || it.Sum == Checksum.Empty))
+            foreach (
+                var (sum, file) in CacheLayout
+                    .List(layout.Files)
+                    .Where(it => it.File.Length > 0 || it.Sum == Checksum.Empty)
+            )
                 Count(new CachedFile(sum, file.Length, file.LastWriteTimeUtc));
             // Uploads that a crash interrupted.
             foreach (var path in Directory.Exists(layout.Files) ? Directory.GetFiles(layout.Files, "*.tmp") : [])

@@ -13,7 +13,8 @@ internal sealed class IncomingFile(FileStore store, CacheSpace space) : IDisposa
 
     private readonly string _path = store.Layout.NewTemporary();
     private readonly List<Lease> _room = [];
-    private readonly ArrayBufferWriter<byte> _hashes = new(), _checks = new();
+    private readonly ArrayBufferWriter<byte> _hashes = new(),
+        _checks = new();
     private SafeFileHandle? _content;
     private long? _expectedBytes;
     private Lease? _use;
@@ -42,14 +43,24 @@ internal sealed class IncomingFile(FileStore store, CacheSpace space) : IDisposa
     public async Task OpenAsync(long? sizeBytes, CancellationToken cancellationToken)
     {
         _expectedBytes = sizeBytes;
-        _room.Add(await space.ReserveAsync(new(sizeBytes ?? 0, IsRepair), () => _content = Disk.Create(_path, sizeBytes ?? 0), cancellationToken));
+        _room.Add(
+            await space.ReserveAsync(
+                new(sizeBytes ?? 0, IsRepair),
+                () => _content = Disk.Create(_path, sizeBytes ?? 0),
+                cancellationToken
+            )
+        );
     }
 
     /// <summary>Reads the whole content.</summary>
     /// <param name="consumers">They get the content too; see <see cref="BlockPump"/>.</param>
     /// <exception cref="InvalidDataException">It has another size than announced, or is over the limit.</exception>
     /// <exception cref="DiskException">The disk is full or refuses.</exception>
-    public async Task ReceiveAsync(Func<Memory<byte>, ValueTask<int>> read, IEnumerable<Action<ReadOnlyMemory<byte>>> consumers, CancellationToken cancellationToken)
+    public async Task ReceiveAsync(
+        Func<Memory<byte>, ValueTask<int>> read,
+        IEnumerable<Action<ReadOnlyMemory<byte>>> consumers,
+        CancellationToken cancellationToken
+    )
     {
         using var whole = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var (readBytes, roomBytes) = (0L, _expectedBytes ?? 0);
@@ -60,7 +71,10 @@ internal sealed class IncomingFile(FileStore store, CacheSpace space) : IDisposa
         }
 
         void HashPiece(ReadOnlyMemory<byte> block) => _hashes.Write(SHA256.HashData(block.Span));
-        await BlockPump.RunAsync(ReadAsync, HasTable ? [.. consumers, Hash, HashPiece, Write] : [.. consumers, Hash, Write]);
+        await BlockPump.RunAsync(
+            ReadAsync,
+            HasTable ? [.. consumers, Hash, HashPiece, Write] : [.. consumers, Hash, Write]
+        );
         if (SizeBytes < _expectedBytes)
             throw new InvalidDataException("The content is shorter than announced.");
         Sum = Checksum.FromHash(whole.GetHashAndReset());
@@ -69,7 +83,9 @@ internal sealed class IncomingFile(FileStore store, CacheSpace space) : IDisposa
         {
             var count = await read(buffer);
             if ((readBytes += count) > (_expectedBytes ?? PasticheLimits.MaxFileBytes))
-                throw new InvalidDataException($"The content is longer than announced, or than the limit of {PasticheLimits.MaxFileBytes >> 30} GiB.");
+                throw new InvalidDataException(
+                    $"The content is longer than announced, or than the limit of {PasticheLimits.MaxFileBytes >> 30} GiB."
+                );
             for (; roomBytes < readBytes; roomBytes += GrowthBytes)
                 _room.Add(await space.ReserveAsync(new(GrowthBytes), () => { }, cancellationToken));
             return count;

@@ -6,12 +6,21 @@ namespace Crux.Pastiche.Cache;
 
 /// <summary>Local directories whose files are copied into the cache on request. A file is hashed once, and again when it changes.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class OfferedDirectories(IList<string> directories, FileStore store, CacheSpace space, PasticheReporter reporter) : IDisposable
+internal sealed class OfferedDirectories(
+    IList<string> directories,
+    FileStore store,
+    CacheSpace space,
+    PasticheReporter reporter
+) : IDisposable
 {
     /// <summary>Files looked at in one directory tree. The rest are not offered.</summary>
     private const int MaxFiles = 100_000;
 
-    private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+    private static readonly EnumerationOptions WithoutLinks = new()
+    {
+        RecurseSubdirectories = true,
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
 
     private readonly SemaphoreSlim _searching = new(1);
     private readonly Dictionary<string, (FileVersion Version, Checksum Sum)> _known = [];
@@ -64,11 +73,24 @@ internal sealed class OfferedDirectories(IList<string> directories, FileStore st
         {
             var version = Posix.VersionOf(path);
             var isKnown = _known.TryGetValue(path, out var known) && known.Version == version;
-            if ((isKnown && known.Sum != sum) || !Posix.IsRegularFile(path) || new FileInfo(path).Length > PasticheLimits.MaxFileBytes)
+            if (
+                (isKnown && known.Sum != sum)
+                || !Posix.IsRegularFile(path)
+                || new FileInfo(path).Length > PasticheLimits.MaxFileBytes
+            )
                 return false;
-            await using var content = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, PasticheLimits.ChunkBytes);
+            await using var content = new FileStream(
+                path,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite,
+                PasticheLimits.ChunkBytes
+            );
             if (!isKnown)
-                _known[path] = known = (version, Checksum.FromHash(await SHA256.HashDataAsync(content, cancellationToken)));
+                _known[path] = known = (
+                    version,
+                    Checksum.FromHash(await SHA256.HashDataAsync(content, cancellationToken))
+                );
             if (known.Sum != sum)
                 return false;
             content.Position = 0;
@@ -79,7 +101,8 @@ internal sealed class OfferedDirectories(IList<string> directories, FileStore st
                 await incoming.CommitAsync();
             return incoming.Sum == sum;
         }
-        catch (Exception problem) when (problem is InvalidDataException || (PasticheFault.IsOfDisk(problem) && problem is not DiskException))
+        catch (Exception problem)
+            when (problem is InvalidDataException || (PasticheFault.IsOfDisk(problem) && problem is not DiskException))
         {
             reporter.OfferUnreadable(path, problem.Message);
             return false;

@@ -12,7 +12,8 @@ namespace Crux.Pastiche.Cache;
 internal sealed class PieceChecks(byte[] raw)
 {
     private const byte Version = 1;
-    private const int HeadBytes = 33, HashBytes = 16;
+    private const int HeadBytes = 33,
+        HashBytes = 16;
 
     public ReadOnlySpan<byte> Raw => raw;
 
@@ -20,11 +21,13 @@ internal sealed class PieceChecks(byte[] raw)
     public static void Append(ArrayBufferWriter<byte> hashes, ReadOnlySpan<byte> piece) =>
         hashes.Advance(XxHash128.Hash(piece, hashes.GetSpan(HashBytes)));
 
-    public static PieceChecks Create(Checksum sum, ReadOnlySpan<byte> hashes) => new([Version, .. Convert.FromHexString(sum.Hex), .. hashes]);
+    public static PieceChecks Create(Checksum sum, ReadOnlySpan<byte> hashes) =>
+        new([Version, .. Convert.FromHexString(sum.Hex), .. hashes]);
 
     /// <summary>Null if the bytes are not the checks of this file.</summary>
     public static PieceChecks? Read(byte[] raw, CachedFile file) =>
-        raw.Length == HeadBytes + (PieceTable.CountOf(file.SizeBytes) * HashBytes) && raw.AsSpan().StartsWith(Create(file.Sum, []).Raw)
+        raw.Length == HeadBytes + (PieceTable.CountOf(file.SizeBytes) * HashBytes)
+        && raw.AsSpan().StartsWith(Create(file.Sum, []).Raw)
             ? new(raw)
             : null;
 

@@ -11,14 +11,19 @@ internal sealed class PieceHashStore(CacheLayout layout)
     {
         if (file.SizeBytes <= PasticheLimits.PieceBytes && !File.Exists(layout.TableOf(file.Sum)))
             return PieceTable.Create(file.SizeBytes, file.SizeBytes == 0 ? [] : Convert.FromHexString(file.Sum.Hex));
-        return TryRead(layout.TableOf(file.Sum)) is { } raw && PieceTable.Read(raw) is { } table && table.SizeBytes == file.SizeBytes
+        return
+            TryRead(layout.TableOf(file.Sum)) is { } raw
+            && PieceTable.Read(raw) is { } table
+            && table.SizeBytes == file.SizeBytes
             ? table
             : null;
     }
 
     /// <summary>Null if there are none.</summary>
     public PieceChecks? ReadChecks(CachedFile file) =>
-        file.SizeBytes > PasticheLimits.PieceBytes && TryRead(layout.ChecksOf(file.Sum)) is { } raw ? PieceChecks.Read(raw, file) : null;
+        file.SizeBytes > PasticheLimits.PieceBytes && TryRead(layout.ChecksOf(file.Sum)) is { } raw
+            ? PieceChecks.Read(raw, file)
+            : null;
 
     /// <summary>Saves those that are not null.</summary>
     public void Save(CachedFile file, PieceTable? table, PieceChecks? checks)

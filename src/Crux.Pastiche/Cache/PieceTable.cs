@@ -12,9 +12,15 @@ internal sealed class PieceTable
     public const int MaxBytes = HeadBytes + (((int)(MaxFileBytes / PieceBytes) + 1) * HashBytes);
 
     private const byte Version = 1;
-    private const int HeadBytes = 9, HashBytes = SHA256.HashSizeInBytes;
+    private const int HeadBytes = 9,
+        HashBytes = SHA256.HashSizeInBytes;
 
-    private PieceTable(byte[] raw) => (Raw, SizeBytes, Id) = (raw, BinaryPrimitives.ReadInt64BigEndian(raw.AsSpan(1)), ByteString.CopyFrom(raw.AsSpan(^HashBytes)));
+    private PieceTable(byte[] raw) =>
+        (Raw, SizeBytes, Id) = (
+            raw,
+            BinaryPrimitives.ReadInt64BigEndian(raw.AsSpan(1)),
+            ByteString.CopyFrom(raw.AsSpan(^HashBytes))
+        );
 
     public ReadOnlyMemory<byte> Raw { get; }
 
@@ -41,11 +47,14 @@ internal sealed class PieceTable
         raw is [Version, ..] and { Length: >= HeadBytes + HashBytes }
         && new PieceTable(raw) is { SizeBytes: >= 0 and <= MaxFileBytes } table
         && raw.Length == HeadBytes + ((table.Count + 1) * HashBytes)
-        && table.Id.Span.SequenceEqual(SHA256.HashData(raw.AsSpan(..^HashBytes))) ? table : null;
+        && table.Id.Span.SequenceEqual(SHA256.HashData(raw.AsSpan(..^HashBytes)))
+            ? table
+            : null;
 
     public int LengthOf(int piece) => (int)Math.Min(PieceBytes, SizeBytes - OffsetOf(piece));
 
-    public bool Matches(int piece, ReadOnlySpan<byte> bytes) => Raw.Span.Slice(HeadBytes + (piece * HashBytes), HashBytes).SequenceEqual(SHA256.HashData(bytes));
+    public bool Matches(int piece, ReadOnlySpan<byte> bytes) =>
+        Raw.Span.Slice(HeadBytes + (piece * HashBytes), HashBytes).SequenceEqual(SHA256.HashData(bytes));
 
     public static int CountOf(long sizeBytes) => (int)((sizeBytes + PieceBytes - 1) / PieceBytes);
 }

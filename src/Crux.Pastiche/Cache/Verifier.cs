@@ -13,13 +13,16 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
 
     /// <summary>Whether an intact copy is here.</summary>
     public async Task<bool> VerifyAsync(Checksum sum, CancellationToken cancellationToken) =>
-        (store.Find(sum) ?? store.FindUnreadable(sum)) is { } file && await VerifyAsync(file).WaitAsync(cancellationToken) is not null;
+        (store.Find(sum) ?? store.FindUnreadable(sum)) is { } file
+        && await VerifyAsync(file).WaitAsync(cancellationToken) is not null;
 
     /// <summary>The table of an intact copy; null if it is damaged or unreadable. Concurrent calls share one reading.</summary>
     public Task<PieceTable?> VerifyAsync(CachedFile file)
     {
         lock (_gate)
-            return _running.TryGetValue(file, out var running) ? running : _running[file] = Task.Run(() => ShareAsync(file), CancellationToken.None);
+            return _running.TryGetValue(file, out var running)
+                ? running
+                : _running[file] = Task.Run(() => ShareAsync(file), CancellationToken.None);
     }
 
     /// <summary>The same for one caller, at a limited rate.</summary>
@@ -28,8 +31,14 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
         using var content = Disk.TryOpen(store.Layout.FileOf(file.Sum));
         using var whole = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using var buffer = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
-        var (table, hashes, checks) = (store.Hashes.ReadTable(file), new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-        var isLost = content is null ? Disk.IsMissing(store.Layout.FileOf(file.Sum)) : RandomAccess.GetLength(content) != file.SizeBytes;
+        var (table, hashes, checks) = (
+            store.Hashes.ReadTable(file),
+            new ArrayBufferWriter<byte>(),
+            new ArrayBufferWriter<byte>()
+        );
+        var isLost = content is null
+            ? Disk.IsMissing(store.Layout.FileOf(file.Sum))
+            : RandomAccess.GetLength(content) != file.SizeBytes;
         var isReadable = content is not null && !isLost;
         for (var offset = 0L; isReadable && offset < file.SizeBytes; offset += PasticheLimits.PieceBytes)
         {
@@ -53,7 +62,10 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
         store.SetReadable(file);
         if (isReadable && Checksum.FromHash(whole.GetHashAndReset()) == file.Sum)
         {
-            var (made, fresh) = (table ?? PieceTable.Create(file.SizeBytes, hashes.WrittenSpan), PieceChecks.Create(file.Sum, checks.WrittenSpan));
+            var (made, fresh) = (
+                table ?? PieceTable.Create(file.SizeBytes, hashes.WrittenSpan),
+                PieceChecks.Create(file.Sum, checks.WrittenSpan)
+            );
             var hasChecks = store.Hashes.ReadChecks(file)?.Raw.SequenceEqual(fresh.Raw) == true;
             store.Hashes.Save(file, table is null ? made : null, hasChecks ? null : fresh);
             return made;

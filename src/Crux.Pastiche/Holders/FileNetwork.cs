@@ -16,15 +16,34 @@ internal sealed class FileNetwork(NodeContext context)
 
     public NodeId SelfId => context.Facts.Id;
 
-    public Holder Self => HolderOf(View.Current.Find(SelfId)
-        ?? new Member { Id = SelfId, Name = context.Facts.Name, Address = context.Facts.Address, Incarnation = 0, Rack = context.Facts.Rack });
+    public Holder Self =>
+        HolderOf(
+            View.Current.Find(SelfId)
+                ?? new Member
+                {
+                    Id = SelfId,
+                    Name = context.Facts.Name,
+                    Address = context.Facts.Address,
+                    Incarnation = 0,
+                    Rack = context.Facts.Rack,
+                }
+        );
 
-    public static Holder HolderOf(Member member) => new() { NodeId = member.Id.ToString(), Name = member.Name, Address = member.Address.ToString(), Rack = member.Rack };
+    public static Holder HolderOf(Member member) =>
+        new()
+        {
+            NodeId = member.Id.ToString(),
+            Name = member.Name,
+            Address = member.Address.ToString(),
+            Rack = member.Rack,
+        };
 
     /// <summary>Whether a node's copies count: it is reachable, as far as <paramref name="view"/> knows.</summary>
-    public static bool IsLive(GroupSnapshot view, NodeId node) => view.Find(node) is { Status: MemberStatus.Alive } || view.MayBeUnnamed(node);
+    public static bool IsLive(GroupSnapshot view, NodeId node) =>
+        view.Find(node) is { Status: MemberStatus.Alive } || view.MayBeUnnamed(node);
 
-    public static IEnumerable<Member> LiveMembers(GroupSnapshot view) => view.Members.Where(member => member.Status == MemberStatus.Alive);
+    public static IEnumerable<Member> LiveMembers(GroupSnapshot view) =>
+        view.Members.Where(member => member.Status == MemberStatus.Alive);
 
     public FilePeer.FilePeerClient Connect(Member member) => new(context.Peers.Connect(member));
 
@@ -32,14 +51,23 @@ internal sealed class FileNetwork(NodeContext context)
 
     /// <summary>Makes one call; null if the node is unreachable, refuses or takes longer than <paramref name="limit"/>.</summary>
     /// <param name="refused">Gets the reason if the node gave one.</param>
-    public async Task<T?> TryCallAsync<T>(Holder node, TimeSpan limit, Func<FilePeer.FilePeerClient, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken, Action<string>? refused = null)
+    public async Task<T?> TryCallAsync<T>(
+        Holder node,
+        TimeSpan limit,
+        Func<FilePeer.FilePeerClient, CallOptions, AsyncUnaryCall<T>> start,
+        CancellationToken cancellationToken,
+        Action<string>? refused = null
+    )
         where T : class
     {
         try
         {
             if (await ResolveAsync(node, cancellationToken) is not { } member)
                 return null;
-            using var call = start(Connect(member), new CallOptions(deadline: DeadlineIn(limit), cancellationToken: cancellationToken));
+            using var call = start(
+                Connect(member),
+                new CallOptions(deadline: DeadlineIn(limit), cancellationToken: cancellationToken)
+            );
             return await call;
         }
         catch (Exception problem) when (PasticheFault.IsCallFailure(problem))

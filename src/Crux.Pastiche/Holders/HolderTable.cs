@@ -27,7 +27,10 @@ internal sealed class HolderTable
     {
         var holder = inventory.Node?.Clone() ?? new Holder();
         holder.NodeId = node.ToString();
-        var files = inventory.Files.Take(PasticheLimits.MaxFiles).Where(file => Checksum.TryParse(file.Checksum, out var sum, out _) && sum.ToString() == file.Checksum).ToList();
+        var files = inventory
+            .Files.Take(PasticheLimits.MaxFiles)
+            .Where(file => Checksum.TryParse(file.Checksum, out var sum, out _) && sum.ToString() == file.Checksum)
+            .ToList();
         lock (_gate)
         {
             if (!_reports.TryGetValue(node, out var report) || report.Session != session)
@@ -42,7 +45,11 @@ internal sealed class HolderTable
                 _offering.Add(node);
             foreach (var sum in inventory.Removed.Where(report.Checksums.Remove))
                 Remove(sum, node);
-            foreach (var file in files.Where(file => report.Checksums.Count < PasticheLimits.MaxFiles || report.Checksums.Contains(file.Checksum)))
+            foreach (
+                var file in files.Where(file =>
+                    report.Checksums.Count < PasticheLimits.MaxFiles || report.Checksums.Contains(file.Checksum)
+                )
+            )
             {
                 if (!_files.TryGetValue(file.Checksum, out var holders))
                     _files[file.Checksum] = holders = new Copies(file.Checksum);
@@ -70,13 +77,28 @@ internal sealed class HolderTable
     {
         lock (_gate)
         {
-            var sums = only.Count == 0 ? [.. _files.Keys] : only.Select(sum => sum.ToString()).Distinct().Where(_files.ContainsKey).Order(StringComparer.Ordinal).ToList();
+            var sums =
+                only.Count == 0
+                    ? [.. _files.Keys]
+                    : only.Select(sum => sum.ToString())
+                        .Distinct()
+                        .Where(_files.ContainsKey)
+                        .Order(StringComparer.Ordinal)
+                        .ToList();
             var named = MaxNamedHolders / Math.Clamp(sums.Count, 1, PasticheLimits.MaxListedFiles);
             return new FileListing
             {
-                Files = { sums.Take(PasticheLimits.MaxListedFiles).Select(sum => Locate(sum, counts, named)).Where(file => file.Holders.Count > 0) },
+                Files =
+                {
+                    sums.Take(PasticheLimits.MaxListedFiles)
+                        .Select(sum => Locate(sum, counts, named))
+                        .Where(file => file.Holders.Count > 0),
+                },
                 Truncated = sums.Count > PasticheLimits.MaxListedFiles,
-                Offering = { _offering.Where(counts).Shuffle().Take(MaxOffering).Select(node => _reports[node].Holder) },
+                Offering =
+                {
+                    _offering.Where(counts).Shuffle().Take(MaxOffering).Select(node => _reports[node].Holder),
+                },
             };
         }
     }
@@ -96,7 +118,10 @@ internal sealed class HolderTable
             var absent = _reports.Keys.Count(node => !counts(node));
             return
             [
-                .. _files.Values.Where(file => file.Count - absent < copies && file.Keys.Count(counts) is > 0 and var held && held < copies)
+                .. _files
+                    .Values.Where(file =>
+                        file.Count - absent < copies && file.Keys.Count(counts) is > 0 and var held && held < copies
+                    )
                     .Select(file => Locate(file.Checksum, counts, copies)),
             ];
         }
@@ -106,7 +131,12 @@ internal sealed class HolderTable
     public Dictionary<Checksum, int> CountCopies(IEnumerable<Checksum> files, Func<NodeId, bool> counts)
     {
         lock (_gate)
-            return files.ToDictionary(sum => sum, sum => _files.GetValueOrDefault(sum.ToString())?.Keys.Where(counts).Take(PasticheLimits.Copies).Count() ?? 0);
+            return files.ToDictionary(
+                sum => sum,
+                sum =>
+                    _files.GetValueOrDefault(sum.ToString())?.Keys.Where(counts).Take(PasticheLimits.Copies).Count()
+                    ?? 0
+            );
     }
 
     private FileLocation Locate(string sum, Func<NodeId, bool> counts, int named)

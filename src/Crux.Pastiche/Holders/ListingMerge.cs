@@ -14,7 +14,11 @@ internal static class ListingMerge
         foreach (var known in fromLeader.Files)
         {
             if (!files.TryGetValue(known.Checksum, out var file))
-                files[known.Checksum] = file = new FileLocation { Checksum = known.Checksum, SizeBytes = known.SizeBytes };
+                files[known.Checksum] = file = new FileLocation
+                {
+                    Checksum = known.Checksum,
+                    SizeBytes = known.SizeBytes,
+                };
             file.Holders.Add(known.Holders.Where(holder => !answered.Contains(holder.NodeId)));
             if (known.MoreHolders > 0 || known.Holders.Any(holder => !answered.Contains(holder.NodeId)))
                 file.Marks |= known.Marks;
@@ -24,7 +28,13 @@ internal static class ListingMerge
         }
         return new FileListing
         {
-            Files = { files.Values.Where(file => file.Holders.Count > 0).OrderBy(file => file.Checksum, StringComparer.Ordinal).Take(PasticheLimits.MaxListedFiles) },
+            Files =
+            {
+                files
+                    .Values.Where(file => file.Holders.Count > 0)
+                    .OrderBy(file => file.Checksum, StringComparer.Ordinal)
+                    .Take(PasticheLimits.MaxListedFiles),
+            },
             Offering = { fromLeader.Offering.UnionBy(listing.Offering, holder => holder.NodeId) },
             Truncated = fromLeader.Truncated || listing.Truncated || files.Count > PasticheLimits.MaxListedFiles,
         };

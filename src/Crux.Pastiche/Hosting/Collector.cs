@@ -23,7 +23,9 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
     public async Task RunAsync(CancellationToken stopping)
     {
         _refusedAt = _refusedAt.Where(it => time.GetElapsedTime(it.Value) < grace / 4).ToDictionary();
-        var entries = (await info.ListAsync(ReleasedFiles.Prefix, stopping)).Entries.OrderByDescending(entry => entry.Revision).ToList();
+        var entries = (await info.ListAsync(ReleasedFiles.Prefix, stopping))
+            .Entries.OrderByDescending(entry => entry.Revision)
+            .ToList();
         var finished = new List<InfoEntry>();
         var (owners, readAt) = ((ILookup<Checksum, string>?)null, 0L);
         foreach (var batch in entries.Index().Reverse().Chunk(MaxDeletions))
@@ -31,8 +33,10 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
             var due = new List<FileLocation>();
             foreach (var (index, entry) in batch)
             {
-                if (!Checksum.TryParse(entry.Key[ReleasedFiles.Prefix.Length..], out var sum, out _)
-                    || parts.Lookup.ReadTable([sum]).Files is not [var file])
+                if (
+                    !Checksum.TryParse(entry.Key[ReleasedFiles.Prefix.Length..], out var sum, out _)
+                    || parts.Lookup.ReadTable([sum]).Files is not [var file]
+                )
                 {
                     // Just after an election, the table lacks files that still exist.
                     if ((index >= MaxRemembered || IsExpired(entry)) && parts.Audit.HaveAllReported)
@@ -47,7 +51,9 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
                 else if (!parts.Tasks.WasUsedLately(sum) && !_refusedAt.ContainsKey(file.Checksum))
                     due.Add(file);
             }
-            foreach (var (file, isDeleted) in due.Zip(await Task.WhenAll(due.Select(it => TryDeleteAsync(it, stopping)))))
+            foreach (
+                var (file, isDeleted) in due.Zip(await Task.WhenAll(due.Select(it => TryDeleteAsync(it, stopping))))
+            )
             {
                 if (!isDeleted)
                     _refusedAt[file.Checksum] = time.GetTimestamp();
@@ -56,16 +62,26 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
         foreach (var batch in finished.Chunk(EntriesPerTransaction))
         {
             var conditions = batch.Select(entry => new InfoCondition(entry.Key, entry.Revision));
-            await info.CommitAsync(new([.. conditions], [.. batch.Select(entry => new InfoWrite(entry.Key, null))]), stopping);
+            await info.CommitAsync(
+                new([.. conditions], [.. batch.Select(entry => new InfoWrite(entry.Key, null))]),
+                stopping
+            );
         }
     }
 
     private bool IsExpired(InfoEntry entry) =>
-        !long.TryParse(entry.Value.Span, out var seconds) || time.GetUtcNow().ToUnixTimeSeconds() - seconds > RememberFor.TotalSeconds;
+        !long.TryParse(entry.Value.Span, out var seconds)
+        || time.GetUtcNow().ToUnixTimeSeconds() - seconds > RememberFor.TotalSeconds;
 
     private async Task<bool> TryDeleteAsync(FileLocation file, CancellationToken stopping)
     {
-        var task = new FileTask { Checksum = file.Checksum, Action = FileAction.Collect, KnowsPages = true, Nodes = { file.Holders } };
+        var task = new FileTask
+        {
+            Checksum = file.Checksum,
+            Action = FileAction.Collect,
+            KnowsPages = true,
+            Nodes = { file.Holders },
+        };
         return await parts.Relay.FindFailuresAsync(new FileTask(task) { DryRun = true }, stopping) is []
             && await parts.Relay.FindFailuresAsync(task, stopping) is [];
     }

@@ -13,7 +13,11 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
     /// <summary>How often a caller hears that long work is still going on.</summary>
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(500);
 
-    public override async Task Put(IAsyncStreamReader<PutRequest> requestStream, IServerStreamWriter<PutReply> responseStream, ServerCallContext context)
+    public override async Task Put(
+        IAsyncStreamReader<PutRequest> requestStream,
+        IServerStreamWriter<PutReply> responseStream,
+        ServerCallContext context
+    )
     {
         var cancellation = context.CancellationToken;
         if (!await requestStream.MoveNext(cancellation) || requestStream.Current.Header is not { } header)
@@ -25,7 +29,8 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         try
         {
             // An operator of a horde must prove that it has the content, which may be another horde's.
-            var needsContent = !await node.Verifier.VerifyAsync(sum, cancellation) || CallerHorde.Find(context) is { IsGuest: true };
+            var needsContent =
+                !await node.Verifier.VerifyAsync(sum, cancellation) || CallerHorde.Find(context) is { IsGuest: true };
             using var sink = needsContent ? await node.Intake.OpenAsync(header.SizeBytes, cancellation) : null;
             await responseStream.WriteAsync(new PutReply { SendContent = needsContent }, cancellation);
             if (sink is not null)
@@ -34,7 +39,9 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         }
         catch (InvalidDataException)
         {
-            throw PasticheFault.Refused($"The uploaded bytes do not match {sum}, so nothing was stored. Did the file change meanwhile? Try again.");
+            throw PasticheFault.Refused(
+                $"The uploaded bytes do not match {sum}, so nothing was stored. Did the file change meanwhile? Try again."
+            );
         }
         catch (IOException problem) when (!cancellation.IsCancellationRequested)
         {
@@ -42,7 +49,11 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         }
     }
 
-    public override async Task Fetch(FetchRequest request, IServerStreamWriter<PutReply> responseStream, ServerCallContext context)
+    public override async Task Fetch(
+        FetchRequest request,
+        IServerStreamWriter<PutReply> responseStream,
+        ServerCallContext context
+    )
     {
         var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
         using var use = node.Store.Use(sum);
@@ -55,8 +66,17 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         }
         try
         {
-            await WithProgressAsync(ObtainAsync(), responseStream, () => new PutReply { DoneBytes = incoming.SizeBytes, SizeBytes = download.SizeBytes }, cancellation);
-            await (request.IsTemporary ? node.Intake.TryReleaseAsync(sum) : StoreAsync(sum, sink: null, FileMarks.Standalone, responseStream, cancellation));
+            await WithProgressAsync(
+                ObtainAsync(),
+                responseStream,
+                () => new PutReply { DoneBytes = incoming.SizeBytes, SizeBytes = download.SizeBytes },
+                cancellation
+            );
+            await (
+                request.IsTemporary
+                    ? node.Intake.TryReleaseAsync(sum)
+                    : StoreAsync(sum, sink: null, FileMarks.Standalone, responseStream, cancellation)
+            );
         }
         catch (IOException problem) when (!cancellation.IsCancellationRequested)
         {
@@ -64,11 +84,20 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         }
     }
 
-    public override async Task Get(FileRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context)
+    public override async Task Get(
+        FileRequest request,
+        IServerStreamWriter<FileChunk> responseStream,
+        ServerCallContext context
+    )
     {
         var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
         using var use = node.Store.Use(sum);
-        FileChunk Progress() => new() { FetchedBytes = node.Fetcher.ProgressOf(sum).DoneBytes, ExpectedBytes = node.Fetcher.ProgressOf(sum).SizeBytes };
+        FileChunk Progress() =>
+            new()
+            {
+                FetchedBytes = node.Fetcher.ProgressOf(sum).DoneBytes,
+                ExpectedBytes = node.Fetcher.ProgressOf(sum).SizeBytes,
+            };
         try
         {
             await WithProgressAsync(node.Fetcher.FetchAsync(sum, cancellation), responseStream, Progress, cancellation);
@@ -78,27 +107,46 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
             var chunk = new byte[PasticheLimits.ChunkBytes];
             // The message is serialized before the write returns, so the buffer can be used again.
             while (await content.ReadAsync(chunk) is > 0 and var count)
-                await responseStream.WriteAsync(new FileChunk { Data = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, count)) }, cancellation);
+                await responseStream.WriteAsync(
+                    new FileChunk { Data = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, count)) },
+                    cancellation
+                );
         }
         catch (IOException problem) when (!cancellation.IsCancellationRequested)
         {
-            throw new RpcException(new Status(problem is DiskException ? StatusCode.FailedPrecondition : StatusCode.NotFound, problem.Message));
+            throw new RpcException(
+                new Status(
+                    problem is DiskException ? StatusCode.FailedPrecondition : StatusCode.NotFound,
+                    problem.Message
+                )
+            );
         }
     }
 
-    public override async Task Run(FileTask request, IServerStreamWriter<TaskProgress> responseStream, ServerCallContext context)
+    public override async Task Run(
+        FileTask request,
+        IServerStreamWriter<TaskProgress> responseStream,
+        ServerCallContext context
+    )
     {
         var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
         var listing = await node.Lookup.ListAsync([sum], cancellation);
         var file = listing.Files.FirstOrDefault() ?? new FileLocation();
-        var needsNoCopy = request.Action == FileAction.Unpin || (request.Action is FileAction.Preload or FileAction.Pin && listing.Offering.Count > 0);
+        var needsNoCopy =
+            request.Action == FileAction.Unpin
+            || (request.Action is FileAction.Preload or FileAction.Pin && listing.Offering.Count > 0);
         if (file.Holders.Count == 0 && !(needsNoCopy && request.Nodes.Count > 0))
-            throw new RpcException(new Status(StatusCode.NotFound, $"No reachable node holds {sum}. See 'crux files ls'."));
+            throw new RpcException(
+                new Status(StatusCode.NotFound, $"No reachable node holds {sum}. See 'crux files ls'.")
+            );
         if (request.Nodes.Count == 0)
             request.Nodes.Add(file.Holders);
         if (request.Action == FileAction.Remove)
             await DemandUnusedAsync(sum, request, cancellation);
-        await responseStream.WriteAsync(new TaskProgress { SizeBytes = file.SizeBytes, NodeCount = request.Nodes.Count }, cancellation);
+        await responseStream.WriteAsync(
+            new TaskProgress { SizeBytes = file.SizeBytes, NodeCount = request.Nodes.Count },
+            cancellation
+        );
         await foreach (var progress in node.Relay.RunAsync(request, cancellation))
             await responseStream.WriteAsync(progress, cancellation);
     }
@@ -106,7 +154,10 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
     public override Task<FileListing> List(ListFilesRequest request, ServerCallContext context) =>
         node.Lookup.ListAsync([.. request.Checksums.Select(PasticheFault.Parse)], context.CancellationToken);
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(IAsyncStreamReader<PutRequest> parts, CancellationTokenSource stall)
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(
+        IAsyncStreamReader<PutRequest> parts,
+        CancellationTokenSource stall
+    )
     {
         while (true)
         {
@@ -118,13 +169,23 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
             }
             catch (Exception problem) when (problem is IOException or OperationCanceledException)
             {
-                throw new RpcException(new Status(StatusCode.Aborted, "The upload stalled or was cut off, so nothing was stored. Try again"));
+                throw new RpcException(
+                    new Status(
+                        StatusCode.Aborted,
+                        "The upload stalled or was cut off, so nothing was stored. Try again"
+                    )
+                );
             }
             yield return parts.Current.Data.Memory;
         }
     }
 
-    private static async Task ReceiveAsync(Checksum sum, IFileSink sink, IAsyncStreamReader<PutRequest> parts, CancellationToken cancellation)
+    private static async Task ReceiveAsync(
+        Checksum sum,
+        IFileSink sink,
+        IAsyncStreamReader<PutRequest> parts,
+        CancellationToken cancellation
+    )
     {
         using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         await using var content = new BlockReader(ContentOf(parts, stall));
@@ -135,13 +196,23 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
 
     /// <param name="sink">Null if this node holds the file already.</param>
     private async Task StoreAsync(
-        Checksum sum, IFileSink? sink, FileMarks marks, IServerStreamWriter<PutReply> replies, CancellationToken cancellation)
+        Checksum sum,
+        IFileSink? sink,
+        FileMarks marks,
+        IServerStreamWriter<PutReply> replies,
+        CancellationToken cancellation
+    )
     {
         Replication? replication = null;
         PutReply Progress() =>
-            new() { SizeBytes = node.Store.Find(sum)?.SizeBytes ?? 0, Holders = { replication?.Holders.Select(holder => holder.Name) ?? [] } };
+            new()
+            {
+                SizeBytes = node.Store.Find(sum)?.SizeBytes ?? 0,
+                Holders = { replication?.Holders.Select(holder => holder.Name) ?? [] },
+            };
         void Started(Replication started) => replication = started;
-        var storing = sink?.StoreAsync(marks, Started, cancellation) ?? node.Intake.ReplicateAsync(sum, marks, Started, cancellation);
+        var storing = sink?.StoreAsync(marks, Started, cancellation)
+            ?? node.Intake.ReplicateAsync(sum, marks, Started, cancellation);
         await WithProgressAsync(storing, replies, Progress, cancellation);
         await replies.WriteAsync(await storing, cancellation);
     }
@@ -170,13 +241,19 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
             throw PasticheFault.Refused($"Nothing was removed. {refusal.Name}: {refusal.Problem}");
     }
 
-    private async Task WithProgressAsync<T>(Task work, IServerStreamWriter<T> replies, Func<T> progress, CancellationToken cancellation)
+    private async Task WithProgressAsync<T>(
+        Task work,
+        IServerStreamWriter<T> replies,
+        Func<T> progress,
+        CancellationToken cancellation
+    )
     {
         try
         {
             while (true)
             {
-                await work.WaitAsync(ProgressPeriod, node.Network.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await work.WaitAsync(ProgressPeriod, node.Network.Time, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (work.IsCompleted)
                     break;
                 await replies.WriteAsync(progress(), cancellation);

@@ -11,7 +11,10 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
     public override async Task<Presence> Confirm(ConfirmRequest request, ServerCallContext context)
     {
         var sum = PasticheFault.Parse(request.Checksum);
-        if ((request.Verify && !await parts.Verifier.VerifyAsync(sum, context.CancellationToken)) || parts.Store.Find(sum) is null)
+        if (
+            (request.Verify && !await parts.Verifier.VerifyAsync(sum, context.CancellationToken))
+            || parts.Store.Find(sum) is null
+        )
             return new Presence();
         await parts.Store.MarkAsync(sum, (FileMarks)request.Marks);
         return new Presence { Held = parts.Store.Find(sum) is { IsLeaving: false } };
@@ -31,7 +34,11 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
         }
     }
 
-    public override async Task Run(FileTask request, IServerStreamWriter<TaskProgress> responseStream, ServerCallContext context)
+    public override async Task Run(
+        FileTask request,
+        IServerStreamWriter<TaskProgress> responseStream,
+        ServerCallContext context
+    )
     {
         await foreach (var progress in parts.Relay.RunAsync(request, context.CancellationToken))
             await responseStream.WriteAsync(progress, context.CancellationToken);
@@ -40,7 +47,9 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
     public override Task<JoinReply> Join(JoinRequest request, ServerCallContext context)
     {
         var node = new Holder(request.Node ?? new Holder()) { NodeId = PeerCaller.Of(context).ToString() };
-        return Task.FromResult(new JoinReply { Neighbours = { parts.Tracker.Join(PasticheFault.Parse(request.Checksum), node) } });
+        return Task.FromResult(
+            new JoinReply { Neighbours = { parts.Tracker.Join(PasticheFault.Parse(request.Checksum), node) } }
+        );
     }
 
     public override async Task<KeepReply> Keep(KeepRequest request, ServerCallContext context)
@@ -57,21 +66,36 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
     }
 
     public override Task Relay(
-        IAsyncStreamReader<PutRequest> requestStream, IServerStreamWriter<PutReply> responseStream, ServerCallContext context) =>
-        new RelayReceiver(requestStream, responseStream, parts.Intake).RunAsync(context.CancellationToken);
+        IAsyncStreamReader<PutRequest> requestStream,
+        IServerStreamWriter<PutReply> responseStream,
+        ServerCallContext context
+    ) => new RelayReceiver(requestStream, responseStream, parts.Intake).RunAsync(context.CancellationToken);
 
-    public override async Task Read(RangeRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context)
+    public override async Task Read(
+        RangeRequest request,
+        IServerStreamWriter<FileChunk> responseStream,
+        ServerCallContext context
+    )
     {
         var sum = PasticheFault.Parse(request.Checksum);
-        if (parts.Store.Find(sum) is not { } file
-            || request.Offset < 0 || request.SizeBytes < 0 || request.SizeBytes > file.SizeBytes - request.Offset)
+        if (
+            parts.Store.Find(sum) is not { } file
+            || request.Offset < 0
+            || request.SizeBytes < 0
+            || request.SizeBytes > file.SizeBytes - request.Offset
+        )
             throw PasticheFault.Refused($"Node {parts.Store.NodeName} does not hold that range of {sum}.");
         try
         {
-            await using var content = new BlockReader(parts.Reader.ReadAsync(sum, request.Offset, request.SizeBytes, context.CancellationToken));
+            await using var content = new BlockReader(
+                parts.Reader.ReadAsync(sum, request.Offset, request.SizeBytes, context.CancellationToken)
+            );
             var chunk = new byte[PasticheLimits.ChunkBytes];
             while (await content.ReadAsync(chunk) is > 0 and var count)
-                await responseStream.WriteAsync(new FileChunk { Data = ByteString.CopyFrom(chunk, 0, count) }, context.CancellationToken);
+                await responseStream.WriteAsync(
+                    new FileChunk { Data = ByteString.CopyFrom(chunk, 0, count) },
+                    context.CancellationToken
+                );
         }
         catch (IOException problem)
         {
@@ -89,7 +113,10 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
         new(await parts.Audit.AnswerAsync(context.CancellationToken)) { RepairWarning = parts.Repair.Warning ?? "" };
 
     // A node accepts reports before it knows that it leads: the reporter ends the call when it follows another leader.
-    public override async Task<ReportReply> Report(IAsyncStreamReader<Inventory> requestStream, ServerCallContext context)
+    public override async Task<ReportReply> Report(
+        IAsyncStreamReader<Inventory> requestStream,
+        ServerCallContext context
+    )
     {
         var node = PeerCaller.Of(context);
         try

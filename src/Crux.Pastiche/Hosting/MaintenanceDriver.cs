@@ -18,12 +18,27 @@ internal sealed class MaintenanceDriver(PasticheParts parts, PasticheOptions opt
         var (period, scrubPeriod) = (options.MaintenancePeriod, context.Options.Files.ScrubSpan);
         bool HasCache() => Directory.Exists(parts.Store.Layout.Files);
         yield return RepeatAsync(period, HasCache, () => TrimAsync(stopping), stopping);
-        yield return RepeatAsync(period, HasCache, () => Task.WhenAll(parts.Store.ListMissingPins().Select(sum => parts.Fetcher.FetchAsync(sum, stopping))), stopping);
-        yield return RepeatAsync(scrubPeriod < period ? scrubPeriod : period, HasCache, new Scrubber(parts.Store, parts.Verifier, scrubPeriod, _time).RunIfDueAsync, stopping);
+        yield return RepeatAsync(
+            period,
+            HasCache,
+            () => Task.WhenAll(parts.Store.ListMissingPins().Select(sum => parts.Fetcher.FetchAsync(sum, stopping))),
+            stopping
+        );
+        yield return RepeatAsync(
+            scrubPeriod < period ? scrubPeriod : period,
+            HasCache,
+            new Scrubber(parts.Store, parts.Verifier, scrubPeriod, _time).RunIfDueAsync,
+            stopping
+        );
         if (context.Systems.OfType<IGroupInfo>().FirstOrDefault() is not { } info)
             yield break;
         var collector = new Collector(info, parts, options.CollectionGrace, _time);
-        yield return RepeatAsync(period, () => context.View.Current.Leader == context.Facts.Id, () => collector.RunAsync(stopping), stopping);
+        yield return RepeatAsync(
+            period,
+            () => context.View.Current.Leader == context.Facts.Id,
+            () => collector.RunAsync(stopping),
+            stopping
+        );
     }
 
     private Task TrimAsync(CancellationToken stopping)
@@ -34,7 +49,7 @@ internal sealed class MaintenanceDriver(PasticheParts parts, PasticheOptions opt
 
     private async Task RepeatAsync(TimeSpan period, Func<bool> applies, Func<Task> job, CancellationToken stopping)
     {
-        for (string? lastProblem = null; ;)
+        for (string? lastProblem = null; ; )
         {
             await Task.Delay(period, _time, stopping);
             try

@@ -19,7 +19,13 @@ internal sealed class PasticheParts : IDisposable
         var (settings, time) = (context.Options.Files, context.Clock.Time);
         Reporter = new PasticheReporter(context.Loggers.CreateLogger(PasticheReporter.Category));
         Network = new FileNetwork(context);
-        Store = new FileStore(new CacheLayout(Path.Join(context.FlockDirectory, "pastiche")), context.Facts.Name, Retention, time, Reporter);
+        Store = new FileStore(
+            new CacheLayout(Path.Join(context.FlockDirectory, "pastiche")),
+            context.Facts.Name,
+            Retention,
+            time,
+            Reporter
+        );
         Verifier = new Verifier(Store, stopping);
         Inventory = new InventoryDriver(Store, Table, Network, offers: settings.Offer.Count > 0);
         Lookup = new HolderLookup(Table, Inventory.Describe, Network);
@@ -29,11 +35,25 @@ internal sealed class PasticheParts : IDisposable
         Tracker = new Tracker(Lookup, Network);
         BadSenders = new BadSenders(time, Reporter);
         _client = new PieceClient(context.Peers, new RateLimit(settings.BytesPerSecond, time));
-        Fetcher = new Fetcher(new SwarmContext(Store, Space, _client, Tracker, Lookup, Network, BadSenders, Reporter), Verifier, Offered, stopping);
+        Fetcher = new Fetcher(
+            new SwarmContext(Store, Space, _client, Tracker, Lookup, Network, BadSenders, Reporter),
+            Verifier,
+            Offered,
+            stopping
+        );
         Server = new PieceServer(Store, Verifier, Fetcher, Network, new RateLimit(settings.BytesPerSecond, time));
         Reader = new FileReader(Store, Verifier, Fetcher, new RemoteReader(Lookup, Network));
         Promise = new CopyPromise(context);
-        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network, Inventory, Promise, context.Systems.OfType<IGroupInfo>().FirstOrDefault());
+        Intake = new FileIntake(
+            Store,
+            Space,
+            Fetcher,
+            Lookup,
+            Network,
+            Inventory,
+            Promise,
+            context.Systems.OfType<IGroupInfo>().FirstOrDefault()
+        );
         Tasks = new LocalTasks(Store, Verifier, Fetcher, evictor, options.CollectionGrace, time);
         Relay = new TaskRelay(Tasks, Network, options.FanOut);
         Audit = new FileAudit(Retention, Table, Lookup, Network, Promise);

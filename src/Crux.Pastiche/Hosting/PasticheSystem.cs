@@ -33,7 +33,8 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public FileRetention Retention => Parts.Retention;
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => new[] { Parts.Repair.Warning, Parts.Space.Warning }.OfType<string>().Concat(Parts.BadSenders.Warnings);
+    public IEnumerable<string> Warnings =>
+        new[] { Parts.Repair.Warning, Parts.Space.Warning }.OfType<string>().Concat(Parts.BadSenders.Warnings);
 
     internal PasticheParts Parts { get; }
 
@@ -60,18 +61,22 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     }
 
     /// <summary>The size and holders of the named files, or of all files if none is named. A file that nobody holds is left out.</summary>
-    public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) => Parts.Lookup.ListAsync(only, cancellationToken);
+    public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) =>
+        Parts.Lookup.ListAsync(only, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>(
-        Parts.Repair.Warning is { } warning ? [.. AuditFindings.Of(new AuditReply { RepairWarning = warning })] : []);
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<Finding>>(
+            Parts.Repair.Warning is { } warning ? [.. AuditFindings.Of(new AuditReply { RepairWarning = warning })] : []
+        );
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
         AuditClient.AskAsync(_context, Parts, cancellationToken);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(new FileDeskService(Parts)).AddSingleton(new FilePeerService(Parts));
+    public void AddServices(IServiceCollection services) =>
+        services.AddSingleton(new FileDeskService(Parts)).AddSingleton(new FilePeerService(Parts));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<FileDeskService>();
@@ -87,10 +92,17 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping, _stopping.Token);
-        Task[] loops = [Parts.Inventory.RunAsync(end.Token), Parts.Repair.RunAsync(end.Token), Parts.Audit.RunAsync(end.Token), .. _maintenance.Start(end.Token)];
+        Task[] loops =
+        [
+            Parts.Inventory.RunAsync(end.Token),
+            Parts.Repair.RunAsync(end.Token),
+            Parts.Audit.RunAsync(end.Token),
+            .. _maintenance.Start(end.Token),
+        ];
         var first = await Task.WhenAny(loops);
         await _stopping.CancelAsync();
-        await Task.WhenAll([.. loops, Parts.Fetcher.DrainAsync()]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll([.. loops, Parts.Fetcher.DrainAsync()])
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
     }
 

@@ -10,7 +10,8 @@ internal sealed class LargeBlockPool : MemoryPool<byte>, IMemoryPoolFactory<byte
 
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => this;
 
-    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => Shared.Rent(Math.Max(minBufferSize, MaxBufferSize));
+    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) =>
+        Shared.Rent(Math.Max(minBufferSize, MaxBufferSize));
 
     protected override void Dispose(bool disposing)
     {

@@ -8,4 +8,7 @@ namespace Crux.Pastiche.S3;
 /// <param name="PlanAsync">What to commit now. It throws <see cref="InvalidDataException"/> if the name has been taken meanwhile.</param>
 /// <param name="FinishAsync">To run after the commit. It fails only if it is cancelled.</param>
 public sealed record Publication(
-    Checksum Archive, Func<CancellationToken, Task<InfoTransaction>> PlanAsync, Func<CancellationToken, Task> FinishAsync);
+    Checksum Archive,
+    Func<CancellationToken, Task<InfoTransaction>> PlanAsync,
+    Func<CancellationToken, Task> FinishAsync
+);

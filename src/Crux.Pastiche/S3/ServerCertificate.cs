@@ -12,7 +12,9 @@ internal sealed class ServerCertificate(S3Options options, PasticheReporter repo
 {
     private readonly Lock _gate = new();
     private readonly string _path = options.Certificate!;
-    private readonly string _keyPath = string.IsNullOrWhiteSpace(options.CertificateKey) ? options.Certificate! : options.CertificateKey;
+    private readonly string _keyPath = string.IsNullOrWhiteSpace(options.CertificateKey)
+        ? options.Certificate!
+        : options.CertificateKey;
     private (FileVersion, FileVersion)? _versions;
     private SslServerAuthenticationOptions? _current;
     private string? _lastProblem;
@@ -31,10 +33,14 @@ internal sealed class ServerCertificate(S3Options options, PasticheReporter repo
                     (_current, _lastProblem) = (Load(), null);
                 }
             }
-            catch (Exception problem) when (PasticheFault.IsOfDisk(problem) || problem is CryptographicException or ArgumentException)
+            catch (Exception problem)
+                when (PasticheFault.IsOfDisk(problem) || problem is CryptographicException or ArgumentException)
             {
                 if (_current is null)
-                    throw new NodeStartException($"The S3 certificate {_path} with its key in {_keyPath} can't be used: {problem.Message} Give PEM files with --s3-cert and --s3-cert-key.", problem);
+                    throw new NodeStartException(
+                        $"The S3 certificate {_path} with its key in {_keyPath} can't be used: {problem.Message} Give PEM files with --s3-cert and --s3-cert-key.",
+                        problem
+                    );
                 if (problem.Message != _lastProblem)
                     reporter.CertificateKept(_path, _lastProblem = problem.Message);
             }
@@ -46,6 +52,13 @@ internal sealed class ServerCertificate(S3Options options, PasticheReporter repo
     {
         var chain = new X509Certificate2Collection();
         chain.ImportFromPemFile(_path);
-        return new() { ServerCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(_path, _keyPath), chain, offline: true) };
+        return new()
+        {
+            ServerCertificateContext = SslStreamCertificateContext.Create(
+                X509Certificate2.CreateFromPemFile(_path, _keyPath),
+                chain,
+                offline: true
+            ),
+        };
     }
 }

@@ -14,13 +14,21 @@ internal sealed class BadSenders(TimeProvider time, PasticheReporter reporter)
     private readonly Lock _gate = new();
     private volatile (string Name, Checksum Sum, long At)[] _latest = [];
 
-    public IEnumerable<string> Warnings => _latest.Where(it => time.GetElapsedTime(it.At) < WarnFor)
-        .Select(it => $"Node {it.Name} sent wrong bytes, and was dropped from the transfer. Check its disk, and run 'crux files verify {it.Sum}'.");
+    public IEnumerable<string> Warnings =>
+        _latest
+            .Where(it => time.GetElapsedTime(it.At) < WarnFor)
+            .Select(it =>
+                $"Node {it.Name} sent wrong bytes, and was dropped from the transfer. Check its disk, and run 'crux files verify {it.Sum}'."
+            );
 
     public void Add(string name, Checksum sum)
     {
         reporter.WrongBytes(name, sum);
         lock (_gate)
-            _latest = [.. _latest.Where(it => it.Name != name).TakeLast(MaxNamed - 1), (name, sum, time.GetTimestamp())];
+            _latest =
+            [
+                .. _latest.Where(it => it.Name != name).TakeLast(MaxNamed - 1),
+                (name, sum, time.GetTimestamp()),
+            ];
     }
 }

@@ -15,7 +15,8 @@ internal sealed class Download : IDisposable
     /// <summary>With fewer neighbours than this, each gets several requests at once, so that hashing and receiving overlap.</summary>
     private const int MinRequests = 3;
 
-    private static readonly TimeSpan TablePause = TimeSpan.FromMilliseconds(50), MaxTablePause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TablePause = TimeSpan.FromMilliseconds(50),
+        MaxTablePause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly Checksum _sum;
@@ -24,8 +25,12 @@ internal sealed class Download : IDisposable
     private readonly SwarmContext _node;
     private readonly CancellationTokenSource _ending;
     private readonly SemaphoreSlim _askingForTable = new(1);
-    private readonly TaskCompletionSource<(PieceTable Table, Member From)> _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<PiecePicker> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<(PieceTable Table, Member From)> _adopted = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource<PiecePicker> _opened = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly TaskCompletionSource _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _startedAt;
     private PartialFile? _file;
@@ -33,7 +38,13 @@ internal sealed class Download : IDisposable
     private int _throttledRequests;
 
     /// <param name="rejectedTables">The tables of earlier attempts. This attempt adds its own if it fails.</param>
-    public Download(Checksum sum, bool isRepair, HashSet<ByteString> rejectedTables, SwarmContext node, CancellationToken stopping)
+    public Download(
+        Checksum sum,
+        bool isRepair,
+        HashSet<ByteString> rejectedTables,
+        SwarmContext node,
+        CancellationToken stopping
+    )
     {
         (_sum, _isRepair, _rejectedTables, _node) = (sum, isRepair, rejectedTables, node);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -50,10 +61,14 @@ internal sealed class Download : IDisposable
     public bool IsTableInDoubt { get; private set; }
 
     /// <summary>Whether it waits for its own disk, and not for neighbours.</summary>
-    public bool IsBusy => _adopted.Task.IsCompleted && (!_opened.Task.IsCompleted || _file!.DoneBytes == _file.Table.SizeBytes);
+    public bool IsBusy =>
+        _adopted.Task.IsCompleted && (!_opened.Task.IsCompleted || _file!.DoneBytes == _file.Table.SizeBytes);
 
     /// <summary>The time since bytes last arrived. Waiting for this node's own bandwidth limit does not count.</summary>
-    public TimeSpan Idle => Volatile.Read(ref _throttledRequests) > 0 ? TimeSpan.Zero : _node.Network.Time.GetElapsedTime(Volatile.Read(ref _movedAt));
+    public TimeSpan Idle =>
+        Volatile.Read(ref _throttledRequests) > 0
+            ? TimeSpan.Zero
+            : _node.Network.Time.GetElapsedTime(Volatile.Read(ref _movedAt));
 
     private TimeSpan Now => _node.Network.Time.GetElapsedTime(_startedAt);
 
@@ -62,10 +77,14 @@ internal sealed class Download : IDisposable
     public async Task<bool> RunAsync(IReadOnlyList<Holder> sources)
     {
         Neighbours.Meet(sources);
-        var (assembling, searching) = (AssembleAsync(_ending.Token), new NeighbourSearch(_sum, this, _node).RunAsync(_ending.Token));
+        var (assembling, searching) = (
+            AssembleAsync(_ending.Token),
+            new NeighbourSearch(_sum, this, _node).RunAsync(_ending.Token)
+        );
         var first = await Task.WhenAny(assembling, searching, _broken.Task);
         await _ending.CancelAsync();
-        await Task.WhenAll(assembling, searching, Neighbours.CloseAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(assembling, searching, Neighbours.CloseAsync())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
         if (assembling.IsCompletedSuccessfully && await assembling)
         {
@@ -113,25 +132,38 @@ internal sealed class Download : IDisposable
     {
         try
         {
-            return await _node.Network.ResolveAsync(holder, _ending.Token) is { } member ? await PullFromAsync(holder, member) : new("It is unreachable.");
+            return await _node.Network.ResolveAsync(holder, _ending.Token) is { } member
+                ? await PullFromAsync(holder, member)
+                : new("It is unreachable.");
         }
         catch (InvalidDataException)
         {
             _node.BadSenders.Add(holder.Name, _sum);
             // The likely cause is a damaged copy, which its holder deletes when it has verified it. The call outlasts the download.
-            Task verifying = _node.Lookup.ConfirmAsync(holder, _sum, verify: true, FileMarks.None, CancellationToken.None);
+            Task verifying = _node.Lookup.ConfirmAsync(
+                holder,
+                _sum,
+                verify: true,
+                FileMarks.None,
+                CancellationToken.None
+            );
             await verifying.WaitAsync(_ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new("It sent wrong bytes.", IsFinal: true);
         }
-        catch (Exception problem) when (problem is HttpRequestException or OperationCanceledException or IOException and not DiskException)
+        catch (Exception problem)
+            when (problem is HttpRequestException or OperationCanceledException or IOException and not DiskException)
         {
-            return _ending.IsCancellationRequested ? null : new(problem switch
-            {
-                HttpRequestException { StatusCode: HttpStatusCode.NotFound } => "It has no copy.",
-                HttpRequestException { StatusCode: not null } => "It could not read its copy.",
-                IOException => "The transfer broke off.",
-                _ => "It did not answer.",
-            });
+            return _ending.IsCancellationRequested
+                ? null
+                : new(
+                    problem switch
+                    {
+                        HttpRequestException { StatusCode: HttpStatusCode.NotFound } => "It has no copy.",
+                        HttpRequestException { StatusCode: not null } => "It could not read its copy.",
+                        IOException => "The transfer broke off.",
+                        _ => "It did not answer.",
+                    }
+                );
         }
         catch (Exception problem)
         {
@@ -153,7 +185,10 @@ internal sealed class Download : IDisposable
             return new("Its piece table differs from that of other nodes.", IsFinal: true);
         }
         var picker = await _opened.Task.WaitAsync(end.Token);
-        var lanes = Enumerable.Range(0, state.Complete && table.Count > 1 ? MinRequests : 1).Select(lane => PullPiecesAsync(holder, member, state, picker, lane, end.Token)).ToList();
+        var lanes = Enumerable
+            .Range(0, state.Complete && table.Count > 1 ? MinRequests : 1)
+            .Select(lane => PullPiecesAsync(holder, member, state, picker, lane, end.Token))
+            .ToList();
         var first = await Task.WhenAny(lanes);
         await end.CancelAsync();
         await Task.WhenAll(lanes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -177,7 +212,14 @@ internal sealed class Download : IDisposable
         try
         {
             if (!_adopted.Task.IsCompleted)
-                _adopted.SetResult((await _node.Client.GetTableAsync(member, _sum, end) is var table && table.Id == state.TableId ? table : throw new IOException(), member));
+                _adopted.SetResult(
+                    (
+                        await _node.Client.GetTableAsync(member, _sum, end) is var table && table.Id == state.TableId
+                            ? table
+                            : throw new IOException(),
+                        member
+                    )
+                );
             return (await _adopted.Task).Table;
         }
         finally
@@ -187,13 +229,24 @@ internal sealed class Download : IDisposable
     }
 
     /// <summary>Requests one piece after another. Returns if the neighbour's earlier announcements no longer hold.</summary>
-    private async Task PullPiecesAsync(Holder holder, Member member, PieceState first, PiecePicker picker, int lane, CancellationToken end)
+    private async Task PullPiecesAsync(
+        Holder holder,
+        Member member,
+        PieceState first,
+        PiecePicker picker,
+        int lane,
+        CancellationToken end
+    )
     {
         var source = Locked(() => picker.Add(isNear: member.Rack == _node.Network.Self.Rack));
         try
         {
             var (state, since, askedAt) = ((PieceState?)first, 0, Now);
-            while (state is not null && state.TableId == first.TableId && (state.Complete || state.Session == first.Session))
+            while (
+                state is not null
+                && state.TableId == first.TableId
+                && (state.Complete || state.Session == first.Session)
+            )
             {
                 since += state.Pieces.Count;
                 var isSpare = lane > 0 && lane * Neighbours.Count >= MinRequests;
@@ -201,7 +254,12 @@ internal sealed class Download : IDisposable
                     break;
                 var piece = Locked(() =>
                 {
-                    picker.Learn(source, [.. state.Pieces], state.Complete, state.HasSuggestion ? state.Suggestion : null);
+                    picker.Learn(
+                        source,
+                        [.. state.Pieces],
+                        state.Complete,
+                        state.HasSuggestion ? state.Suggestion : null
+                    );
                     return picker.Pick(source, Now);
                 });
                 if (piece is null && askedAt + Locked(() => picker.PollPause(source)) - Now is { Ticks: > 0 } pause)
@@ -224,7 +282,14 @@ internal sealed class Download : IDisposable
             await Task.Delay(Timeout.InfiniteTimeSpan, end);
     }
 
-    private async Task<PieceState?> PullPieceAsync(Holder holder, Member member, PiecePicker picker, PieceSource source, string query, CancellationToken end)
+    private async Task<PieceState?> PullPieceAsync(
+        Holder holder,
+        Member member,
+        PiecePicker picker,
+        PieceSource source,
+        string query,
+        CancellationToken end
+    )
     {
         var (piece, table) = (source.Requested!.Value, _file!.Table);
         await WaitForBandwidthAsync(table.LengthOf(piece), end);

@@ -33,7 +33,16 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
                 var hasHolder = await FindHoldersAsync(ending);
                 // Without any complete copy, the neighbours' pieces may still add up to one.
                 var isHopeless = !hasHolder && (neighbours.Count == 0 || download.File is null);
-                if (!download.IsBusy && (isHopeless || (download.Idle > PasticheLimits.StallLimit && _time.GetElapsedTime(_importedAt) > PasticheLimits.StallLimit)))
+                if (
+                    !download.IsBusy
+                    && (
+                        isHopeless
+                        || (
+                            download.Idle > PasticheLimits.StallLimit
+                            && _time.GetElapsedTime(_importedAt) > PasticheLimits.StallLimit
+                        )
+                    )
+                )
                     return;
                 await Task.Delay(RetryPause, _time, ending);
                 joinedAt = await JoinAsync(ending);
@@ -53,7 +62,8 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
         return _time.GetTimestamp();
     }
 
-    private bool Meet(FileListing? listing) => download.Neighbours.Meet(listing?.Files.SelectMany(file => file.Holders).Shuffle() ?? [], areHolders: true);
+    private bool Meet(FileListing? listing) =>
+        download.Neighbours.Meet(listing?.Files.SelectMany(file => file.Holders).Shuffle() ?? [], areHolders: true);
 
     private async Task<bool> FindHoldersAsync(CancellationToken ending)
     {
@@ -61,7 +71,9 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
             return true;
         var listing = await node.Lookup.ListAsync([sum], ending);
         // An overloaded holder may have missed the short limit.
-        return Meet(listing) || await ImportAsync(listing.Offering, ending) || Meet(await node.Lookup.ListAsync([sum], ending, PasticheLimits.StallLimit));
+        return Meet(listing)
+            || await ImportAsync(listing.Offering, ending)
+            || Meet(await node.Lookup.ListAsync([sum], ending, PasticheLimits.StallLimit));
     }
 
     private async Task<bool> ImportAsync(IEnumerable<Holder> offering, CancellationToken ending)
@@ -69,7 +81,13 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
         var request = new FileRequest { Checksum = sum.ToString() };
         foreach (var holder in offering.Where(holder => _askedToImport.Add(holder.NodeId)))
         {
-            var presence = await node.Network.TryCallAsync(holder, ImportLimit, (peer, options) => peer.ImportAsync(request, options), ending, refusal => download.Neighbours.AddFailure(holder, refusal));
+            var presence = await node.Network.TryCallAsync(
+                holder,
+                ImportLimit,
+                (peer, options) => peer.ImportAsync(request, options),
+                ending,
+                refusal => download.Neighbours.AddFailure(holder, refusal)
+            );
             if (presence is not { Held: true })
                 continue;
             _importedAt = _time.GetTimestamp();

@@ -42,10 +42,17 @@ internal sealed class NeighbourSet(string selfId, Func<Holder, Task<NeighbourSet
     {
         lock (_gate)
         {
-            var usable = nodes.Where(node => node.NodeId != selfId && _failures.GetValueOrDefault(node.NodeId).Tries < MaxTries).Take(SwarmRoster.Given).ToList();
+            var usable = nodes
+                .Where(node => node.NodeId != selfId && _failures.GetValueOrDefault(node.NodeId).Tries < MaxTries)
+                .Take(SwarmRoster.Given)
+                .ToList();
             foreach (var node in usable)
             {
-                if (!_isClosed && !_running.ContainsKey(node.NodeId) && _running.Count < SwarmRoster.MaxNeighbours + (areHolders ? PlacesForHolders : 0))
+                if (
+                    !_isClosed
+                    && !_running.ContainsKey(node.NodeId)
+                    && _running.Count < SwarmRoster.MaxNeighbours + (areHolders ? PlacesForHolders : 0)
+                )
                     _running[node.NodeId] = Task.Run(() => RunAsync(node));
             }
             return usable.Count > 0;
@@ -83,7 +90,10 @@ internal sealed class NeighbourSet(string selfId, Func<Holder, Task<NeighbourSet
         {
             _running.Remove(node.NodeId);
             if (failure is not null)
-                _failures[node.NodeId] = (failure.IsFinal ? int.MaxValue : _failures.GetValueOrDefault(node.NodeId).Tries + 1, $"{node.Name}: {failure.Reason}");
+                _failures[node.NodeId] = (
+                    failure.IsFinal ? int.MaxValue : _failures.GetValueOrDefault(node.NodeId).Tries + 1,
+                    $"{node.Name}: {failure.Reason}"
+                );
         }
         Changed.Raise();
     }

@@ -30,10 +30,18 @@ internal sealed class PartialFile(Checksum sum, PieceTable table, FileStore stor
     /// <exception cref="DiskException">There is no room.</exception>
     public async Task OpenAsync(CacheSpace space, bool isRepair, CancellationToken cancellationToken)
     {
-        _content = store.Write(() => new FileInfo(_path) is { Exists: true } earlier && earlier.Length == table.SizeBytes ? Disk.TryOpen(_path, FileAccess.ReadWrite) : null);
+        _content = store.Write(() =>
+            new FileInfo(_path) is { Exists: true } earlier && earlier.Length == table.SizeBytes
+                ? Disk.TryOpen(_path, FileAccess.ReadWrite)
+                : null
+        );
         var isResumed = _content is not null;
         var need = new CacheSpace.Need(table.SizeBytes, isRepair, IsAllocated: isResumed);
-        _room = await space.ReserveAsync(need, () => RandomAccess.SetLength(_content ??= Disk.Create(_path, table.SizeBytes), table.SizeBytes), cancellationToken);
+        _room = await space.ReserveAsync(
+            need,
+            () => RandomAccess.SetLength(_content ??= Disk.Create(_path, table.SizeBytes), table.SizeBytes),
+            cancellationToken
+        );
         if (isResumed)
             await Disk.RunAsync(() => FindPieces(cancellationToken));
     }
@@ -48,7 +56,12 @@ internal sealed class PartialFile(Checksum sum, PieceTable table, FileStore stor
     public PieceState Describe(int since)
     {
         lock (_gate)
-            return new PieceState { TableId = table.Id, Session = _session, Pieces = { _arrivals.Skip(since) } };
+            return new PieceState
+            {
+                TableId = table.Id,
+                Session = _session,
+                Pieces = { _arrivals.Skip(since) },
+            };
     }
 
     /// <summary>Writes a verified piece, once.</summary>
@@ -81,7 +94,8 @@ internal sealed class PartialFile(Checksum sum, PieceTable table, FileStore stor
         return Checksum.FromHash(whole.GetHashAndReset()) == sum;
     }
 
-    public Task CommitAsync() => store.AddAsync(sum, table, PieceChecks.Create(sum, _checks.WrittenSpan), _content!, _path);
+    public Task CommitAsync() =>
+        store.AddAsync(sum, table, PieceChecks.Create(sum, _checks.WrittenSpan), _content!, _path);
 
     public void Dispose()
     {

@@ -21,8 +21,10 @@ internal sealed class PiecePicker
     /// <summary>A neighbour in the rack that is fetching too loses its preference when it is this many pieces ahead, so that this node can catch up.</summary>
     private const int MaxLead = 16;
 
-    private static readonly TimeSpan FirstLatency = TimeSpan.FromSeconds(1), MinLatency = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MinPollPause = TimeSpan.FromMilliseconds(10), MaxPollPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FirstLatency = TimeSpan.FromSeconds(1),
+        MinLatency = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinPollPause = TimeSpan.FromMilliseconds(10),
+        MaxPollPause = TimeSpan.FromMilliseconds(500);
 
     private readonly List<PieceSource> _sources = [];
     private readonly Random _random;
@@ -33,7 +35,9 @@ internal sealed class PiecePicker
 
     // How many neighbours have announced each piece. Complete neighbours would add the same to every piece.
     private readonly byte[] _availability;
-    private TimeSpan _meanLatency, _meanInterval, _receivedAt;
+    private TimeSpan _meanLatency,
+        _meanInterval,
+        _receivedAt;
     private int _firstOpenWord;
 
     public PiecePicker(int count, IEnumerable<int> held, Random random)
@@ -87,7 +91,10 @@ internal sealed class PiecePicker
     /// <summary>The piece to request now; null if this neighbour has nothing useful.</summary>
     public int? Pick(PieceSource source, TimeSpan now)
     {
-        var choice = source.Suggestion is { } suggested && (Candidates(source, suggested / 64, now) >> suggested & 1) != 0 ? suggested : FindRarest(source, now) ?? FindLate(source, now);
+        var choice =
+            source.Suggestion is { } suggested && (Candidates(source, suggested / 64, now) >> suggested & 1) != 0
+                ? suggested
+                : FindRarest(source, now) ?? FindLate(source, now);
         if (choice is not { } piece)
             return null;
         Clear(_wanted, piece);
@@ -100,14 +107,23 @@ internal sealed class PiecePicker
     {
         var piece = source.Requested!.Value;
         (source.Requested, source.Latency) = (null, now - source.RequestedAt);
-        _meanLatency = _meanLatency == TimeSpan.Zero ? source.Latency : _meanLatency + ((source.Latency - _meanLatency) / 16);
-        (_meanInterval, _receivedAt) = (_receivedAt == TimeSpan.Zero ? TimeSpan.Zero : _meanInterval + ((now - _receivedAt - _meanInterval) / 16), now);
+        _meanLatency =
+            _meanLatency == TimeSpan.Zero ? source.Latency : _meanLatency + ((source.Latency - _meanLatency) / 16);
+        (_meanInterval, _receivedAt) = (
+            _receivedAt == TimeSpan.Zero ? TimeSpan.Zero : _meanInterval + ((now - _receivedAt - _meanInterval) / 16),
+            now
+        );
         return Hold(piece);
     }
 
     /// <summary>The time between two questions to a neighbour that has nothing useful. All neighbours together get about two for each piece that arrives.</summary>
     public TimeSpan PollPause(PieceSource source) =>
-        TimeSpan.FromTicks(Math.Min(Math.Max(_meanInterval.Ticks * _sources.Count / 2, MinPollPause.Ticks * (1 + source.QuietPolls)), MaxPollPause.Ticks));
+        TimeSpan.FromTicks(
+            Math.Min(
+                Math.Max(_meanInterval.Ticks * _sources.Count / 2, MinPollPause.Ticks * (1 + source.QuietPolls)),
+                MaxPollPause.Ticks
+            )
+        );
 
     // A shift takes its count modulo 64.
     private static bool Has(ulong[] bits, int piece) => (bits[piece / 64] >> piece & 1) != 0;
@@ -138,7 +154,9 @@ internal sealed class PiecePicker
     }
 
     private long ExpectedTicks(PieceSource source) =>
-        _meanLatency == TimeSpan.Zero ? FirstLatency.Ticks : Math.Max(MinLatency.Ticks, Math.Max(_meanLatency.Ticks, source.Latency.Ticks));
+        _meanLatency == TimeSpan.Zero
+            ? FirstLatency.Ticks
+            : Math.Max(MinLatency.Ticks, Math.Max(_meanLatency.Ticks, source.Latency.Ticks));
 
     private ulong Candidates(PieceSource source, int word, TimeSpan now)
     {
@@ -149,8 +167,13 @@ internal sealed class PiecePicker
         var slow = TimeSpan.FromTicks(SlowFactor * Math.Max(MinLatency.Ticks, source.Latency.Ticks));
         foreach (var other in _sources)
         {
-            if (other.IsNear && other.Announced <= _availability.Length - Missing + MaxLead
-                && other.Latency < slow && (other.Requested is null || now - other.RequestedAt < slow) && (bits &= ~other.Pieces[word]) == 0)
+            if (
+                other.IsNear
+                && other.Announced <= _availability.Length - Missing + MaxLead
+                && other.Latency < slow
+                && (other.Requested is null || now - other.RequestedAt < slow)
+                && (bits &= ~other.Pieces[word]) == 0
+            )
                 break;
         }
         return bits;
@@ -178,11 +201,18 @@ internal sealed class PiecePicker
         var due = now - TimeSpan.FromTicks(LateFactor * ExpectedTicks(source));
         foreach (var other in _sources)
         {
-            if (other.Requested is { } piece && other.RequestedAt < due && !Has(_held, piece) && Has(source.Pieces, piece) && !IsRequestedSince(piece, due))
+            if (
+                other.Requested is { } piece
+                && other.RequestedAt < due
+                && !Has(_held, piece)
+                && Has(source.Pieces, piece)
+                && !IsRequestedSince(piece, due)
+            )
                 return piece;
         }
         return null;
     }
 
-    private bool IsRequestedSince(int piece, TimeSpan since) => _sources.Exists(source => source.Requested == piece && source.RequestedAt >= since);
+    private bool IsRequestedSince(int piece, TimeSpan since) =>
+        _sources.Exists(source => source.Requested == piece && source.RequestedAt >= since);
 }

@@ -42,8 +42,16 @@ internal sealed class SwarmRoster(Random random)
     private void Choose(List<Entry> from, int total, List<Entry> chosen)
     {
         const int Sample = 3 * Given;
-        var sample = from.Count <= Sample ? from.OrderBy(_ => random.Next()) : Enumerable.Range(0, Sample).Select(_ => from[random.Next(from.Count)]);
-        chosen.AddRange([.. sample.Except(chosen).OrderBy(entry => entry.TimesGiven >= MaxNeighbours - Given).Take(total - chosen.Count)]);
+        var sample =
+            from.Count <= Sample
+                ? from.OrderBy(_ => random.Next())
+                : Enumerable.Range(0, Sample).Select(_ => from[random.Next(from.Count)]);
+        chosen.AddRange([
+            .. sample
+                .Except(chosen)
+                .OrderBy(entry => entry.TimesGiven >= MaxNeighbours - Given)
+                .Take(total - chosen.Count),
+        ]);
     }
 
     private sealed class Entry(Holder node)

@@ -25,7 +25,12 @@ internal sealed class Tracker(HolderLookup lookup, FileNetwork network)
         if (view.Leader is not { } id || view.Find(id) is not { } leader)
             return [];
         var request = new JoinRequest { Checksum = sum.ToString(), Node = network.Self };
-        var reply = await network.TryCallAsync(FileNetwork.HolderOf(leader), HolderLookup.AnswerLimit, (peer, options) => peer.JoinAsync(request, options), cancellationToken);
+        var reply = await network.TryCallAsync(
+            FileNetwork.HolderOf(leader),
+            HolderLookup.AnswerLimit,
+            (peer, options) => peer.JoinAsync(request, options),
+            cancellationToken
+        );
         return reply?.Neighbours ?? [];
     }
 
@@ -33,7 +38,11 @@ internal sealed class Tracker(HolderLookup lookup, FileNetwork network)
     {
         lock (_gate)
         {
-            foreach (var (old, _) in _rosters.Where(it => network.Time.GetElapsedTime(it.Value.JoinedAt) > 2 * RejoinPeriod).ToList())
+            foreach (
+                var (old, _) in _rosters
+                    .Where(it => network.Time.GetElapsedTime(it.Value.JoinedAt) > 2 * RejoinPeriod)
+                    .ToList()
+            )
                 _rosters.Remove(old);
             var roster = _rosters.GetValueOrDefault(sum).Roster;
             if (roster is null)

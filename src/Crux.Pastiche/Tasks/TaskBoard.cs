@@ -18,7 +18,16 @@ internal sealed class TaskBoard
         }
     }
 
-    public void Fail(Holder node, string problem) => Report(new NodeProgress { NodeId = node.NodeId, Name = node.Name, Outcome = "failed", Problem = problem });
+    public void Fail(Holder node, string problem) =>
+        Report(
+            new NodeProgress
+            {
+                NodeId = node.NodeId,
+                Name = node.Name,
+                Outcome = "failed",
+                Problem = problem,
+            }
+        );
 
     public List<Holder> Unfinished(IEnumerable<Holder> nodes)
     {

@@ -11,20 +11,34 @@ internal sealed class TaskRelay(LocalTasks local, FileNetwork network, int fanOu
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The progress, until every node has an outcome.</summary>
-    public async IAsyncEnumerable<TaskProgress> RunAsync(FileTask task, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<TaskProgress> RunAsync(
+        FileTask task,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var (sum, self, board) = (PasticheFault.Parse(task.Checksum), network.Self, new TaskBoard());
         var others = task.Nodes.Where(node => node.NodeId != self.NodeId).ToList();
         var isNamed = others.Count < task.Nodes.Count;
         var groups = others.Index().GroupBy(it => it.Index % fanOut, it => it.Item);
-        var work = Task.WhenAll([isNamed ? RunHereAsync(task, self, board, cancellationToken) : Task.CompletedTask, .. groups.Select(group => PassOnAsync(task, group, board, cancellationToken))]);
-        for (var isDone = false; !isDone;)
+        var work = Task.WhenAll([
+            isNamed ? RunHereAsync(task, self, board, cancellationToken) : Task.CompletedTask,
+            .. groups.Select(group => PassOnAsync(task, group, board, cancellationToken)),
+        ]);
+        for (var isDone = false; !isDone; )
         {
-            await work.WaitAsync(ProgressPeriod, network.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await work.WaitAsync(ProgressPeriod, network.Time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             isDone = work.IsCompleted;
             if (isNamed)
-                board.Report(new NodeProgress { NodeId = self.NodeId, Name = self.Name, DoneBytes = local.DoneBytesOf(sum) });
+                board.Report(
+                    new NodeProgress
+                    {
+                        NodeId = self.NodeId,
+                        Name = self.Name,
+                        DoneBytes = local.DoneBytesOf(sum),
+                    }
+                );
             yield return board.TakeChanges();
         }
         await work;
@@ -32,16 +46,33 @@ internal sealed class TaskRelay(LocalTasks local, FileNetwork network, int fanOu
 
     /// <summary>Runs a task to its end, and returns the nodes on which it failed.</summary>
     public async Task<List<NodeProgress>> FindFailuresAsync(FileTask task, CancellationToken cancellationToken) =>
-        await RunAsync(task, cancellationToken).SelectMany(progress => progress.Nodes).Where(node => node.Problem.Length > 0).ToListAsync(cancellationToken);
+        await RunAsync(task, cancellationToken)
+            .SelectMany(progress => progress.Nodes)
+            .Where(node => node.Problem.Length > 0)
+            .ToListAsync(cancellationToken);
 
     private static FileTask For(List<Holder> nodes, FileTask task) =>
-        new() { Checksum = task.Checksum, Action = task.Action, DryRun = task.DryRun, KnowsPages = task.KnowsPages, Nodes = { nodes } };
+        new()
+        {
+            Checksum = task.Checksum,
+            Action = task.Action,
+            DryRun = task.DryRun,
+            KnowsPages = task.KnowsPages,
+            Nodes = { nodes },
+        };
 
     private async Task RunHereAsync(FileTask task, Holder self, TaskBoard board, CancellationToken cancellationToken)
     {
         try
         {
-            board.Report(new NodeProgress { NodeId = self.NodeId, Name = self.Name, Outcome = await local.RunAsync(task, cancellationToken) });
+            board.Report(
+                new NodeProgress
+                {
+                    NodeId = self.NodeId,
+                    Name = self.Name,
+                    Outcome = await local.RunAsync(task, cancellationToken),
+                }
+            );
         }
         catch (IOException problem)
         {
@@ -49,7 +80,12 @@ internal sealed class TaskRelay(LocalTasks local, FileNetwork network, int fanOu
         }
     }
 
-    private async Task PassOnAsync(FileTask task, IEnumerable<Holder> group, TaskBoard board, CancellationToken cancellationToken)
+    private async Task PassOnAsync(
+        FileTask task,
+        IEnumerable<Holder> group,
+        TaskBoard board,
+        CancellationToken cancellationToken
+    )
     {
         while (board.Unfinished(group) is [var first, ..] nodes)
         {
@@ -60,7 +96,8 @@ internal sealed class TaskRelay(LocalTasks local, FileNetwork network, int fanOu
                 // This has no effect if the node has reported its outcome.
                 board.Fail(first, "It is unreachable.");
             }
-            catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
             {
                 board.Fail(first, PasticheFault.Explain(problem));
             }

@@ -11,7 +11,12 @@ internal static class CopyPlan
     /// Up to <paramref name="count"/> candidates, each from the rack with the fewest copies so far. Ties are broken by rendezvous hashing,
     /// so files spread evenly, and a put and a repair of one file tend to choose the same nodes.
     /// </summary>
-    public static List<Member> Choose(Checksum sum, IEnumerable<string> heldRacks, IEnumerable<Member> candidates, int count)
+    public static List<Member> Choose(
+        Checksum sum,
+        IEnumerable<string> heldRacks,
+        IEnumerable<Member> candidates,
+        int count
+    )
     {
         var copies = heldRacks.CountBy(rack => rack).ToDictionary();
         var left = candidates.OrderBy(member => Rank(sum, member.Id)).ToList();
@@ -25,5 +30,6 @@ internal static class CopyPlan
         return chosen;
     }
 
-    private static ulong Rank(Checksum sum, NodeId node) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Convert.FromHexString(sum.Hex), .. node.ToArray()]));
+    private static ulong Rank(Checksum sum, NodeId node) =>
+        BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Convert.FromHexString(sum.Hex), .. node.ToArray()]));
 }

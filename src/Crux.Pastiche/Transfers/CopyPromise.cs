@@ -10,7 +10,11 @@ internal sealed class CopyPromise(NodeContext node)
     public const int MinCopies = 2;
 
     /// <summary>A dead node leaves the view, so the voters and keepers show better how large the flock is meant to be.</summary>
-    public int Copies => Math.Min(PasticheLimits.Copies, Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(Info)));
+    public int Copies =>
+        Math.Min(
+            PasticheLimits.Copies,
+            Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(Info))
+        );
 
     private IGroupInfo? Info => node.Systems.OfType<IGroupInfo>().FirstOrDefault();
 

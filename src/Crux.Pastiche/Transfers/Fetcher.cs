@@ -8,7 +8,12 @@ namespace Crux.Pastiche.Transfers;
 
 /// <summary>Gets a verified copy of a file into this node's cache.</summary>
 /// <remarks>Thread-safe. Concurrent calls for one file share one transfer, which goes on when its callers give up.</remarks>
-internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirectories offered, CancellationToken stopping) : IDisposable
+internal sealed class Fetcher(
+    SwarmContext node,
+    Verifier verifier,
+    OfferedDirectories offered,
+    CancellationToken stopping
+) : IDisposable
 {
     /// <summary>Downloads at once; others wait.</summary>
     private const int MaxDownloads = 6;
@@ -27,11 +32,14 @@ internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirec
 
     /// <summary>How far a fetch has come, whether it downloads or verifies. The size is 0 while it is unknown.</summary>
     public (long DoneBytes, long SizeBytes) ProgressOf(Checksum sum) =>
-        Find(sum)?.File is { } partial ? (partial.DoneBytes, partial.Table.SizeBytes) : node.Store.Find(sum) is { } file ? (file.VerifiedBytes, file.SizeBytes) : default;
+        Find(sum)?.File is { } partial ? (partial.DoneBytes, partial.Table.SizeBytes)
+        : node.Store.Find(sum) is { } file ? (file.VerifiedBytes, file.SizeBytes)
+        : default;
 
     /// <summary>Returns when an intact copy is on disk.</summary>
     /// <exception cref="IOException">No reachable node has the file, or there is no room.</exception>
-    public Task FetchAsync(Checksum sum, CancellationToken cancellationToken) => KeepAsync(new KeepRequest { Checksum = sum.ToString() }, cancellationToken);
+    public Task FetchAsync(Checksum sum, CancellationToken cancellationToken) =>
+        KeepAsync(new KeepRequest { Checksum = sum.ToString() }, cancellationToken);
 
     /// <summary>The same, with holders to try first and marks to add.</summary>
     public async Task KeepAsync(KeepRequest request, CancellationToken cancellationToken)
@@ -81,7 +89,9 @@ internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirec
             if (await DownloadAsync(sum, request) is not { } failures || await offered.ImportAsync(sum, stopping))
                 return;
             var reasons = string.Concat(failures.Distinct().Take(MaxNamedFailures).Select(text => $" {text}"));
-            throw new IOException($"No reachable node has an intact copy of {sum}.{reasons} Bring back a node that holds it, or publish or put it again.");
+            throw new IOException(
+                $"No reachable node has an intact copy of {sum}.{reasons} Bring back a node that holds it, or publish or put it again."
+            );
         }
         catch (DiskException problem)
         {
@@ -124,7 +134,13 @@ internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirec
             var (rejectedTables, failures) = (new HashSet<ByteString>(), new List<string>());
             while (true)
             {
-                using var download = _downloads[sum] = new Download(sum, request.IsRepair, rejectedTables, node, stopping);
+                using var download = _downloads[sum] = new Download(
+                    sum,
+                    request.IsRepair,
+                    rejectedTables,
+                    node,
+                    stopping
+                );
                 if (await download.RunAsync(request.Sources) || node.Store.Find(sum) is not null)
                     return null;
                 failures.AddRange(download.Neighbours.ListFailures());

@@ -19,7 +19,10 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
     /// <exception cref="IOException">No reachable node has the file, or there is no room.</exception>
     public async Task<CachedFile> FindAsync(Checksum sum, CancellationToken cancellationToken)
     {
-        if (store.Find(sum) is { } file && (store.Hashes.ReadChecks(file) is not null || store.Hashes.ReadTable(file) is not null))
+        if (
+            store.Find(sum) is { } file
+            && (store.Hashes.ReadChecks(file) is not null || store.Hashes.ReadTable(file) is not null)
+        )
             return file;
         await fetcher.FetchAsync(sum, cancellationToken);
         return store.Find(sum) ?? throw Damaged(sum);
@@ -32,12 +35,18 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
 
     /// <summary>Like <see cref="ReadAsync"/>, but without room for a copy it passes on what a holder sends.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAnywhereAsync(
-        Checksum sum, long offset, long length, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Checksum sum,
+        long offset,
+        long length,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var use = store.Use(sum);
         var end = offset + length;
         var obstacle = length == 0 ? null : await FindObstacleAsync(sum, cancellationToken);
-        var blocks = obstacle is null ? ReadAsync(sum, offset, length, cancellationToken) : remote.ReadAsync(sum, offset, end, cancellationToken);
+        var blocks = obstacle is null
+            ? ReadAsync(sum, offset, length, cancellationToken)
+            : remote.ReadAsync(sum, offset, end, cancellationToken);
         await foreach (var block in blocks)
         {
             offset += block.Length;
@@ -48,7 +57,12 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
     }
 
     /// <summary>The range, in blocks of at most one piece. Each block is valid until the next is asked for.</summary>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(Checksum sum, long offset, long length, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
+        Checksum sum,
+        long offset,
+        long length,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var use = store.Use(sum);
         for (var (copies, end) = (0, offset + length); offset < end; copies++)
@@ -57,7 +71,10 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
             // Checks that have failed once may be damaged themselves.
             var checks = copies == 0 ? store.Hashes.ReadChecks(file) : null;
             var table = checks is null ? store.Hashes.ReadTable(file) ?? await verifier.VerifyAsync(file) : null;
-            PieceTest? isIntact = checks is not null ? checks.Matches : table is not null ? table.Matches : null;
+            PieceTest? isIntact =
+                checks is not null ? checks.Matches
+                : table is not null ? table.Matches
+                : null;
             using var content = Disk.TryOpen(store.Layout.FileOf(sum));
             if (isIntact is not null && file.SizeBytes >= end && content is not null)
             {
@@ -74,16 +91,24 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
 
     /// <summary>Ends early at a damaged piece. It verifies the next piece while the caller sends this one.</summary>
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadIntactAsync(
-        SafeFileHandle content, long sizeBytes, PieceTest isIntact, long offset, long end)
+        SafeFileHandle content,
+        long sizeBytes,
+        PieceTest isIntact,
+        long offset,
+        long end
+    )
     {
-        using IMemoryOwner<byte> even = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes), odd = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
+        using IMemoryOwner<byte> even = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes),
+            odd = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
         int LengthOf(int piece) => (int)Math.Min(PasticheLimits.PieceBytes, sizeBytes - PieceTable.OffsetOf(piece));
         Memory<byte> BufferOf(int piece) => (piece % 2 == 0 ? even : odd).Memory[..LengthOf(piece)];
         async Task<bool> LoadAsync(int piece)
         {
             await Task.Yield();
             var start = PieceTable.OffsetOf(piece);
-            return start < end && Disk.TryRead(content, BufferOf(piece).Span, start) && isIntact(piece, BufferOf(piece).Span);
+            return start < end
+                && Disk.TryRead(content, BufferOf(piece).Span, start)
+                && isIntact(piece, BufferOf(piece).Span);
         }
         var first = (int)(offset / PasticheLimits.PieceBytes);
         var loading = LoadAsync(first);
@@ -93,7 +118,9 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
             {
                 loading = LoadAsync(piece + 1);
                 var start = PieceTable.OffsetOf(piece);
-                yield return BufferOf(piece)[(int)Math.Max(0, offset - start)..(int)Math.Min(LengthOf(piece), end - start)];
+                yield return BufferOf(piece)[
+                    (int)Math.Max(0, offset - start)..(int)Math.Min(LengthOf(piece), end - start)
+                ];
             }
         }
         finally
@@ -115,5 +142,6 @@ internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fet
         }
     }
 
-    private DiskException Damaged(Checksum sum) => new($"Node {store.NodeName} can't keep an intact copy of {sum}. Check its disk.");
+    private DiskException Damaged(Checksum sum) =>
+        new($"Node {store.NodeName} can't keep an intact copy of {sum}. Check its disk.");
 }

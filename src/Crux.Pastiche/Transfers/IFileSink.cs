@@ -10,7 +10,10 @@ internal interface IFileSink : IDisposable
 
     /// <inheritdoc cref="Cache.IncomingFile.ReceiveAsync"/>
     Task ReceiveAsync(
-        Func<Memory<byte>, ValueTask<int>> read, IEnumerable<Action<ReadOnlyMemory<byte>>> consumers, CancellationToken cancellationToken);
+        Func<Memory<byte>, ValueTask<int>> read,
+        IEnumerable<Action<ReadOnlyMemory<byte>>> consumers,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Returns when enough nodes have the file on disk, with their names and the warning if they are too few.</summary>
     /// <param name="started">Gets the replication, if it runs on this node.</param>

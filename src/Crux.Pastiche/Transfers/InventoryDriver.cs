@@ -34,17 +34,27 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
     /// <summary>The named files, or the first of all: one more than a listing holds, so that it is known to be truncated.</summary>
     public Inventory Describe(IReadOnlyCollection<Checksum> only)
     {
-        var files = only.Count > 0
-            ? only
-            : store.All().Select(file => file.Sum).OrderBy(sum => sum.ToString(), StringComparer.Ordinal).Take(PasticheLimits.MaxListedFiles + 1);
-        return new() { Node = network.Self, Files = { store.List([.. files]) }, Offers = offers };
+        var files =
+            only.Count > 0
+                ? only
+                : store
+                    .All()
+                    .Select(file => file.Sum)
+                    .OrderBy(sum => sum.ToString(), StringComparer.Ordinal)
+                    .Take(PasticheLimits.MaxListedFiles + 1);
+        return new()
+        {
+            Node = network.Self,
+            Files = { store.List([.. files]) },
+            Offers = offers,
+        };
     }
 
     public async Task RunAsync(CancellationToken stopping)
     {
         while (store.Changed.Next is var changed && store.Usage().Count == 0 && !offers)
             await changed.WaitAsync(stopping);
-        for (var isFirstLeader = true; ;)
+        for (var isFirstLeader = true; ; )
         {
             var current = network.View.Current;
             var leader = LeaderOf(current);
@@ -55,7 +65,9 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
             var isReplaced = false;
             try
             {
-                isReplaced = await network.View.WatchAsync(stopping).AnyAsync(view => LeaderOf(view) != leader, stopping);
+                isReplaced = await network
+                    .View.WatchAsync(stopping)
+                    .AnyAsync(view => LeaderOf(view) != leader, stopping);
             }
             finally
             {
@@ -87,7 +99,8 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
             {
                 await ReportRemotelyAsync(leader, term);
             }
-            catch (Exception problem) when (PasticheFault.IsCallFailure(problem) || problem is InvalidOperationException or IOException)
+            catch (Exception problem)
+                when (PasticheFault.IsCallFailure(problem) || problem is InvalidOperationException or IOException)
             {
                 // The leader drops this node's inventory with the stream, and gets it again with the next one.
             }

@@ -12,10 +12,16 @@ internal sealed class LocalSink(IncomingFile file, FileIntake intake) : IFileSin
     public string TemporaryPath => file.TemporaryPath;
 
     public Task ReceiveAsync(
-        Func<Memory<byte>, ValueTask<int>> read, IEnumerable<Action<ReadOnlyMemory<byte>>> consumers, CancellationToken cancellationToken) =>
-        file.ReceiveAsync(read, consumers, cancellationToken);
+        Func<Memory<byte>, ValueTask<int>> read,
+        IEnumerable<Action<ReadOnlyMemory<byte>>> consumers,
+        CancellationToken cancellationToken
+    ) => file.ReceiveAsync(read, consumers, cancellationToken);
 
-    public async Task<PutReply> StoreAsync(FileMarks marks, Action<Replication>? started, CancellationToken cancellationToken)
+    public async Task<PutReply> StoreAsync(
+        FileMarks marks,
+        Action<Replication>? started,
+        CancellationToken cancellationToken
+    )
     {
         await file.CommitAsync();
         return await intake.ReplicateAsync(file.Sum, marks, started, cancellationToken);

@@ -12,7 +12,13 @@ namespace Crux.Pastiche.Transfers;
 
 /// <summary>Serves pieces to other nodes, from complete copies and from downloads. <c>PieceState</c> in pastiche.proto describes the requests.</summary>
 /// <remarks>Thread-safe. It does not hash what it sends: the receiver does, and has a sender of wrong bytes verify its copy.</remarks>
-internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fetcher, FileNetwork network, RateLimit rate)
+internal sealed class PieceServer(
+    FileStore store,
+    Verifier verifier,
+    Fetcher fetcher,
+    FileNetwork network,
+    RateLimit rate
+)
 {
     /// <summary>Requests at once. Another gets status 503, and its sender uses other neighbours.</summary>
     private const int MaxRequests = 256;
@@ -35,7 +41,10 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
         {
             if (Interlocked.Increment(ref _requests) > MaxRequests)
                 context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-            else if (!Checksum.TryParse($"{context.Request.RouteValues["sum"]}", out var sum, out _) || !await TryAnswerAsync(context, sum))
+            else if (
+                !Checksum.TryParse($"{context.Request.RouteValues["sum"]}", out var sum, out _)
+                || !await TryAnswerAsync(context, sum)
+            )
                 context.Response.StatusCode = StatusCodes.Status404NotFound;
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException)
@@ -48,7 +57,8 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
         }
     }
 
-    private static int? NumberOf(HttpContext context, string name) => int.TryParse(context.Request.Query[name], out var number) && number >= 0 ? number : null;
+    private static int? NumberOf(HttpContext context, string name) =>
+        int.TryParse(context.Request.Query[name], out var number) && number >= 0 ? number : null;
 
     private async Task<bool> TryAnswerAsync(HttpContext context, Checksum sum)
     {
@@ -57,7 +67,11 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
         if (file is null && download is null)
             return false;
         var (since, piece) = (NumberOf(context, "since"), NumberOf(context, "piece"));
-        if (since is null && context.Connection.ClientCertificate is { } shown && network.View.Current.Find(PinnedCertificate.NodeOf(shown)) is { } caller)
+        if (
+            since is null
+            && context.Connection.ClientCertificate is { } shown
+            && network.View.Current.Find(PinnedCertificate.NodeOf(shown)) is { } caller
+        )
             download?.Neighbours.Meet([FileNetwork.HolderOf(caller)]);
         var (seed, partial) = file is null ? (null, download!.File) : (SeedOf(file), (PartialFile?)null);
         if ((seed is { Table.IsCompleted: true } ? await seed.Table : partial?.Table) is not { } table)
@@ -80,8 +94,12 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
         }
         if (index >= table.Count || partial?.Has(index) == false)
             return false;
-        using var content = (partial is null ? null : Disk.TryOpen(store.Layout.PartialOf(sum))) ?? Disk.TryOpen(store.Layout.FileOf(sum));
-        if (content is not null && await TrySendAsync(context, state, content, PieceTable.OffsetOf(index), table.LengthOf(index)))
+        using var content = (partial is null ? null : Disk.TryOpen(store.Layout.PartialOf(sum)))
+            ?? Disk.TryOpen(store.Layout.FileOf(sum));
+        if (
+            content is not null
+            && await TrySendAsync(context, state, content, PieceTable.OffsetOf(index), table.LengthOf(index))
+        )
             return true;
         if (file is not null)
             await verifier.VerifyAsync(file);
@@ -100,7 +118,13 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
             await response.BodyWriter.FlushAsync();
     }
 
-    private async Task<bool> TrySendAsync(HttpContext context, PieceState state, SafeFileHandle content, long offset, int length)
+    private async Task<bool> TrySendAsync(
+        HttpContext context,
+        PieceState state,
+        SafeFileHandle content,
+        long offset,
+        int length
+    )
     {
         await StartAsync(context.Response, state, length);
         var writer = context.Response.BodyWriter;
@@ -122,9 +146,15 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
     {
         lock (_gate)
         {
-            if (!_seeds.Remove(file, out var seed) || seed.Table.IsFaulted || network.Time.GetElapsedTime(seed.AskedAt) > RoundLimit)
+            if (
+                !_seeds.Remove(file, out var seed)
+                || seed.Table.IsFaulted
+                || network.Time.GetElapsedTime(seed.AskedAt) > RoundLimit
+            )
             {
-                var table = store.Hashes.ReadTable(file) is { } stored ? Task.FromResult<PieceTable?>(stored) : verifier.VerifyAsync(file);
+                var table = store.Hashes.ReadTable(file) is { } stored
+                    ? Task.FromResult<PieceTable?>(stored)
+                    : verifier.VerifyAsync(file);
                 seed = new Seed(table, new SeedRound(PieceTable.CountOf(file.SizeBytes)), 0);
             }
             if (_seeds.Count == MaxSeeds)

@@ -3,7 +3,11 @@ using Grpc.Core;
 namespace Crux.Pastiche.Transfers;
 
 /// <summary>Takes one put from a node that has no room for it: the other end of a <see cref="RelaySink"/>.</summary>
-internal sealed class RelayReceiver(IAsyncStreamReader<PutRequest> requests, IServerStreamWriter<PutReply> replies, FileIntake intake)
+internal sealed class RelayReceiver(
+    IAsyncStreamReader<PutRequest> requests,
+    IServerStreamWriter<PutReply> replies,
+    FileIntake intake
+)
 {
     private HeldFile? _last;
 
@@ -20,7 +24,10 @@ internal sealed class RelayReceiver(IAsyncStreamReader<PutRequest> requests, ISe
                 await sink.ReceiveAsync(content.ReadAsync, [], cancellationToken);
             if (_last?.Checksum != sink.Sum.ToString())
                 throw PasticheFault.Refused("The content did not arrive intact.");
-            await replies.WriteAsync(await sink.StoreAsync((FileMarks)_last.Marks, started: null, cancellationToken), cancellationToken);
+            await replies.WriteAsync(
+                await sink.StoreAsync((FileMarks)_last.Marks, started: null, cancellationToken),
+                cancellationToken
+            );
         }
         catch (Exception problem) when (problem is IOException or InvalidDataException)
         {

@@ -24,15 +24,25 @@ internal sealed class RelaySink : IFileSink
         _node = member.Name;
         _sizeBytes = sizeBytes;
         _end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _call = client.Relay(deadline: network.DeadlineIn(2 * Replication.LimitFor(sizeBytes)), cancellationToken: _end.Token);
+        _call = client.Relay(
+            deadline: network.DeadlineIn(2 * Replication.LimitFor(sizeBytes)),
+            cancellationToken: _end.Token
+        );
     }
 
     public Checksum Sum { get; private set; } = Checksum.Empty;
 
     /// <summary>Null if no other node takes the file, or if the others are too few to hold the copies that a put needs.</summary>
-    public static async Task<RelaySink?> TryOpenAsync(long sizeBytes, FileNetwork network, CancellationToken cancellationToken)
+    public static async Task<RelaySink?> TryOpenAsync(
+        long sizeBytes,
+        FileNetwork network,
+        CancellationToken cancellationToken
+    )
     {
-        var others = FileNetwork.LiveMembers(network.View.Current).Where(member => member.Id != network.SelfId).ToList();
+        var others = FileNetwork
+            .LiveMembers(network.View.Current)
+            .Where(member => member.Id != network.SelfId)
+            .ToList();
         foreach (var member in others.Count < CopyPromise.MinCopies ? [] : others.Shuffle().Take(MaxAsked))
         {
             RelaySink? sink = null;
@@ -55,7 +65,10 @@ internal sealed class RelaySink : IFileSink
     }
 
     public async Task ReceiveAsync(
-        Func<Memory<byte>, ValueTask<int>> read, IEnumerable<Action<ReadOnlyMemory<byte>>> consumers, CancellationToken cancellationToken)
+        Func<Memory<byte>, ValueTask<int>> read,
+        IEnumerable<Action<ReadOnlyMemory<byte>>> consumers,
+        CancellationToken cancellationToken
+    )
     {
         using var whole = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var readBytes = 0L;
@@ -74,9 +87,18 @@ internal sealed class RelaySink : IFileSink
         Sum = Checksum.FromHash(whole.GetHashAndReset());
     }
 
-    public async Task<PutReply> StoreAsync(FileMarks marks, Action<Replication>? started, CancellationToken cancellationToken)
+    public async Task<PutReply> StoreAsync(
+        FileMarks marks,
+        Action<Replication>? started,
+        CancellationToken cancellationToken
+    )
     {
-        await SendAsync(new PutRequest { Header = new HeldFile { Checksum = Sum.ToString(), Marks = (uint)marks } });
+        await SendAsync(
+            new PutRequest
+            {
+                Header = new HeldFile { Checksum = Sum.ToString(), Marks = (uint)marks },
+            }
+        );
         return await ReadReplyAsync();
     }
 
@@ -104,7 +126,9 @@ internal sealed class RelaySink : IFileSink
     {
         try
         {
-            return await _call.ResponseStream.MoveNext(_end.Token) ? _call.ResponseStream.Current : throw PasticheFault.Refused("It ended the call.");
+            return await _call.ResponseStream.MoveNext(_end.Token)
+                ? _call.ResponseStream.Current
+                : throw PasticheFault.Refused("It ended the call.");
         }
         catch (Exception problem) when (PasticheFault.IsCallFailure(problem))
         {

@@ -14,18 +14,33 @@ internal sealed class RemoteReader(HolderLookup lookup, FileNetwork network)
 
     /// <summary>The range, in blocks. It ends early if no holder serves the rest.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
-        Checksum sum, long offset, long end, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Checksum sum,
+        long offset,
+        long end,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var holders = (await lookup.ListAsync([sum], cancellationToken)).Files.SelectMany(file => file.Holders);
-        foreach (var holder in holders.Where(holder => holder.NodeId != network.SelfId.ToString()).Shuffle().Take(MaxHolders))
+        foreach (
+            var holder in holders.Where(holder => holder.NodeId != network.SelfId.ToString()).Shuffle().Take(MaxHolders)
+        )
         {
             if (offset == end || await network.ResolveAsync(holder, cancellationToken) is not { } member)
                 continue;
             using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var request = new RangeRequest { Checksum = sum.ToString(), Offset = offset, SizeBytes = end - offset };
+            var request = new RangeRequest
+            {
+                Checksum = sum.ToString(),
+                Offset = offset,
+                SizeBytes = end - offset,
+            };
             var deadline = network.DeadlineIn(Replication.LimitFor(request.SizeBytes));
             using var call = network.Connect(member).Read(request, deadline: deadline, cancellationToken: stall.Token);
-            while (await TryMoveAsync(call.ResponseStream, stall) && call.ResponseStream.Current.Data is var data && data.Length <= end - offset)
+            while (
+                await TryMoveAsync(call.ResponseStream, stall)
+                && call.ResponseStream.Current.Data is var data
+                && data.Length <= end - offset
+            )
             {
                 offset += data.Length;
                 yield return data.Memory;

@@ -7,7 +7,13 @@ namespace Crux.Pastiche.Transfers;
 
 /// <summary>On the leader, makes new copies of the files that have too few.</summary>
 /// <param name="delay">How long a file must have too few copies first. It covers a node's restart, and the reports to a new leader.</param>
-internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwork network, PasticheReporter reporter, TimeSpan delay)
+internal sealed class RepairDriver(
+    HolderTable table,
+    Fetcher fetcher,
+    FileNetwork network,
+    PasticheReporter reporter,
+    TimeSpan delay
+)
 {
     /// <summary>Files that are copied at once.</summary>
     private const int MaxRepairs = 2;
@@ -27,7 +33,7 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
     public async Task RunAsync(CancellationToken stopping)
     {
         var watching = WatchViewAsync(stopping);
-        for (var backoff = 1; !watching.IsCompleted;)
+        for (var backoff = 1; !watching.IsCompleted; )
         {
             var changes = new[] { table.Changed.Next, _viewChanged.Next, watching };
             var before = ListScarce().Select(file => file.Checksum).ToHashSet(StringComparer.Ordinal);
@@ -59,7 +65,11 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
     private List<FileLocation> ListScarce()
     {
         var view = network.View.Current;
-        return view.Leader == view.Self ? table.ListScarce(FileNetwork.LiveMembers(view).Take(PasticheLimits.Copies).Count(), node => FileNetwork.IsLive(view, node)) : [];
+        return view.Leader == view.Self
+            ? table.ListScarce(FileNetwork.LiveMembers(view).Take(PasticheLimits.Copies).Count(), node =>
+                FileNetwork.IsLive(view, node)
+            )
+            : [];
     }
 
     private async Task<bool> RepairAsync(List<FileLocation> files, CancellationToken stopping)
@@ -71,7 +81,11 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
             if (network.View.Current.Leader != network.SelfId)
                 return;
             var sum = Checksum.Parse(file.Checksum);
-            var replication = new Replication(sum, file.SizeBytes, file.Holders, fetcher, network) { Marks = (FileMarks)file.Marks, IsRepair = true };
+            var replication = new Replication(sum, file.SizeBytes, file.Holders, fetcher, network)
+            {
+                Marks = (FileMarks)file.Marks,
+                IsRepair = true,
+            };
             try
             {
                 await replication.RunAsync([], token);
@@ -88,10 +102,16 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
                 Interlocked.Increment(ref stuck);
         }
 
-        Task RepairAllAsync(bool areSmall) => Parallel.ForEachAsync(
-            files.Where(file => file.SizeBytes <= PasticheLimits.PieceBytes == areSmall),
-            new ParallelOptions { MaxDegreeOfParallelism = areSmall ? MaxSmallRepairs : MaxRepairs, CancellationToken = stopping },
-            RepairOneAsync);
+        Task RepairAllAsync(bool areSmall) =>
+            Parallel.ForEachAsync(
+                files.Where(file => file.SizeBytes <= PasticheLimits.PieceBytes == areSmall),
+                new ParallelOptions
+                {
+                    MaxDegreeOfParallelism = areSmall ? MaxSmallRepairs : MaxRepairs,
+                    CancellationToken = stopping,
+                },
+                RepairOneAsync
+            );
         await Task.WhenAll(RepairAllAsync(areSmall: true), RepairAllAsync(areSmall: false));
         _warning = failure is null ? null : $"A file has too few copies. {failure} See 'crux files ls'.";
         return stuck == 0;

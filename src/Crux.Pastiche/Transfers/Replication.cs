@@ -7,7 +7,13 @@ namespace Crux.Pastiche.Transfers;
 
 /// <summary>One attempt to bring a file to three nodes, or to every reachable node of a smaller flock.</summary>
 /// <param name="holders">The nodes that are known to have it; at least one.</param>
-internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Holder> holders, Fetcher fetcher, FileNetwork network)
+internal sealed class Replication(
+    Checksum sum,
+    long sizeBytes,
+    IEnumerable<Holder> holders,
+    Fetcher fetcher,
+    FileNetwork network
+)
 {
     /// <summary>Failed nodes after which the attempt ends, however large the flock is.</summary>
     private const int MaxFailures = 16;
@@ -33,12 +39,18 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     public IReadOnlyList<Holder> Holders => _holders;
 
     /// <summary>Why nodes did not take their copy, in sentences; empty if none failed. Read it after the run.</summary>
-    public string Failures => string.Join(' ', _failures.Take(PasticheLimits.Copies)
-        .Select(pair => $"{pair.Value.Name}: {PasticheFault.Explain(pair.Value.Problem)}"));
+    public string Failures =>
+        string.Join(
+            ' ',
+            _failures
+                .Take(PasticheLimits.Copies)
+                .Select(pair => $"{pair.Value.Name}: {PasticheFault.Explain(pair.Value.Problem)}")
+        );
 
     /// <summary>How long one copy of this size may take.</summary>
     public static TimeSpan LimitFor(long sizeBytes) =>
-        (2 * PasticheLimits.StallLimit) + TimeSpan.FromSeconds(Math.Clamp(sizeBytes, 0, PasticheLimits.MaxFileBytes) / SlowestBytesPerSecond);
+        (2 * PasticheLimits.StallLimit)
+        + TimeSpan.FromSeconds(Math.Clamp(sizeBytes, 0, PasticheLimits.MaxFileBytes) / SlowestBytesPerSecond);
 
     /// <summary>Makes the missing copies, and tries other nodes where one fails. Only a repair insists on the last copy.</summary>
     /// <param name="preferred">Nodes that probably have the file already. They are asked first, and verify their copy.</param>
@@ -55,7 +67,13 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
                 return;
             var untried = others.Where(member => !_failures.ContainsKey(member.Id)).ToList();
             var racks = _holders.Select(holder => holder.Rack).ToList();
-            var targets = CopyPlan.Choose(sum, racks, untried.Where(member => likely.Contains(member.Id.ToString())), missing) is { Count: > 0 } known
+            var targets = CopyPlan.Choose(
+                sum,
+                racks,
+                untried.Where(member => likely.Contains(member.Id.ToString())),
+                missing
+            )
+                is { Count: > 0 } known
                 ? known
                 : CopyPlan.Choose(sum, racks, untried, missing);
             if (targets.Count > 0 && _failures.Count < MaxFailures)
@@ -73,17 +91,27 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
 
     private bool ForgetBriefFailures()
     {
-        var brief = _failures.Where(pair => !PasticheFault.IsAnswer(pair.Value.Problem) && pair.Value.Problem is not RpcException { StatusCode: StatusCode.DeadlineExceeded }).ToList();
+        var brief = _failures
+            .Where(pair =>
+                !PasticheFault.IsAnswer(pair.Value.Problem)
+                && pair.Value.Problem is not RpcException { StatusCode: StatusCode.DeadlineExceeded }
+            )
+            .ToList();
         brief.ForEach(pair => _failures.Remove(pair.Key));
         return brief.Count > 0;
     }
 
-    private IOException TooFew(int missing) => new($"Only {_holders.Length} of {_holders.Length + missing} nodes could store the file. {Failures}");
+    private IOException TooFew(int missing) =>
+        new($"Only {_holders.Length} of {_holders.Length + missing} nodes could store the file. {Failures}");
 
     private async Task CopyAsync(List<Member> targets, CancellationToken cancellationToken)
     {
         var content = fetcher.TryReadSmall(sum);
-        await foreach (var done in Task.WhenEach(targets.Select(async target => (target, await KeepAsync(target, content, cancellationToken)))))
+        await foreach (
+            var done in Task.WhenEach(
+                targets.Select(async target => (target, await KeepAsync(target, content, cancellationToken)))
+            )
+        )
         {
             var (target, problem) = await done;
             if (problem is null)
@@ -98,7 +126,13 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     {
         try
         {
-            var request = new KeepRequest { Checksum = sum.ToString(), Sources = { _holders }, Marks = (uint)Marks, IsRepair = IsRepair };
+            var request = new KeepRequest
+            {
+                Checksum = sum.ToString(),
+                Sources = { _holders },
+                Marks = (uint)Marks,
+                IsRepair = IsRepair,
+            };
             if (content is not null)
                 request.Content = content;
             if (target.Id == network.SelfId)
@@ -106,7 +140,13 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
                 await fetcher.KeepAsync(request, cancellationToken);
                 return null;
             }
-            await network.Connect(target).KeepAsync(request, deadline: network.DeadlineIn(LimitFor(sizeBytes)), cancellationToken: cancellationToken);
+            await network
+                .Connect(target)
+                .KeepAsync(
+                    request,
+                    deadline: network.DeadlineIn(LimitFor(sizeBytes)),
+                    cancellationToken: cancellationToken
+                );
             return null;
         }
         catch (IOException problem)

@@ -23,15 +23,33 @@ internal sealed class UrlDownload(FetchRequest request, IncomingFile incoming, s
         {
             await ReceiveAsync(url, cancellationToken);
         }
-        catch (Exception problem) when (!cancellationToken.IsCancellationRequested
-            && problem is HttpRequestException or InvalidDataException or CryptographicException or OperationCanceledException or IOException and not DiskException)
+        catch (Exception problem)
+            when (!cancellationToken.IsCancellationRequested
+                && problem
+                    is HttpRequestException
+                        or InvalidDataException
+                        or CryptographicException
+                        or OperationCanceledException
+                        or IOException
+                        and not DiskException
+            )
         {
-            var reason = problem is OperationCanceledException ? $"The server sent nothing for {PasticheLimits.StallLimit.TotalSeconds} s" : problem.GetBaseException().Message.TrimEnd('.');
-            var advice = problem is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } ? " For a private certificate authority, give --ca FILE." : "";
-            throw new IOException($"Node {nodeName} could not fetch {shown}: {reason}. Nothing was stored.{advice}", problem);
+            var reason =
+                problem is OperationCanceledException
+                    ? $"The server sent nothing for {PasticheLimits.StallLimit.TotalSeconds} s"
+                    : problem.GetBaseException().Message.TrimEnd('.');
+            var advice = problem is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+                ? " For a private certificate authority, give --ca FILE."
+                : "";
+            throw new IOException(
+                $"Node {nodeName} could not fetch {shown}: {reason}. Nothing was stored.{advice}",
+                problem
+            );
         }
         if (incoming.Sum != sum)
-            throw new IOException($"{shown} has the checksum {incoming.Sum}, not {sum}. Nothing was stored. Check the URL and --sha256.");
+            throw new IOException(
+                $"{shown} has the checksum {incoming.Sum}, not {sum}. Nothing was stored. Check the URL and --sha256."
+            );
         await incoming.CommitAsync();
     }
 
@@ -40,10 +58,18 @@ internal sealed class UrlDownload(FetchRequest request, IncomingFile incoming, s
         using var handler = new SocketsHttpHandler { MaxAutomaticRedirections = MaxRedirects, UseCookies = false };
         if (request.RootCertificates.Length > 0)
         {
-            handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
             handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPem(request.RootCertificates);
         }
-        using var http = new HttpClient(handler) { Timeout = PasticheLimits.StallLimit, DefaultRequestHeaders = { { "User-Agent", "crux" } } };
+        using var http = new HttpClient(handler)
+        {
+            Timeout = PasticheLimits.StallLimit,
+            DefaultRequestHeaders = { { "User-Agent", "crux" } },
+        };
         using var response = await http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         if (!response.IsSuccessStatusCode)
             throw new IOException($"The server answered {(int)response.StatusCode} {response.StatusCode}");

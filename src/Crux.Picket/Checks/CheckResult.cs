@@ -21,7 +21,17 @@ internal sealed record CheckResult(bool HasPassed = false, int Failures = 0, str
     public bool IsSuspect => IsLate || Failures > 0;
 
     /// <param name="problem">Null if the check passed.</param>
-    public CheckResult After(string? problem) => problem is null
-        ? this with { HasPassed = true, Failures = 0, Reason = "" }
-        : this with { Failures = Math.Min(Failures + 1, MaxFailures), Reason = problem };
+    public CheckResult After(string? problem) =>
+        problem is null
+            ? this with
+            {
+                HasPassed = true,
+                Failures = 0,
+                Reason = "",
+            }
+            : this with
+            {
+                Failures = Math.Min(Failures + 1, MaxFailures),
+                Reason = problem,
+            };
 }

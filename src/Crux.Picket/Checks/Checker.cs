@@ -12,7 +12,8 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
     /// <summary>A process with no check counts as healthy once it has run this long, unless another program has one of its ports.</summary>
     public static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50), LongestRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50),
+        LongestRetry = TimeSpan.FromSeconds(1);
 
     /// <summary>A check is late after this time, and after twice the time of the one before. So a slow check does not change every report.</summary>
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(1);
@@ -55,7 +56,11 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
             if (next != result)
                 report(result = next);
             // Look again soon while the process starts, and after a first failure, unless the image says how long it may fail.
-            await Task.Delay((result.HasPassed && (result.Failures != 1 || check.FromImage)) || retry > period ? period : retry, time, cancellationToken);
+            await Task.Delay(
+                (result.HasPassed && (result.Failures != 1 || check.FromImage)) || retry > period ? period : retry,
+                time,
+                cancellationToken
+            );
             retry = result.HasPassed || retry * 1.3 > LongestRetry ? LongestRetry : retry * 1.3;
         }
     }
@@ -70,11 +75,21 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
     // The checks don't wait for it. If it fails, the next daemon takes the process for a new one.
     private async Task RecordPassAsync(InstanceView instance, CancellationToken cancellationToken)
     {
-        Task asking = launcher.AskAsync(new Request { Passed = new() { Id = instance.Spec.Id, Run = instance.State.Runs } }, cancellationToken);
+        Task asking = launcher.AskAsync(
+            new Request
+            {
+                Passed = new() { Id = instance.Spec.Id, Run = instance.State.Runs },
+            },
+            cancellationToken
+        );
         await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<CheckResult> CheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
+    private async Task<CheckResult> CheckAsync(
+        InstanceView instance,
+        CheckResult before,
+        CancellationToken cancellationToken
+    )
     {
         CheckResult result;
         // A snapshot must not make an instance unhealthy, which could replace it or revert an update.
@@ -82,8 +97,7 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         {
             await launcher.Frozen.WhenRunningAsync(instance.Spec, cancellationToken);
             result = await RunCheckAsync(instance, before, cancellationToken);
-        }
-        while (result.Failures > 0 && launcher.Frozen.Contains(instance.Spec));
+        } while (result.Failures > 0 && launcher.Frozen.Contains(instance.Spec));
         if (instance.Spec.PrivateNetwork)
             return result;
         // Last, because a command that has passed may have been answered by the other program.
@@ -91,7 +105,11 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         return taken == 0 ? result : before.After($"port {taken}: {OwnPorts.Taken}");
     }
 
-    private async Task<CheckResult> RunCheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
+    private async Task<CheckResult> RunCheckAsync(
+        InstanceView instance,
+        CheckResult before,
+        CancellationToken cancellationToken
+    )
     {
         if (instance.Spec.Check is not { Kind: not CheckKind.None } check)
             return before.After(null);
@@ -109,21 +127,37 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         }
     }
 
-    private static string KindOf(CheckSpec check) => check.FromImage
-        ? "image (its HEALTHCHECK)"
-        : check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", CheckKind.Grpc => "grpc", _ => "exec" };
+    private static string KindOf(CheckSpec check) =>
+        check.FromImage
+            ? "image (its HEALTHCHECK)"
+            : check.Kind switch
+            {
+                CheckKind.Http => $"http {check.Path}",
+                CheckKind.Tcp => "tcp",
+                CheckKind.Grpc => "grpc",
+                _ => "exec",
+            };
 
     private async Task<string?> ProbeAsync(InstanceView instance, CheckSpec check, CancellationToken cancellationToken)
     {
         var (spec, state) = (instance.Spec, instance.State);
         var port = PortMap.Inside(spec, state.Ports)[check.Port];
         // Before the check's time begins to run.
-        using var inside = state.Network is null ? null : (await InsideSockets.AskAsync(launcher.Folder, spec.Id, count: 1))[0];
+        using var inside = state.Network is null
+            ? null
+            : (await InsideSockets.AskAsync(launcher.Folder, spec.Id, count: 1))[0];
         var failure = await PortProbe.RunAsync(
             check,
-            token => inside is null ? _ports.ConnectAsync(state, port, token) : InsideSockets.ConnectAsync(inside, state.Network!, port, token),
-            cancellationToken);
-        var advice = inside is not null && failure == PortProbe.Refused ? " (it must listen on all addresses, not only on 127.0.0.1)" : "";
+            token =>
+                inside is null
+                    ? _ports.ConnectAsync(state, port, token)
+                    : InsideSockets.ConnectAsync(inside, state.Network!, port, token),
+            cancellationToken
+        );
+        var advice =
+            inside is not null && failure == PortProbe.Refused
+                ? " (it must listen on all addresses, not only on 127.0.0.1)"
+                : "";
         return failure is null ? null : $"check {KindOf(check)} on port {port}: {failure}{advice}";
     }
 }

@@ -51,15 +51,24 @@ internal sealed class ListedAddresses
                 return null;
             _last = [];
         }
-        var entries = answer.Ranked.Offered.Concat(answer.Ranked.LeftOut).Select(offer => offer.Entry).ToLookup(entry => entry.Address);
+        var entries = answer
+            .Ranked.Offered.Concat(answer.Ranked.LeftOut)
+            .Select(offer => offer.Entry)
+            .ToLookup(entry => entry.Address);
         _last.RemoveAll(address => !address.Stays(entries[address.Value].FirstOrDefault(), view, now));
         return Join(_last);
     }
 
     private static List<Address> Best(RankedOffers ranked) =>
-        [.. Offers.Listed(ranked).Take(MaxAddresses).Select(offer => new Address(offer.Entry.Address, offer.Entry.Node))];
+        [
+            .. Offers
+                .Listed(ranked)
+                .Take(MaxAddresses)
+                .Select(offer => new Address(offer.Entry.Address, offer.Entry.Node)),
+        ];
 
-    private static string Join(List<Address> addresses) => string.Join(',', addresses.Select(it => it.Value).Distinct().Order());
+    private static string Join(List<Address> addresses) =>
+        string.Join(',', addresses.Select(it => it.Value).Distinct().Order());
 
     private sealed class Address(NetAddress value, NodeId node)
     {
@@ -81,7 +90,10 @@ internal sealed class ListedAddresses
                 MissingSince = null;
             _wasAway = isAway;
             _hasFailed = entry is null ? _hasFailed : entry.Status == ServiceStatus.Unhealthy;
-            var limit = isAway ? WhileAway : _hasFailed || isUnknown ? AfterCrash : AfterStop;
+            var limit =
+                isAway ? WhileAway
+                : _hasFailed || isUnknown ? AfterCrash
+                : AfterStop;
             return now < (MissingSince ??= now) + limit;
         }
     }

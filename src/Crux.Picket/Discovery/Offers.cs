@@ -11,8 +11,10 @@ internal static class Offers
     /// <summary>What DNS and templates list, best first. They can't give an instance on trial its share, so it appears only if nothing else serves.</summary>
     public static List<RankedOffer> Listed(RankedOffers ranked)
     {
-        var serving = ranked.Offered.Where(offer => offer.Entry.Status is ServiceStatus.Serving or ServiceStatus.Degraded)
-            .Where(offer => !offer.Entry.Labels.Pairs.Contains(Unpublished)).ToList();
+        var serving = ranked
+            .Offered.Where(offer => offer.Entry.Status is ServiceStatus.Serving or ServiceStatus.Degraded)
+            .Where(offer => !offer.Entry.Labels.Pairs.Contains(Unpublished))
+            .ToList();
         return serving.TrueForAll(IsOnTrial) ? serving : serving.FindAll(offer => !IsOnTrial(offer));
     }
 

@@ -13,9 +13,9 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
     /// <summary>The registry needs a port. An instance without one is listed with that of the discard protocol.</summary>
     public const int NoPort = 9;
 
-
     // Picket reports each change at once, so the period only has to keep the entry valid.
-    private static readonly TimeSpan Validity = TimeSpan.FromMinutes(3), Period = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Validity = TimeSpan.FromMinutes(3),
+        Period = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, (LocalProcess Process, BeatPoint Point)> _registered = [];
 
@@ -42,18 +42,42 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
 
     private async Task ApplyAsync(IReadOnlyList<TrackedInstance> instances, CancellationToken stopping)
     {
-        var wanted = instances.Where(it => !it.RegistersItself && it.View.Spec is not { Job: true, Ports.Count: 0 } && it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy).ToDictionary(it => it.Status.Id, PointOf);
-        foreach (var (id, (process, point)) in _registered.Where(pair => wanted.GetValueOrDefault(pair.Key)?.InstanceId != pair.Value.Point.InstanceId).ToList())
+        var wanted = instances
+            .Where(it =>
+                !it.RegistersItself
+                && it.View.Spec is not { Job: true, Ports.Count: 0 }
+                && it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy
+            )
+            .ToDictionary(it => it.Status.Id, PointOf);
+        foreach (
+            var (id, (process, point)) in _registered
+                .Where(pair => wanted.GetValueOrDefault(pair.Key)?.InstanceId != pair.Value.Point.InstanceId)
+                .ToList()
+        )
         {
             _registered.Remove(id);
             var last = instances.FirstOrDefault(it => it.Status.Id == id);
-            if (last is null or { RegistersItself: true } or { Status.Phase: InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.Exited })
+            if (
+                last
+                is null
+                    or { RegistersItself: true }
+                    or { Status.Phase: InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.Exited }
+            )
             {
                 await heartbeater.GoodbyeAsync(process, stopping);
                 continue;
             }
             // A crash counts as a failure in the health history. The entry stays for a short grace, so it must not be offered meanwhile.
-            await BeatAsync(id, process, point with { Status = ServiceStatus.Unhealthy, Reason = last.Status.LastExit }, stopping);
+            await BeatAsync(
+                id,
+                process,
+                point with
+                {
+                    Status = ServiceStatus.Unhealthy,
+                    Reason = last.Status.LastExit,
+                },
+                stopping
+            );
             await heartbeater.CloseAsync(process, stopping);
         }
         foreach (var (id, point) in wanted)

@@ -11,7 +11,11 @@ internal sealed class ServiceWatches(ReeveDriver reeve, Action changed) : IDispo
     /// <summary>Follows exactly these from now on. A watch that reeve has refused is tried again.</summary>
     public void Follow(HashSet<string> services)
     {
-        foreach (var (service, watch) in _watches.Where(it => it.Value.Running.IsCompleted || !services.Contains(it.Key)).ToList())
+        foreach (
+            var (service, watch) in _watches
+                .Where(it => it.Value.Running.IsCompleted || !services.Contains(it.Key))
+                .ToList()
+        )
         {
             _watches.Remove(service);
             watch.End.Cancel();

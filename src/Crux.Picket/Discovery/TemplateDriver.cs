@@ -11,7 +11,12 @@ using Crux.Services.Hordes;
 namespace Crux.Picket.Discovery;
 
 /// <summary>Follows the services that this node's instances list, and has the launcher render their files again.</summary>
-internal sealed class TemplateDriver(NodeContext node, StatusBoard board, LauncherLink launcher, PicketReporter reporter)
+internal sealed class TemplateDriver(
+    NodeContext node,
+    StatusBoard board,
+    LauncherLink launcher,
+    PicketReporter reporter
+)
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
 
@@ -20,7 +25,11 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
 
     /// <summary>The addresses for a spec's files. A service that is left out keeps its last ones; see <see cref="ListedAddresses"/>.</summary>
     /// <param name="isFirst">Whether a partial answer is better than none.</param>
-    public async Task<Dictionary<string, string>> FindAddressesAsync(InstanceSpec spec, bool isFirst, CancellationToken cancellationToken)
+    public async Task<Dictionary<string, string>> FindAddressesAsync(
+        InstanceSpec spec,
+        bool isFirst,
+        CancellationToken cancellationToken
+    )
     {
         var found = new Dictionary<string, string>();
         foreach (var service in spec.Listed)
@@ -45,7 +54,18 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
         if (!board.Current.Any(it => it.Status.Id == spec.Id && (!spec.HasChangeSignal || TakesSignals(it))))
             return;
         var addresses = spec.HasChangeSignal ? await FindAddressesAsync(spec, isFirst: false, cancellationToken) : [];
-        await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Spec = spec, Addresses = { addresses } } }, cancellationToken);
+        await launcher.AskAsync(
+            new Request
+            {
+                Render = new()
+                {
+                    Id = spec.Id,
+                    Spec = spec,
+                    Addresses = { addresses },
+                },
+            },
+            cancellationToken
+        );
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -54,11 +74,23 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
         {
             var changes = Channel.CreateBounded<bool>(1);
             using var watches = new ServiceWatches(node.Reeve, () => changes.Writer.TryWrite(true));
-            await using var timer = node.Clock.Time.CreateTimer(_ => changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookPeriod);
-            while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
+            await using var timer = node.Clock.Time.CreateTimer(
+                _ => changes.Writer.TryWrite(true),
+                null,
+                TimeSpan.Zero,
+                LookPeriod
+            );
+            while (
+                await changes.Reader.ReadAsync(stopping)
+                && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers
+            )
             {
-                var queries = followers.SelectMany(it => it.View.Spec.Listed.Select(service => QueryOf(it.View.Spec, service)));
-                watches.Follow([.. queries.SelectMany(query => query.Candidates).Select(selector => selector.ToString())]);
+                var queries = followers.SelectMany(it =>
+                    it.View.Spec.Listed.Select(service => QueryOf(it.View.Spec, service))
+                );
+                watches.Follow([
+                    .. queries.SelectMany(query => query.Candidates).Select(selector => selector.ToString()),
+                ]);
                 KeepOnly([.. followers.Select(it => it.Status.Id)]);
                 foreach (var instance in followers.Where(TakesSignals))
                     await RefreshAsync(instance.View.Spec, stopping);
@@ -82,12 +114,15 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             _listed.TryRemove(key, out _);
     }
 
-    private HordeQuery QueryOf(InstanceSpec spec, string service) => new(node.Facts.Group, HordeNames.HordeOf(spec.Instance), Selector.Parse(service));
+    private HordeQuery QueryOf(InstanceSpec spec, string service) =>
+        new(node.Facts.Group, HordeNames.HordeOf(spec.Instance), Selector.Parse(service));
 
-    private static bool IsFollower(TrackedInstance instance) => instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count > 0;
+    private static bool IsFollower(TrackedInstance instance) =>
+        instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count > 0;
 
     private static bool TakesSignals(TrackedInstance instance) =>
-        instance.Status.Phase != InstancePhase.Starting || Libc.BootMs - instance.View.State.StartedBootMs > RenderTimes.StartTime.TotalMilliseconds;
+        instance.Status.Phase != InstancePhase.Starting
+        || Libc.BootMs - instance.View.State.StartedBootMs > RenderTimes.StartTime.TotalMilliseconds;
 
     private async Task RefreshAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
@@ -96,7 +131,13 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             return;
         try
         {
-            await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Addresses = { addresses } } }, cancellationToken);
+            await launcher.AskAsync(
+                new Request
+                {
+                    Render = new() { Id = spec.Id, Addresses = { addresses } },
+                },
+                cancellationToken
+            );
             _times.Sent(spec.Id);
         }
         catch (InstanceRefusedException problem)

@@ -10,7 +10,8 @@ namespace Crux.Picket.Dns;
 internal sealed class DnsNames(ReeveDriver reeve, string flock, Func<IHordeAccess?> hordes)
 {
     /// <summary>Any local user can ask, so DNS gets only a part of the selectors that reeve follows. A further name fails until an earlier one has been unused for a minute.</summary>
-    private const int MaxNames = 1_024, KeepMs = 60_000;
+    private const int MaxNames = 1_024,
+        KeepMs = 60_000;
 
     /// <summary>Queries that wait for the steward; a further one fails.</summary>
     private const int MaxWaiting = 256;
@@ -28,7 +29,10 @@ internal sealed class DnsNames(ReeveDriver reeve, string flock, Func<IHordeAcces
         var targets = await FindServiceAsync(query, cancellationToken);
         // A resolver takes NXDOMAIN for 'shop.crux' to mean that 'web1.shop.crux' does not exist either (RFC 8020).
         return targets.Code == DnsCode.NoSuchName && query.Group is { } group && await MayHaveNamesAsync(group)
-            ? targets with { Code = DnsCode.NoError }
+            ? targets with
+            {
+                Code = DnsCode.NoError,
+            }
             : targets;
     }
 
@@ -41,7 +45,8 @@ internal sealed class DnsNames(ReeveDriver reeve, string flock, Func<IHordeAcces
         try
         {
             using var limit = new CancellationTokenSource(HordeLimit);
-            return Interlocked.Increment(ref _waiting) > MaxWaiting || await known.ExistsAsync(group, limit.Token) != false;
+            return Interlocked.Increment(ref _waiting) > MaxWaiting
+                || await known.ExistsAsync(group, limit.Token) != false;
         }
         finally
         {
@@ -57,7 +62,9 @@ internal sealed class DnsNames(ReeveDriver reeve, string flock, Func<IHordeAcces
             service = new HordeQuery(flock, "", service).Candidates[0];
         try
         {
-            return Interlocked.Increment(ref _waiting) <= MaxWaiting && Admit(service) ? _targets.GetValue(await reeve.FindAsync(service, cancellationToken), DnsTargets.Of) : DnsTargets.Failure;
+            return Interlocked.Increment(ref _waiting) <= MaxWaiting && Admit(service)
+                ? _targets.GetValue(await reeve.FindAsync(service, cancellationToken), DnsTargets.Of)
+                : DnsTargets.Failure;
         }
         catch (Exception problem) when (problem is InvalidOperationException or OperationCanceledException)
         {
@@ -74,7 +81,15 @@ internal sealed class DnsNames(ReeveDriver reeve, string flock, Func<IHordeAcces
         var now = Environment.TickCount64;
         lock (_askedAt)
         {
-            if (_askedAt.Count == MaxNames && !_askedAt.ContainsKey(service) && !(_askedAt.MinBy(it => it.Value) is var oldest && now - oldest.Value > KeepMs && _askedAt.Remove(oldest.Key)))
+            if (
+                _askedAt.Count == MaxNames
+                && !_askedAt.ContainsKey(service)
+                && !(
+                    _askedAt.MinBy(it => it.Value) is var oldest
+                    && now - oldest.Value > KeepMs
+                    && _askedAt.Remove(oldest.Key)
+                )
+            )
                 return false;
             _askedAt[service] = now;
             return true;

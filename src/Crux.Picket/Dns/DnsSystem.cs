@@ -17,7 +17,9 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(10);
 
     private readonly DnsNames _names = new(node.Reeve, node.Facts.Group, () => node.Operators.Hordes);
-    private readonly (Socket Udp, Acceptor Tcp)? _ports = string.IsNullOrEmpty(node.Options.Dns) ? null : Listen(node.Options.Dns);
+    private readonly (Socket Udp, Acceptor Tcp)? _ports = string.IsNullOrEmpty(node.Options.Dns)
+        ? null
+        : Listen(node.Options.Dns);
 
     /// <summary>Throws the <see cref="NodeStartException"/> that a start with these settings would. It opens the port for a moment.</summary>
     public static void CheckSettings(CruxNodeOptions options)
@@ -30,7 +32,8 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
     }
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<Standing> FollowBootAsync(CancellationToken cancellationToken) => new[] { _ports is null ? Standing.Idle : Standing.Done }.ToAsyncEnumerable();
+    public IAsyncEnumerable<Standing> FollowBootAsync(CancellationToken cancellationToken) =>
+        new[] { _ports is null ? Standing.Idle : Standing.Done }.ToAsyncEnumerable();
 
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
@@ -40,8 +43,16 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
         using (udp)
         using (tcp)
         {
-            var datagrams = Task.Factory.StartNew(() => ServeDatagrams(udp, stopping), stopping, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            await await Task.WhenAny(datagrams, tcp.RunAsync(MaxConnections, socket => ServeAsync(socket, stopping), stopping));
+            var datagrams = Task.Factory.StartNew(
+                () => ServeDatagrams(udp, stopping),
+                stopping,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+            await await Task.WhenAny(
+                datagrams,
+                tcp.RunAsync(MaxConnections, socket => ServeAsync(socket, stopping), stopping)
+            );
         }
     }
 
@@ -55,7 +66,9 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
     private static (Socket, Acceptor) Listen(string text)
     {
         if (!NetAddress.TryParse(text, out var address) || address is not { IsLoopback: true, Port: > 0 })
-            throw new NodeStartException($"--dns needs a loopback address and a port, such as 127.0.0.1:8600, and '{text}' is not one.");
+            throw new NodeStartException(
+                $"--dns needs a loopback address and a port, such as 127.0.0.1:8600, and '{text}' is not one."
+            );
         Socket? udp = null;
         try
         {
@@ -66,11 +79,20 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
         catch (SocketException problem)
         {
             udp?.Dispose();
-            throw new NodeStartException($"DNS can't listen on {address}: {problem.Message}. Give --dns a free port from 1024 up; 'ss -tulpn' shows those in use.", problem);
+            throw new NodeStartException(
+                $"DNS can't listen on {address}: {problem.Message}. Give --dns a free port from 1024 up; 'ss -tulpn' shows those in use.",
+                problem
+            );
         }
     }
 
-    private static async Task AnswerLaterAsync(Socket udp, byte[] request, DnsQuery query, ValueTask<DnsTargets> finding, EndPoint client)
+    private static async Task AnswerLaterAsync(
+        Socket udp,
+        byte[] request,
+        DnsQuery query,
+        ValueTask<DnsTargets> finding,
+        EndPoint client
+    )
     {
         var (targets, answer) = (await finding, new byte[DnsWriter.MaxDatagramBytes]);
         udp.SendTo(answer.AsSpan(0, DnsWriter.Write(request, query, targets, answer, isDatagram: true)), client);
@@ -78,7 +100,11 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
 
     private void ServeDatagrams(Socket udp, CancellationToken stopping)
     {
-        var (buffer, answer, client) = (new byte[DnsWriter.MaxDatagramBytes], new byte[DnsWriter.MaxDatagramBytes], new SocketAddress(udp.AddressFamily));
+        var (buffer, answer, client) = (
+            new byte[DnsWriter.MaxDatagramBytes],
+            new byte[DnsWriter.MaxDatagramBytes],
+            new SocketAddress(udp.AddressFamily)
+        );
         while (!stopping.IsCancellationRequested)
         {
             try
@@ -88,7 +114,11 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
                     continue;
                 var finding = _names.FindAsync(query, stopping);
                 if (finding.IsCompleted)
-                    udp.SendTo(answer.AsSpan(0, DnsWriter.Write(request, query, finding.Result, answer, isDatagram: true)), SocketFlags.None, client);
+                    udp.SendTo(
+                        answer.AsSpan(0, DnsWriter.Write(request, query, finding.Result, answer, isDatagram: true)),
+                        SocketFlags.None,
+                        client
+                    );
                 else
                     _ = AnswerLaterAsync(udp, request.ToArray(), query, finding, udp.LocalEndPoint!.Create(client));
             }
@@ -104,7 +134,11 @@ public sealed class DnsSystem(NodeContext node) : INodeSystem, IDisposable
         await using var stream = new NetworkStream(socket, ownsSocket: true);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var frame = new byte[sizeof(ushort) + ushort.MaxValue];
-        for (limit.CancelAfter(IdleLimit); await stream.ReadAtLeastAsync(frame.AsMemory(0, 2), 2, throwOnEndOfStream: false, limit.Token) == 2; limit.CancelAfter(IdleLimit))
+        for (
+            limit.CancelAfter(IdleLimit);
+            await stream.ReadAtLeastAsync(frame.AsMemory(0, 2), 2, throwOnEndOfStream: false, limit.Token) == 2;
+            limit.CancelAfter(IdleLimit)
+        )
         {
             var request = new byte[BinaryPrimitives.ReadUInt16BigEndian(frame)];
             await stream.ReadExactlyAsync(request, limit.Token);

@@ -53,7 +53,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _networkRange = RangeOf(context.Options);
         var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
-        _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
+        _board = new StatusBoard(
+            new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time),
+            reporter
+        );
         _stages = new StageDriver(context.Heartbeater);
         _templates = new TemplateDriver(context, _board, _launcher, reporter);
         _kernel = new KernelDriver(_board, context.Clock);
@@ -62,7 +65,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IEnumerable<string> Warnings =>
-        _warnings.Prepend(Consent.Problem)
+        _warnings
+            .Prepend(Consent.Problem)
             .Prepend(_launcher.Problem ?? LauncherVersion.FindRefusal(Last) ?? Last.NetworkProblem)
             .Where(text => text.Length > 0);
 
@@ -71,9 +75,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     /// <remarks>A launcher that the node has yet to start will have the node's rights.</remarks>
-    public bool HasPrivateNetworks => Last.Revision > 0
-        ? Last.Features.Contains(LauncherVersion.PrivateNetworks)
-        : Libc.EffectiveUser() == 0 && ReservedUsers.Range.Count > 0 && NetworkTable.IsPossible;
+    public bool HasPrivateNetworks =>
+        Last.Revision > 0
+            ? Last.Features.Contains(LauncherVersion.PrivateNetworks)
+            : Libc.EffectiveUser() == 0 && ReservedUsers.Range.Count > 0 && NetworkTable.IsPossible;
 
     /// <inheritdoc/>
     public IEnumerable<string> ContainerAttributes =>
@@ -96,10 +101,12 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     internal Func<InstanceSpec, uint, CancellationToken, Task<IDisposable?>>? Starting { get; set; }
 
     // Only for the planner and for warnings. Until a launcher has reported, the node reads the file itself.
-    private Consent Consent => Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Last;
+    private Consent Consent =>
+        Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Last;
 
     // No other machine reaches the ports of a node on loopback.
-    private IEnumerable<string> Grants => _context.Facts.Address.IsLoopback ? Consent.Grants.Union([PortConsent.All]) : Consent.Grants;
+    private IEnumerable<string> Grants =>
+        _context.Facts.Address.IsLoopback ? Consent.Grants.Union([PortConsent.All]) : Consent.Grants;
 
     /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="LauncherHost.KillAll(string)"/>.</summary>
     public static void KillAll(string stateDirectory) => LauncherHost.KillAll(LauncherHost.FolderOf(stateDirectory));
@@ -110,8 +117,12 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Task[] loops =
         [
-            _launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token),
-            _stages.RunAsync(ending.Token), _templates.RunAsync(ending.Token), _kernel.RunAsync(ending.Token),
+            _launcher.RunAsync(Apply, ending.Token),
+            FollowVerdictsAsync(ending.Token),
+            RegisterAsync(ending.Token),
+            _stages.RunAsync(ending.Token),
+            _templates.RunAsync(ending.Token),
+            _kernel.RunAsync(ending.Token),
             _launcher.ProbeAsync(_board.LookForExits, ending.Token),
         ];
         var first = await Task.WhenAny([.. loops, _board.Completion]);
@@ -127,7 +138,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     {
         RangeOf(options);
         if (!string.IsNullOrEmpty(options.Consent) && !string.IsNullOrEmpty(options.Launcher))
-            throw new Node.NodeStartException("--consent has no effect with --launcher. Give it to 'fulcrum launcher', or use /etc/crux/consent.");
+            throw new Node.NodeStartException(
+                "--consent has no effect with --launcher. Give it to 'fulcrum launcher', or use /etc/crux/consent."
+            );
     }
 
     /// <inheritdoc/>
@@ -135,7 +148,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         PicketFindings.Of([("launcher", _launcher.Problem), ("forwarding", Last.NetworkProblem)]);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Standing> FollowBootAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         if (_launcher.IsNeeded)
         {
@@ -147,7 +162,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken) =>
-        _board.WatchAsync(cancellationToken).Select(IReadOnlyList<InstanceStatus> (list) => [.. list.Select(instance => instance.Status)]);
+        _board
+            .WatchAsync(cancellationToken)
+            .Select(IReadOnlyList<InstanceStatus> (list) => [.. list.Select(instance => instance.Status)]);
 
     /// <inheritdoc/>
     public async Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken)
@@ -196,22 +213,45 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
-    public Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken) => _templates.RenderAsync(spec, cancellationToken);
+    public Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken) =>
+        _templates.RenderAsync(spec, cancellationToken);
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<ExecOutput> ExecAsync(string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken) =>
-        ExecCaller.RunAsync(_launcher, new ExecCall { Id = id, Command = { command } }, input, cancellationToken);
+    public IAsyncEnumerable<ExecOutput> ExecAsync(
+        string id,
+        IEnumerable<string> command,
+        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
+        CancellationToken cancellationToken
+    ) => ExecCaller.RunAsync(_launcher, new ExecCall { Id = id, Command = { command } }, input, cancellationToken);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken) =>
-        ExecCaller.RunOnTerminalAsync(_launcher, new ExecCall { Id = id, Command = { command }, Terminal = terminal }, input, cancellationToken);
+        string id,
+        IEnumerable<string> command,
+        TerminalSpec terminal,
+        IAsyncEnumerable<TerminalInput> input,
+        CancellationToken cancellationToken
+    ) =>
+        ExecCaller.RunOnTerminalAsync(
+            _launcher,
+            new ExecCall
+            {
+                Id = id,
+                Command = { command },
+                Terminal = terminal,
+            },
+            input,
+            cancellationToken
+        );
 
     /// <inheritdoc/>
     public async Task RemoveVolumeAsync(string id, CancellationToken cancellationToken)
     {
         if (_launcher.IsNeeded)
-            await _launcher.WhenAsync((await _launcher.AskAsync(new Request { RemoveVolume = id }, cancellationToken)).Revision, cancellationToken);
+            await _launcher.WhenAsync(
+                (await _launcher.AskAsync(new Request { RemoveVolume = id }, cancellationToken)).Revision,
+                cancellationToken
+            );
     }
 
     /// <inheritdoc/>
@@ -219,7 +259,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     {
         _leases.TryRemove(id, out _);
         if (_launcher.IsNeeded)
-            await _launcher.WhenAsync((await _launcher.AskAsync(new Request { Stop = id }, cancellationToken)).Revision, cancellationToken);
+            await _launcher.WhenAsync(
+                (await _launcher.AskAsync(new Request { Stop = id }, cancellationToken)).Revision,
+                cancellationToken
+            );
     }
 
     /// <inheritdoc/>
@@ -247,18 +290,34 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<OutputChunk> ReadLogAsync(
-        string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null)
+        string id,
+        int tailLines,
+        bool follow,
+        [EnumeratorCancellation] CancellationToken cancellationToken,
+        long sinceUnixMs = 0,
+        long? from = null
+    )
     {
-        var call = new LogCall { Id = id, Offset = from ?? -1, TailLines = tailLines, SinceUnixMs = sinceUnixMs };
+        var call = new LogCall
+        {
+            Id = id,
+            Offset = from ?? -1,
+            TailLines = tailLines,
+            SinceUnixMs = sinceUnixMs,
+        };
         var lines = new OutputLines(from);
-        for (long? end = null, firstEnd = null; _launcher.IsNeeded;)
+        for (long? end = null, firstEnd = null; _launcher.IsNeeded; )
         {
             var chunk = await TryReadLogAsync(call, follow, cancellationToken);
             if (chunk is not null)
             {
                 (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
                 var isLast = chunk.Next >= end && (!follow || chunk.Closed);
-                yield return lines.Take(chunk, isLast, isCaughtUp: chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End));
+                yield return lines.Take(
+                    chunk,
+                    isLast,
+                    isCaughtUp: chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End)
+                );
                 if (isLast)
                     yield break;
                 if (chunk.Next < end)
@@ -275,7 +334,12 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public void Dispose() => _board.Dispose();
 
     // Returns when the board shows the instance.
-    private async Task LaunchAsync(InstanceSpec spec, IReadOnlyList<string> paths, long leaseMs, CancellationToken cancellationToken)
+    private async Task LaunchAsync(
+        InstanceSpec spec,
+        IReadOnlyList<string> paths,
+        long leaseMs,
+        CancellationToken cancellationToken
+    )
     {
         await _launcher.WhenAsync(1, cancellationToken);
         if (LauncherVersion.FindRefusal(Last, SpecVersion.NeededBy(spec)) is { } refusal)
@@ -313,7 +377,13 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     private Task<Reply> SendLeaseAsync(string id, long untilMs, CancellationToken cancellationToken) =>
-        _launcher.AskAsync(new Request { Lease = new LeaseCall { Id = id, UntilBootMs = untilMs } }, cancellationToken);
+        _launcher.AskAsync(
+            new Request
+            {
+                Lease = new LeaseCall { Id = id, UntilBootMs = untilMs },
+            },
+            cancellationToken
+        );
 
     // A follower waits for a launcher that restarts.
     private async Task<LogChunk?> TryReadLogAsync(LogCall call, bool follow, CancellationToken cancellationToken)
@@ -322,24 +392,34 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         {
             return (await _launcher.AskAsync(new Request { Log = call }, cancellationToken)).Log;
         }
-        catch (InstanceRefusedException problem) when (follow && problem.InnerException is not null && _launcher.Problem is null)
+        catch (InstanceRefusedException problem)
+            when (follow && problem.InnerException is not null && _launcher.Problem is null)
         {
             return null;
         }
     }
 
-    private void Grant(uint user, InstanceSpec spec) => _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined);
+    private void Grant(uint user, InstanceSpec spec) =>
+        _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined);
 
     private void Apply(Snapshot snapshot)
     {
         // A stopped instance keeps its name while it is remembered: it may be starting again.
         var users = snapshot.Instances.Select(view => view.State.User).ToHashSet();
-        foreach (var view in snapshot.Instances.Where(view => !_users.Contains(view.State.User)).OrderBy(view => view.State.Phase != InstancePhase.Stopped))
+        foreach (
+            var view in snapshot
+                .Instances.Where(view => !_users.Contains(view.State.User))
+                .OrderBy(view => view.State.Phase != InstancePhase.Stopped)
+        )
             Grant(view.State.User, view.Spec);
         foreach (var user in _users.Except(users))
             _context.InstanceUsers.Revoke(user);
         (_users, Volumes, Last) = (users, snapshot.Volumes, snapshot);
-        _warnings = [.. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [], .. ShareSocket(snapshot.Group)];
+        _warnings =
+        [
+            .. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [],
+            .. ShareSocket(snapshot.Group),
+        ];
         _stages.Apply(snapshot);
         _board.Apply(snapshot);
         if (users.Count > 0)
@@ -358,7 +438,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            return [$"Instances can't reach this node's socket: {problem.Message} Put it on a file system with ACLs, with 'fulcrum run --socket'."];
+            return
+            [
+                $"Instances can't reach this node's socket: {problem.Message} Put it on a file system with ACLs, with 'fulcrum run --socket'.",
+            ];
         }
     }
 
@@ -391,6 +474,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private static InstanceRange RangeOf(Node.CruxNodeOptions options)
     {
         var text = string.IsNullOrEmpty(options.InstanceNetwork) ? InstanceRange.Default : options.InstanceNetwork;
-        return InstanceRange.TryParse(text, out var range) is { } problem ? throw new Node.NodeStartException($"--instance-network: {problem}") : range;
+        return InstanceRange.TryParse(text, out var range) is { } problem
+            ? throw new Node.NodeStartException($"--instance-network: {problem}")
+            : range;
     }
 }

@@ -30,7 +30,8 @@ internal sealed class KernelDriver(StatusBoard board, MonotonicClock clock)
         var (now, unixMs) = (clock.Now(), clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         _histories = instances.ToDictionary(
             it => it.Status.Id,
-            it => _histories.GetValueOrDefault(it.Status.Id) ?? new(isAdopted: it.Status.StartedUnixMs < _beganUnixMs));
+            it => _histories.GetValueOrDefault(it.Status.Id) ?? new(isAdopted: it.Status.StartedUnixMs < _beganUnixMs)
+        );
         var actions = new Dictionary<string, List<KernelAction>>();
         foreach (var (id, state) in instances.Select(it => (it.Status.Id, it.View.State)))
         {

@@ -28,7 +28,10 @@ internal sealed class KernelHistory(bool isAdopted)
     /// <param name="live">What the cgroup of its current run counts.</param>
     public List<KernelAction> Update(InstanceState state, KernelCounts live, Instant now, long unixMs)
     {
-        var (before, recorded) = (Total, new KernelCounts(state.OomKills, state.RefusedForks, state.ThrottledMicroseconds));
+        var (before, recorded) = (
+            Total,
+            new KernelCounts(state.OomKills, state.RefusedForks, state.ThrottledMicroseconds)
+        );
         // The launcher records a run only once it has ended.
         _ofEndedRuns = recorded.AtLeast(state.Runs == _run ? _ofEndedRuns : before);
         Total = before.AtLeast(_ofEndedRuns.Plus(live));
@@ -38,16 +41,30 @@ internal sealed class KernelHistory(bool isAdopted)
         if (Total.RefusedForks > before.RefusedForks)
             Note(KernelActionKind.ForkRefused, at, unixMs);
         var throttled = TimeSpan.FromMicroseconds(Total.ThrottledMicroseconds - before.ThrottledMicroseconds);
-        _throttledSince = _readAt is { } last && throttled > (now - last) * ThrottledShare ? _throttledSince ?? last : null;
+        _throttledSince =
+            _readAt is { } last && throttled > (now - last) * ThrottledShare ? _throttledSince ?? last : null;
         if (now - _throttledSince >= ThrottledTime)
             Note(KernelActionKind.Throttled, now, unixMs);
         (_run, _readAt) = (state.Runs, now);
-        return [.. _seen.Select(it => new KernelAction { Kind = it.Key, SinceUnixMs = it.Value.SinceUnixMs, Recent = now - it.Value.Last < RecentTime })];
+        return
+        [
+            .. _seen.Select(it => new KernelAction
+            {
+                Kind = it.Key,
+                SinceUnixMs = it.Value.SinceUnixMs,
+                Recent = now - it.Value.Last < RecentTime,
+            }),
+        ];
     }
 
     private void Note(KernelActionKind kind, Instant? at, long unixMs)
     {
         var goesOn = _seen.TryGetValue(kind, out var seen) && at - seen.Last < RecentTime;
-        _seen[kind] = (goesOn ? seen.SinceUnixMs : at is null ? 0 : unixMs, at);
+        _seen[kind] = (
+            goesOn ? seen.SinceUnixMs
+            : at is null ? 0
+            : unixMs,
+            at
+        );
     }
 }

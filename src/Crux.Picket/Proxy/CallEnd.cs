@@ -5,7 +5,8 @@ using Grpc.Core;
 namespace Crux.Picket.Proxy;
 
 /// <summary>A connection that travels in a gRPC call, between <c>crux connect</c> and its node.</summary>
-public sealed class CallEnd(IAsyncStreamReader<ConnectionPart> reader, IAsyncStreamWriter<ConnectionPart> writer) : ConnectionEnd
+public sealed class CallEnd(IAsyncStreamReader<ConnectionPart> reader, IAsyncStreamWriter<ConnectionPart> writer)
+    : ConnectionEnd
 {
     private ReadOnlyMemory<byte> _unread;
     private bool _hasEnded;
@@ -15,7 +16,9 @@ public sealed class CallEnd(IAsyncStreamReader<ConnectionPart> reader, IAsyncStr
     {
         if (_unread.IsEmpty && !_hasEnded)
         {
-            _unread = await reader.MoveNext(cancellationToken) ? reader.Current.Data.Memory : throw new IOException("The connection was reset.");
+            _unread = await reader.MoveNext(cancellationToken)
+                ? reader.Current.Data.Memory
+                : throw new IOException("The connection was reset.");
             _hasEnded = _unread.IsEmpty;
         }
         var count = Math.Min(buffer.Length, _unread.Length);

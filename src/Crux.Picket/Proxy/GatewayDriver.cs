@@ -22,7 +22,8 @@ public sealed class GatewayDriver
     /// <summary>A gateway that is away for longer gets a warning.</summary>
     private const int PatienceMs = 15_000;
 
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1), StartLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1),
+        StartLimit = TimeSpan.FromSeconds(30);
 
     private readonly NodeContext _node;
     private readonly PicketSystem _picket;
@@ -31,7 +32,9 @@ public sealed class GatewayDriver
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly ConcurrentDictionary<NodeId, TunnelCaller> _callers = [];
     private readonly ConcurrentDictionary<StartingInstance, bool> _starting = [];
-    private long _serial, _wantedUntilMs, _seenMs = long.MaxValue;
+    private long _serial,
+        _wantedUntilMs,
+        _seenMs = long.MaxValue;
     private volatile string? _failure;
     private volatile IngressState? _ingress;
 
@@ -74,15 +77,26 @@ public sealed class GatewayDriver
         }
     }
 
-    private string NotRunning => "The gateway is not running, so 'uses', routes and the names of private networks fail. "
+    private string NotRunning =>
+        "The gateway is not running, so 'uses', routes and the names of private networks fail. "
         + (_failure ?? $"Read {GatewayKeeper.LogIn(_picket.Link.Folder)}.");
 
-    private IEnumerable<(InstanceSpec Spec, uint User)> Instances => _starting.Keys.Select(it => (it.Spec, it.User))
-        .Concat(_picket.Board.Current.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => (it.View.Spec, it.View.State.User)));
+    private IEnumerable<(InstanceSpec Spec, uint User)> Instances =>
+        _starting
+            .Keys.Select(it => (it.Spec, it.User))
+            .Concat(
+                _picket
+                    .Board.Current.Where(it => it.Status.Phase != InstancePhase.Stopped)
+                    .Select(it => (it.View.Spec, it.View.State.User))
+            );
 
     // Other nodes call its ports without asking again, so a gateway that has been started stays for them.
-    private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || _ingress is { HttpPort: > 0 } || Instances.Any(
-        it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && _picket.Last.HasGateway));
+    private bool IsWanted =>
+        Libc.BootMs < Volatile.Read(ref _wantedUntilMs)
+        || _ingress is { HttpPort: > 0 }
+        || Instances.Any(it =>
+            it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && _picket.Last.HasGateway)
+        );
 
     public Task RunAsync(CancellationToken stopping) =>
         UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
@@ -112,16 +126,30 @@ public sealed class GatewayDriver
 
     /// <summary>Lets another node's gateway open tunnels. Returns the answer for it; null if another node has that key.</summary>
     /// <exception cref="InstanceRefusedException">The gateway does not start.</exception>
-    public async Task<Introduction?> AdmitAsync(Member member, Google.Protobuf.ByteString pin, CancellationToken cancellationToken)
+    public async Task<Introduction?> AdmitAsync(
+        Member member,
+        Google.Protobuf.ByteString pin,
+        CancellationToken cancellationToken
+    )
     {
         lock (_callers)
         {
             if (_callers.Any(it => it.Key != member.Id && it.Value.Pin == pin))
                 return null;
-            _callers[member.Id] = new() { Node = member.Id.ToString(), Pin = pin, Host = member.Address.WithPort(0).ToString() };
+            _callers[member.Id] = new()
+            {
+                Node = member.Id.ToString(),
+                Pin = pin,
+                Host = member.Address.WithPort(0).ToString(),
+            };
         }
         var listening = await DemandAsync(cancellationToken);
-        return new() { Pin = _links.Pin, Port = listening.TunnelPort, Protocol = ProtocolVersion.Current };
+        return new()
+        {
+            Pin = _links.Pin,
+            Port = listening.TunnelPort,
+            Protocol = ProtocolVersion.Current,
+        };
     }
 
     /// <summary>Waits until a gateway runs, and has acted on all that this node knows now.</summary>
@@ -143,7 +171,10 @@ public sealed class GatewayDriver
         }
     }
 
-    private static async Task UntilFirstEndsAsync(Func<CancellationToken, Task>[] loops, CancellationToken cancellationToken)
+    private static async Task UntilFirstEndsAsync(
+        Func<CancellationToken, Task>[] loops,
+        CancellationToken cancellationToken
+    )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = Array.ConvertAll(loops, loop => loop(ending.Token));
@@ -197,10 +228,15 @@ public sealed class GatewayDriver
         Volatile.Write(ref _seenMs, Libc.BootMs);
         await UntilFirstEndsAsync(
             [
-                token => _links.RunAsync(listener, token), _starter.RunAsync, PublishAsync, LoadHordesAsync,
-                token => SignalAsync(_node.View.WatchAsync(token)), token => SignalAsync(_node.Rules.WatchAsync(token)),
+                token => _links.RunAsync(listener, token),
+                _starter.RunAsync,
+                PublishAsync,
+                LoadHordesAsync,
+                token => SignalAsync(_node.View.WatchAsync(token)),
+                token => SignalAsync(_node.Rules.WatchAsync(token)),
             ],
-            stopping);
+            stopping
+        );
     }
 
     // A running gateway keeps the key that it has loaded, and other nodes would refuse it. Only the launcher knows whether one runs,
@@ -222,16 +258,28 @@ public sealed class GatewayDriver
     private async Task PublishAsync(CancellationToken cancellationToken)
     {
         using var watches = new ServiceWatches(_node.Reeve, () => _changes.Writer.TryWrite(true));
-        await using var timer = _node.Clock.Time.CreateTimer(_ => _changes.Writer.TryWrite(true), null, LookPeriod, LookPeriod);
+        await using var timer = _node.Clock.Time.CreateTimer(
+            _ => _changes.Writer.TryWrite(true),
+            null,
+            LookPeriod,
+            LookPeriod
+        );
         for (; IsWanted; await _changes.Reader.ReadAsync(cancellationToken))
         {
             // First, so that the state has all that was asked for with this serial.
             var serial = Volatile.Read(ref _serial);
             var instances = Instances.ToList();
-            var used = instances.SelectMany(it => it.Spec.Uses.Select(use => (Horde: HordeNames.HordeOf(it.Spec.Instance), use.Service))).ToHashSet();
+            var used = instances
+                .SelectMany(it =>
+                    it.Spec.Uses.Select(use => (Horde: HordeNames.HordeOf(it.Spec.Instance), use.Service))
+                )
+                .ToHashSet();
             var ingress = _ingress;
             used.UnionWith(ingress?.Uses.Select(use => (HordeNames.HordeOf(use.Caller), use.Service)) ?? []);
-            watches.Follow([.. used.SelectMany(it => States.QueryOf(it.Horde, it.Service).Candidates).Select(selector => selector.ToString())]);
+            watches.Follow([
+                .. used.SelectMany(it => States.QueryOf(it.Horde, it.Service).Candidates)
+                    .Select(selector => selector.ToString()),
+            ]);
             var state = await States.ComposeAsync(used, cancellationToken);
             state.Serial = serial;
             state.Ingress = ingress;
@@ -249,8 +297,12 @@ public sealed class GatewayDriver
     // A horde's peers are part of its rules, and a node reads them only when it needs them.
     private async Task LoadHordesAsync(CancellationToken cancellationToken)
     {
-        await _picket.Board.WatchAsync(cancellationToken)
-            .AnyAsync(instances => instances.Any(it => HordeNames.HordeOf(it.View.Spec.Instance).Length > 0), cancellationToken);
+        await _picket
+            .Board.WatchAsync(cancellationToken)
+            .AnyAsync(
+                instances => instances.Any(it => HordeNames.HordeOf(it.View.Spec.Instance).Length > 0),
+                cancellationToken
+            );
         while (_node.Operators.Hordes is { } hordes && _node.Rules.Current.Peers is null)
         {
             await hordes.LoadAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

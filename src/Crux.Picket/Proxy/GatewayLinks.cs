@@ -13,7 +13,8 @@ namespace Crux.Picket.Proxy;
 /// <remarks>Thread-safe.</remarks>
 public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
 {
-    private const int MaxLinks = 16, LogPauseMs = 1_000;
+    private const int MaxLinks = 16,
+        LogPauseMs = 1_000;
 
     private static readonly TimeSpan IntroductionLimit = TimeSpan.FromSeconds(30);
 
@@ -41,7 +42,9 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
 
     /// <summary>Waits until a gateway has acted on the state with this serial, or a later one.</summary>
     public async Task<OpenListeners> WhenAsync(long serial, CancellationToken cancellationToken) =>
-        await _listening.WatchAsync(cancellationToken).FirstAsync(listening => listening.Serial >= serial, cancellationToken);
+        await _listening
+            .WatchAsync(cancellationToken)
+            .FirstAsync(listening => listening.Serial >= serial, cancellationToken);
 
     public async Task RunAsync(Socket listener, CancellationToken cancellationToken)
     {
@@ -79,7 +82,9 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
 
         async Task ReadReportsAsync()
         {
-            while (await Wire.ReadAsync(GatewayReport.Parser, stream, GatewayFolder.MaxMessageBytes, token) is { } report)
+            while (
+                await Wire.ReadAsync(GatewayReport.Parser, stream, GatewayFolder.MaxMessageBytes, token) is { } report
+            )
             {
                 Take(report);
                 foreach (var id in report.Introduce)
@@ -107,11 +112,18 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
 
     private void Count(SeenConnections seen)
     {
-        var (caller, target) = (ConnectionRules.PartyOf(seen.Caller, node.Facts.Group), ConnectionRules.PartyOf(seen.Target, node.Facts.Group));
+        var (caller, target) = (
+            ConnectionRules.PartyOf(seen.Caller, node.Facts.Group),
+            ConnectionRules.PartyOf(seen.Target, node.Facts.Group)
+        );
         var passed = seen.Problem.Length == 0;
         if (!seen.News && passed)
             node.Calls.Allowed.Add(caller, target, ConnectionRules.Method, denied: false, passed, seen.Count);
-        if (seen.News && node.Calls.Add(caller, target, ConnectionRules.Method, seen.Denied, passed, seen.Count) && !passed)
+        if (
+            seen.News
+            && node.Calls.Add(caller, target, ConnectionRules.Method, seen.Denied, passed, seen.Count)
+            && !passed
+        )
             node.Events.Publish("alarm", seen.Problem);
     }
 
@@ -121,9 +133,17 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
             return new() { Node = id, Problem = "Its node has left the flock." };
         try
         {
-            var theirs = await new ProxyPeers.ProxyPeersClient(node.Peers.Connect(member))
-                .IntroduceAsync(new() { Pin = Pin }, deadline: DateTime.UtcNow + IntroductionLimit, cancellationToken: cancellationToken);
-            return new() { Node = id, Pin = theirs.Pin, Address = member.Address.WithPort((ushort)theirs.Port).ToString() };
+            var theirs = await new ProxyPeers.ProxyPeersClient(node.Peers.Connect(member)).IntroduceAsync(
+                new() { Pin = Pin },
+                deadline: DateTime.UtcNow + IntroductionLimit,
+                cancellationToken: cancellationToken
+            );
+            return new()
+            {
+                Node = id,
+                Pin = theirs.Pin,
+                Address = member.Address.WithPort((ushort)theirs.Port).ToString(),
+            };
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
         {

@@ -28,7 +28,19 @@ public sealed class GatewayStates(NodeContext node)
             Address = state.Address,
             Group = state.Group,
             Socket = state.Socket,
-            Routes = { state.Routes.Select(it => known.Contains(it) ? new() { Horde = it.Horde, Service = it.Service, Unchanged = true } : it) },
+            Routes =
+            {
+                state.Routes.Select(it =>
+                    known.Contains(it)
+                        ? new()
+                        {
+                            Horde = it.Horde,
+                            Service = it.Service,
+                            Unchanged = true,
+                        }
+                        : it
+                ),
+            },
             HostUses = { state.HostUses },
             Callers = { state.Callers.Except<TunnelCaller>(last.Callers, ReferenceEqualityComparer.Instance) },
             Rules = Equals(state.Rules, last.Rules) ? null : state.Rules,
@@ -41,7 +53,10 @@ public sealed class GatewayStates(NodeContext node)
     public HordeQuery QueryOf(string horde, string service) => new(node.Facts.Group, horde, Selector.Parse(service));
 
     /// <summary>Without the serial, the uses of the machine's network and the callers.</summary>
-    public async Task<GatewayState> ComposeAsync(IEnumerable<(string Horde, string Service)> used, CancellationToken cancellationToken)
+    public async Task<GatewayState> ComposeAsync(
+        IEnumerable<(string Horde, string Service)> used,
+        CancellationToken cancellationToken
+    )
     {
         var routes = await Task.WhenAll(used.Distinct().Select(key => FindAsync(key, cancellationToken)));
         _routes = routes.ToDictionary(it => (it.Route.Horde, it.Route.Service));
@@ -60,7 +75,10 @@ public sealed class GatewayStates(NodeContext node)
         };
     }
 
-    private async Task<(ReeveAnswer? Answer, Route Route)> FindAsync((string Horde, string Service) key, CancellationToken cancellationToken)
+    private async Task<(ReeveAnswer? Answer, Route Route)> FindAsync(
+        (string Horde, string Service) key,
+        CancellationToken cancellationToken
+    )
     {
         var before = _routes.GetValueOrDefault(key);
         try
@@ -96,10 +114,18 @@ public sealed class GatewayStates(NodeContext node)
     {
         if (ReferenceEquals(source, _rules.Source))
             return;
-        var peers = source.Peers?.SelectMany(horde => horde.Select(
-            peer => new PeerRule { Horde = horde.Key, Group = peer.Group, Exports = { peer.Exports }, Foreign = peer.IsForeign }));
+        var peers = source.Peers?.SelectMany(horde =>
+            horde.Select(peer => new PeerRule
+            {
+                Horde = horde.Key,
+                Group = peer.Group,
+                Exports = { peer.Exports },
+                Foreign = peer.IsForeign,
+            })
+        );
         // But what it had before the node joined is void, and an empty message says so.
-        var rules = source.IsArriving ? new Rules()
+        var rules =
+            source.IsArriving ? new Rules()
             : source.IsBlind ? null
             : new Rules { Set = UnsafeByteOperations.UnsafeWrap(source.Set.Bytes) };
         _rules = (source, rules, peers is null ? null : new() { Rules = { peers } });

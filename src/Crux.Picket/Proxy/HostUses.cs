@@ -7,19 +7,19 @@ namespace Crux.Picket.Proxy;
 internal static class HostUses
 {
     public static List<HostUse> Of(IEnumerable<(InstanceSpec Spec, uint User)> instances) =>
-    [
-        .. from instance in instances
-           where !instance.Spec.PrivateNetwork
-           from use in instance.Spec.Uses
-           select new HostUse
-           {
-               Address = use.Address,
-               User = instance.User,
-               Caller = UsePorts.CallerOf(instance.Spec),
-               Service = use.Service,
-               Confined = instance.Spec.Confined,
-           },
-    ];
+        [
+            .. from instance in instances
+            where !instance.Spec.PrivateNetwork
+            from use in instance.Spec.Uses
+            select new HostUse
+            {
+                Address = use.Address,
+                User = instance.User,
+                Caller = UsePorts.CallerOf(instance.Spec),
+                Service = use.Service,
+                Confined = instance.Spec.Confined,
+            },
+        ];
 
     public static string Taken(string address) =>
         $"{address} is in use on this node, so 'uses' can't listen there. Choose another port, or stop what 'ss -tlpn' shows on it.";

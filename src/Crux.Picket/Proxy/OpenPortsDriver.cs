@@ -20,7 +20,12 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, Gat
         while (await picket.Board.WatchAsync(stopping).AnyAsync(instances => instances.Any(IsPrivate), stopping))
         {
             var losses = picket.Link.Losses;
-            var ports = picket.Board.Entries.Where(IsOwnListener).Select(entry => (int)entry.Address.Port).Union(IngressPorts()).Order().ToList();
+            var ports = picket
+                .Board.Entries.Where(IsOwnListener)
+                .Select(entry => (int)entry.Address.Port)
+                .Union(IngressPorts())
+                .Order()
+                .ToList();
             try
             {
                 if (losses != sent.Losses || !ports.SequenceEqual(sent.Ports))
@@ -35,11 +40,13 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, Gat
         }
     }
 
-    private static bool IsPrivate(TrackedInstance instance) => instance.View.Spec.PrivateNetwork && instance.Status.Phase != InstancePhase.Stopped;
+    private static bool IsPrivate(TrackedInstance instance) =>
+        instance.View.Spec.PrivateNetwork && instance.Status.Phase != InstancePhase.Stopped;
 
     // Not while another program has one of them.
     private int[] IngressPorts() =>
-        gateway is { Ingress: { HttpPort: > 0 } ingress, Links: { IsConnected: true, Listening.IngressProblems.Count: 0 } }
+        gateway
+            is { Ingress: { HttpPort: > 0 } ingress, Links: { IsConnected: true, Listening.IngressProblems.Count: 0 } }
             ? [ingress.HttpPort, ingress.HttpsPort]
             : [];
 
@@ -48,7 +55,9 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, Gat
     {
         if (entry.KeyHash.IsNone || Listener.At(entry.Address.ToIPAddress(), entry.Address.Port) is not { } listener)
             return false;
-        var named = picket.Board.Current.Where(it => InstanceName.Parse(it.View.Spec.Instance) == entry.Instance).ToList();
+        var named = picket
+            .Board.Current.Where(it => InstanceName.Parse(it.View.Spec.Instance) == entry.Instance)
+            .ToList();
         return named.Count == 0
             ? !ReservedUsers.IsInstance(listener.User)
             : named.Exists(it => it.View.State.User == ReservedUsers.OwnerOf(listener.User));

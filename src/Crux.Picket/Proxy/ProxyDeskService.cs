@@ -14,18 +14,37 @@ internal sealed class ProxyDeskService(NodeContext node, GatewayDriver gateway) 
     private const string Caller = "crux-connect";
 
     public override async Task Connect(
-        IAsyncStreamReader<ConnectionPart> requestStream, IServerStreamWriter<ConnectionPart> responseStream, ServerCallContext context)
+        IAsyncStreamReader<ConnectionPart> requestStream,
+        IServerStreamWriter<ConnectionPart> responseStream,
+        ServerCallContext context
+    )
     {
         var cancellationToken = context.CancellationToken;
-        if (!Selector.TryParse(await requestStream.MoveNext(cancellationToken) ? requestStream.Current.Name : "", out var service, out var invalid))
+        if (
+            !Selector.TryParse(
+                await requestStream.MoveNext(cancellationToken) ? requestStream.Current.Name : "",
+                out var service,
+                out var invalid
+            )
+        )
             throw new RpcException(new Status(StatusCode.InvalidArgument, invalid));
         try
         {
             var call = await PrepareAsync(CallerHorde.Qualify(context, Caller), service, cancellationToken);
-            await using var stream = await gateway.Folder.TryConnectAsync(GatewayFolder.GatewaySocket, cancellationToken)
-                ?? throw new IOException("The node's gateway is restarting. Try again.");
-            await stream.WriteAsync(Wire.Frame(new LocalCall { Version = GatewayFolder.Version, Connect = call }), cancellationToken);
-            var reply = await Wire.ReadAsync(ConnectReply.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken);
+            await using var stream = await gateway.Folder.TryConnectAsync(
+                GatewayFolder.GatewaySocket,
+                cancellationToken
+            ) ?? throw new IOException("The node's gateway is restarting. Try again.");
+            await stream.WriteAsync(
+                Wire.Frame(new LocalCall { Version = GatewayFolder.Version, Connect = call }),
+                cancellationToken
+            );
+            var reply = await Wire.ReadAsync(
+                ConnectReply.Parser,
+                stream,
+                GatewayFolder.MaxMessageBytes,
+                cancellationToken
+            );
             if (reply.Problem.Length > 0)
                 throw new IOException(reply.Problem);
             await responseStream.WriteAsync(new ConnectionPart { Name = reply.Name }, cancellationToken);

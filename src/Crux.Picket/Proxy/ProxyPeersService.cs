@@ -12,9 +12,17 @@ internal sealed class ProxyPeersService(NodeContext node, GatewayDriver gateway)
     {
         try
         {
-            var member = request.Pin.Length == PinnedCertificate.PinSizeBytes ? node.View.Current.Find(PeerCaller.Of(context)) : null;
+            var member =
+                request.Pin.Length == PinnedCertificate.PinSizeBytes
+                    ? node.View.Current.Find(PeerCaller.Of(context))
+                    : null;
             return (member is null ? null : await gateway.AdmitAsync(member, request.Pin, context.CancellationToken))
-                ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, "The tunnel key is malformed, or belongs to another node."));
+                ?? throw new RpcException(
+                    new Status(
+                        StatusCode.FailedPrecondition,
+                        "The tunnel key is malformed, or belongs to another node."
+                    )
+                );
         }
         catch (InstanceRefusedException problem)
         {

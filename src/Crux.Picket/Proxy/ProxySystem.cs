@@ -38,7 +38,9 @@ public sealed class ProxySystem : INodeSystem
 
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) =>
-        services.AddSingleton(new ProxyDeskService(_node, _gateway)).AddSingleton(new ProxyPeersService(_node, _gateway));
+        services
+            .AddSingleton(new ProxyDeskService(_node, _gateway))
+            .AddSingleton(new ProxyPeersService(_node, _gateway));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<ProxyDeskService>();

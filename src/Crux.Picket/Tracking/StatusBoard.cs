@@ -46,7 +46,9 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
         lock (_gate)
         {
             _snapshot = snapshot;
-            var running = snapshot.Instances.Where(view => view.State.Phase == InstancePhase.Starting).ToDictionary(RunId);
+            var running = snapshot
+                .Instances.Where(view => view.State.Phase == InstancePhase.Starting)
+                .ToDictionary(RunId);
             foreach (var (id, run) in _runs.Where(pair => !running.ContainsKey(pair.Key)).ToList())
             {
                 _runs.Remove(id);
@@ -91,7 +93,8 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     {
         lock (_gate)
         {
-            var isSame = actions.Count == _kernelActions.Count
+            var isSame =
+                actions.Count == _kernelActions.Count
                 && actions.All(it => _kernelActions.GetValueOrDefault(it.Key, []).SequenceEqual(it.Value));
             _kernelActions = actions;
             if (!isSame)
@@ -106,7 +109,11 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
         {
             if (!isLauncherAway || _snapshot is null)
                 return;
-            foreach (var view in _snapshot.Instances.Where(view => ProcessStat.HasExited(view.State.Pid, view.State.StartTicks)))
+            foreach (
+                var view in _snapshot.Instances.Where(view =>
+                    ProcessStat.HasExited(view.State.Pid, view.State.StartTicks)
+                )
+            )
                 _runs.GetValueOrDefault(RunId(view))?.HasExited = true;
             Publish();
         }
@@ -156,15 +163,24 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     {
         if (_snapshot is null)
             return;
-        var entries = _entries.Values.Where(entry => !RegistryId.IsOfPicket(entry.InstanceId)).ToLookup(entry => entry.Instance.ToString());
-        var list = _snapshot.Instances.Select(view => Track(view, entries[InstanceName.Parse(view.Spec.Instance).ToString()])).ToList();
+        var entries = _entries
+            .Values.Where(entry => !RegistryId.IsOfPicket(entry.InstanceId))
+            .ToLookup(entry => entry.Instance.ToString());
+        var list = _snapshot
+            .Instances.Select(view => Track(view, entries[InstanceName.Parse(view.Spec.Instance).ToString()]))
+            .ToList();
         foreach (var status in list.Select(it => it.Status))
-            status.KernelActions.AddRange(_kernelActions.GetValueOrDefault(status.Id) ?? Enumerable.Empty<KernelAction>());
+            status.KernelActions.AddRange(
+                _kernelActions.GetValueOrDefault(status.Id) ?? Enumerable.Empty<KernelAction>()
+            );
         var before = _latest.Current;
         if (!ReferenceEquals(before, NotLoaded) && list.SequenceEqual(before))
             return;
         var phases = before.ToDictionary(it => it.Status.Id, it => it.Status.Phase);
-        foreach (var status in list.Select(it => it.Status).Where(status => phases.GetValueOrDefault(status.Id, InstancePhase.Stopped) != status.Phase))
+        foreach (
+            var status in list.Select(it => it.Status)
+                .Where(status => phases.GetValueOrDefault(status.Id, InstancePhase.Stopped) != status.Phase)
+        )
             reporter.PhaseChanged(status.Id, status.Phase, status.Pid, status.Reason);
         _latest.Publish(list);
     }
@@ -172,7 +188,11 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     private TrackedInstance Track(InstanceView view, IEnumerable<ServiceEntry> sameName)
     {
         if (!_runs.TryGetValue(RunId(view), out var run))
-            return new(view, StatusRules.Of(view, new CheckResult(), null, hasRegistered: false), view.Spec.SelfRegistering);
+            return new(
+                view,
+                StatusRules.Of(view, new CheckResult(), null, hasRegistered: false),
+                view.Spec.SelfRegistering
+            );
         var own = sameName.FirstOrDefault(entry => Belongs(entry, view));
         run.HasRegistered |= own is not null;
         var status = StatusRules.Of(view, run.Check, own, run.HasRegistered);

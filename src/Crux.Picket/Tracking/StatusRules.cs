@@ -17,12 +17,23 @@ internal static class StatusRules
         {
             InstancePhase.Starting when !check.HasPassed => (InstancePhase.Starting, check.Reason),
             InstancePhase.Starting when !check.IsHealthy => (InstancePhase.Unhealthy, check.Reason),
-            InstancePhase.Starting when own is { Status: not (ServiceStatus.Serving or ServiceStatus.Degraded) } =>
-                (InstancePhase.Unhealthy, $"its heartbeat says {own.Status.ToString().ToLowerInvariant()}. {own.StatusReason}".TrimEnd(' ', '.')),
-            InstancePhase.Starting when own is null && hasRegistered => (InstancePhase.Unhealthy, "its heartbeat has stopped"),
-            InstancePhase.Starting when own is null && spec.SelfRegistering => (InstancePhase.Starting, $"it has not registered as {spec.Instance} yet"),
+            InstancePhase.Starting when own is { Status: not (ServiceStatus.Serving or ServiceStatus.Degraded) } => (
+                InstancePhase.Unhealthy,
+                $"its heartbeat says {own.Status.ToString().ToLowerInvariant()}. {own.StatusReason}".TrimEnd(' ', '.')
+            ),
+            InstancePhase.Starting when own is null && hasRegistered => (
+                InstancePhase.Unhealthy,
+                "its heartbeat has stopped"
+            ),
+            InstancePhase.Starting when own is null && spec.SelfRegistering => (
+                InstancePhase.Starting,
+                $"it has not registered as {spec.Instance} yet"
+            ),
             InstancePhase.Starting => (InstancePhase.Serving, ""),
-            InstancePhase.Stopping when state.DrainDueBootMs > 0 => (state.Phase, "it waits for its open connections to end"),
+            InstancePhase.Stopping when state.DrainDueBootMs > 0 => (
+                state.Phase,
+                "it waits for its open connections to end"
+            ),
             InstancePhase.NoLease => (state.Phase, "it is exclusive and has no lease"),
             InstancePhase.Backoff or InstancePhase.Failed or InstancePhase.Exited => (state.Phase, state.LastExit),
             _ => (state.Phase, ""),
@@ -35,7 +46,10 @@ internal static class StatusRules
             Phase = phase,
             Pid = state.Pid,
             Ports = { state.Ports },
-            PortAddresses = { spec.Ports.Where(port => port.Address.Length > 0).ToDictionary(port => port.Name, port => port.Address) },
+            PortAddresses =
+            {
+                spec.Ports.Where(port => port.Address.Length > 0).ToDictionary(port => port.Name, port => port.Address),
+            },
             Restarts = state.Restarts,
             Reason = reason,
             Suspect = phase == InstancePhase.Serving && check.IsSuspect,

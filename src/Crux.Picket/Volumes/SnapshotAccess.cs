@@ -28,12 +28,18 @@ public sealed class SnapshotAccess(PicketSystem picket)
 
     /// <summary>The id of the instance of that api and index; null if its process does not run.</summary>
     public string? FindRunning(string owner) =>
-        picket.Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && StorageUse.NameOf(view.Spec) == owner)?.Spec.Id;
+        picket
+            .Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && StorageUse.NameOf(view.Spec) == owner)
+            ?.Spec.Id;
 
     /// <summary>Does some work while no instance runs that can write there.</summary>
     /// <exception cref="InstanceRefusedException">One may have run meanwhile, so the result is of no use.</exception>
     public async Task<T> WhileFrozenAsync<T>(
-        StorageUse storage, TimeSpan limit, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+        StorageUse storage,
+        TimeSpan limit,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken
+    )
     {
         picket.Link.Demand();
         picket.Link.Frozen.Add(storage);
@@ -43,7 +49,12 @@ public sealed class SnapshotAccess(PicketSystem picket)
         {
             var request = new Request
             {
-                Freeze = new() { Owner = storage.Owner, Paths = { storage.Paths }, LimitMs = (long)limit.TotalMilliseconds },
+                Freeze = new()
+                {
+                    Owner = storage.Owner,
+                    Paths = { storage.Paths },
+                    LimitMs = (long)limit.TotalMilliseconds,
+                },
             };
             await using var call = await picket.Link.OpenAsync(request, cancellationToken);
             await call.ReceiveAsync(cancellationToken);

@@ -13,7 +13,8 @@ namespace Crux.Picket.Volumes;
 public sealed class VolumeAccess(PicketSystem picket)
 {
     /// <summary>The copies of moves that are no volumes yet.</summary>
-    public IReadOnlyList<IncomingCopy> Incoming => [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
+    public IReadOnlyList<IncomingCopy> Incoming =>
+        [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
 
     /// <summary>Whether volumes have uids of their own. If not, all their files belong to the launcher's user.</summary>
     public bool HasOwners => picket.Last.Group != 0;
@@ -51,10 +52,19 @@ public sealed class VolumeAccess(PicketSystem picket)
     {
         try
         {
-            await ChangeAsync(new VolumeChange { Kind = VolumeChangeKind.Seal, Owner = owner, Id = id }, cancellationToken);
+            await ChangeAsync(
+                new VolumeChange
+                {
+                    Kind = VolumeChangeKind.Seal,
+                    Owner = owner,
+                    Id = id,
+                },
+                cancellationToken
+            );
             return true;
         }
-        catch (InstanceRefusedException refusal) when (refusal.Message.EndsWith(VolumeChanges.InUse, StringComparison.Ordinal))
+        catch (InstanceRefusedException refusal)
+            when (refusal.Message.EndsWith(VolumeChanges.InUse, StringComparison.Ordinal))
         {
             return false;
         }

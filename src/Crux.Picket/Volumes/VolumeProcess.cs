@@ -34,7 +34,8 @@ public sealed class VolumeProcess : IAsyncDisposable
 
     /// <summary>Waits for its exit. Call it once, and read its output meanwhile or before.</summary>
     /// <exception cref="InstanceRefusedException">The launcher has gone.</exception>
-    public async Task<VolumeRunEnd> WaitAsync(CancellationToken cancellationToken) => (await _call.ReceiveAsync(cancellationToken)).VolumeRunEnd;
+    public async Task<VolumeRunEnd> WaitAsync(CancellationToken cancellationToken) =>
+        (await _call.ReceiveAsync(cancellationToken)).VolumeRunEnd;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

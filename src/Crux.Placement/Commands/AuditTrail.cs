@@ -3,5 +3,7 @@ namespace Crux.Placement.Commands;
 /// <summary>The parts of a horde's audit trail. Each has its own limit, so frequent actions don't push rare ones out.</summary>
 public static class AuditTrail
 {
-    public const string Settings = "settings", Work = "work", Connections = "connections";
+    public const string Settings = "settings",
+        Work = "work",
+        Connections = "connections";
 }

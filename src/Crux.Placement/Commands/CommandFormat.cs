@@ -18,7 +18,8 @@ public static class CommandFormat
     public static NodeCommand? Read(ReadOnlyMemory<byte> document) => new Document(document).Parse(NodeCommand.Parser);
 
     /// <summary>The verb and its target, without arguments.</summary>
-    public static string Describe(NodeCommand command) => command.HasExec ? $"exec {command.Exec}" : $"volume rm {command.RemoveVolume}";
+    public static string Describe(NodeCommand command) =>
+        command.HasExec ? $"exec {command.Exec}" : $"volume rm {command.RemoveVolume}";
 
     /// <summary>An action in a horde's audit trail, without the arguments if it is a <c>crux exec</c>.</summary>
     public static string HideArguments(string action) =>

@@ -14,16 +14,29 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
     /// <summary>How long a challenge holds, so that a relaying node can't keep a command for later.</summary>
     private static readonly TimeSpan ChallengeLimit = TimeSpan.FromSeconds(30);
 
-    public override async Task Run(IAsyncStreamReader<CommandRequest> requestStream, IServerStreamWriter<CommandReply> responseStream, ServerCallContext context)
+    public override async Task Run(
+        IAsyncStreamReader<CommandRequest> requestStream,
+        IServerStreamWriter<CommandReply> responseStream,
+        ServerCallContext context
+    )
     {
         var roleOf = node.Operators.RoleOf;
-        var (verifier, token, began) = (new CommandVerifier(node.Facts.Id, node.Facts.FlockId, key => roleOf(key)), context.CancellationToken, node.Clock.Now());
+        var (verifier, token, began) = (
+            new CommandVerifier(node.Facts.Id, node.Facts.FlockId, key => roleOf(key)),
+            context.CancellationToken,
+            node.Clock.Now()
+        );
         try
         {
-            await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge, KnowsTerminals = true }, token);
+            await responseStream.WriteAsync(
+                new CommandReply { Challenge = verifier.Challenge, KnowsTerminals = true },
+                token
+            );
             if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
                 throw CallFault.Refused("The command did not arrive in time. Try again.");
-            var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified ? unverified.Exec + unverified.RemoveVolume : "";
+            var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified
+                ? unverified.Exec + unverified.RemoveVolume
+                : "";
             roleOf = await node.Operators.RolesAboutAsync(target, token);
             var command = verifier.Take(requestStream.Current.Document.Memory);
             var entry = new AuditedCommand
@@ -34,9 +47,19 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 Document = requestStream.Current.Document,
             };
             var (described, ofHordes) = (CommandFormat.Describe(command), new HordeAuditStore(node));
-            await (HordeNames.HordeOf(target) is { Length: > 0 } horde
-                ? ofHordes.AddAsync(ofHordes.ActionOf(horde, verifier.Signer, string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))), AuditTrail.Work, token)
-                : new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token));
+            await (
+                HordeNames.HordeOf(target) is { Length: > 0 } horde
+                    ? ofHordes.AddAsync(
+                        ofHordes.ActionOf(
+                            horde,
+                            verifier.Signer,
+                            string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))
+                        ),
+                        AuditTrail.Work,
+                        token
+                    )
+                    : new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token)
+            );
             new PlacementReporter(node.Loggers).Commanded(entry.Operator, described);
             if (command.HasRemoveVolume)
             {
@@ -44,21 +67,33 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 await responseStream.WriteAsync(new CommandReply { Output = new() { ExitCode = 0 } }, token);
                 return;
             }
-            var (picket, input) = (node.Get<IPicket>(), ReadInputAsync(requestStream, verifier, CancellationToken.None));
+            var (picket, input) = (
+                node.Get<IPicket>(),
+                ReadInputAsync(requestStream, verifier, CancellationToken.None)
+            );
             var outputs = command.Terminal is null
                 ? picket.ExecAsync(command.Exec, command.Arguments, input.Select(part => part.Keys.Memory), token)
                 : picket.ExecOnTerminalAsync(command.Exec, command.Arguments, command.Terminal, input, token);
             await foreach (var output in outputs)
                 await responseStream.WriteAsync(new CommandReply { Output = output }, token);
         }
-        catch (Exception problem) when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
+        catch (Exception problem)
+            when (problem
+                    is InstanceRefusedException
+                        or IOException
+                        or OperationCanceledException
+                        or InvalidOperationException
+            )
         {
             throw CallFault.Refused(problem.Message);
         }
     }
 
     private static async IAsyncEnumerable<TerminalInput> ReadInputAsync(
-        IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
+        IAsyncStreamReader<CommandRequest> requests,
+        CommandVerifier verifier,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         while (await requests.MoveNext(cancellationToken))
         {

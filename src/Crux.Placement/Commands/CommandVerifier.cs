@@ -19,10 +19,22 @@ internal sealed class CommandVerifier(NodeId self, string flockId, Func<Id128, O
     /// <exception cref="Grpc.Core.RpcException">The document must not be obeyed.</exception>
     public NodeCommand Take(ReadOnlyMemory<byte> raw)
     {
-        if ((SignedDocument.TryRead(raw, out var document) ? document.FindProblem(CommandFormat.Kind, flockId, roleOf) : "it is not signed") is { } problem)
+        if (
+            (
+                SignedDocument.TryRead(raw, out var document)
+                    ? document.FindProblem(CommandFormat.Kind, flockId, roleOf)
+                    : "it is not signed"
+            ) is
+            { } problem
+        )
             throw CallFault.Refused($"The node refuses the command: {problem}. See 'crux operator list'.");
-        if (CommandFormat.Read(raw) is not { } command || !command.NodeId.Span.SequenceEqual(self.ToArray()) || command.Challenge != Challenge || command.Sequence != _sequence
-            || (Signer ??= document!.Signer) != document!.Signer)
+        if (
+            CommandFormat.Read(raw) is not { } command
+            || !command.NodeId.Span.SequenceEqual(self.ToArray())
+            || command.Challenge != Challenge
+            || command.Sequence != _sequence
+            || (Signer ??= document!.Signer) != document!.Signer
+        )
         {
             throw CallFault.Refused("The node refuses the command: it was signed for another node or another call.");
         }
@@ -30,6 +42,8 @@ internal sealed class CommandVerifier(NodeId self, string flockId, Func<Id128, O
             throw CallFault.Refused("The node does not know this command. Upgrade its fulcrum.");
         return command.HasInput || raw.Length <= CommandFormat.MaxCommandBytes
             ? command
-            : throw CallFault.Refused($"A command may take {CommandFormat.MaxCommandBytes >> 10} KiB. Pass a longer script as input: crux exec -i NAME -- sh < script");
+            : throw CallFault.Refused(
+                $"A command may take {CommandFormat.MaxCommandBytes >> 10} KiB. Pass a longer script as input: crux exec -i NAME -- sh < script"
+            );
     }
 }

@@ -15,35 +15,55 @@ public sealed class HordeAuditStore(NodeContext node)
     /// <summary>In one trail. Each further entry replaces the oldest.</summary>
     private const int MaxEntries = 256;
 
-    private const int MaxAttempts = 64, MaxLength = CommandFormat.MaxCommandBytes;
-    private const string Entries = AuditKeys.HordeActions, Counts = AuditKeys.HordeCounts;
+    private const int MaxAttempts = 64,
+        MaxLength = CommandFormat.MaxCommandBytes;
+    private const string Entries = AuditKeys.HordeActions,
+        Counts = AuditKeys.HordeCounts;
 
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     /// <param name="key">Null for a user of the node's socket.</param>
-    public HordeAction ActionOf(string horde, Id128? key, string what) => new()
-    {
-        UnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-        Node = node.Facts.Name,
-        Operator = key is not { } id ? "(socket)" : node.Operators.NameOf(id),
-        Horde = horde,
-        What = what.Length <= MaxLength ? what : what[..MaxLength] + "...",
-    };
+    public HordeAction ActionOf(string horde, Id128? key, string what) =>
+        new()
+        {
+            UnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Node = node.Facts.Name,
+            Operator = key is not { } id ? "(socket)" : node.Operators.NameOf(id),
+            Horde = horde,
+            What = what.Length <= MaxLength ? what : what[..MaxLength] + "...",
+        };
 
     /// <summary>The transaction that records an action.</summary>
-    public async Task<InfoTransaction> PrepareAsync(HordeAction action, string part, CancellationToken cancellationToken)
+    public async Task<InfoTransaction> PrepareAsync(
+        HordeAction action,
+        string part,
+        CancellationToken cancellationToken
+    )
     {
         var trail = $"{action.Horde}/{part}";
         var stored = await _info.GetAsync(Counts + trail, cancellationToken);
-        var count = stored is not null && long.TryParse(stored.Value.Span, CultureInfo.InvariantCulture, out var number) ? number : 0;
-        return new([new(Counts + trail, stored?.Revision ?? 0)], [new($"{Entries}{trail}/{count % MaxEntries}", action.ToByteArray()), new(Counts + trail, Encoding.ASCII.GetBytes($"{count + 1}"))]);
+        var count =
+            stored is not null && long.TryParse(stored.Value.Span, CultureInfo.InvariantCulture, out var number)
+                ? number
+                : 0;
+        return new(
+            [new(Counts + trail, stored?.Revision ?? 0)],
+            [
+                new($"{Entries}{trail}/{count % MaxEntries}", action.ToByteArray()),
+                new(Counts + trail, Encoding.ASCII.GetBytes($"{count + 1}")),
+            ]
+        );
     }
 
     public async Task AddAsync(HordeAction action, string part, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if ((await _info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)).Succeeded)
+            if (
+                (
+                    await _info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)
+                ).Succeeded
+            )
                 return;
         }
         throw CallFault.Refused("Too many commands are being recorded at once. Try again.");
@@ -52,5 +72,7 @@ public sealed class HordeAuditStore(NodeContext node)
     /// <summary>The oldest first.</summary>
     /// <param name="horde">Empty for all.</param>
     public async Task<IEnumerable<HordeAction>> ListAsync(string horde, CancellationToken cancellationToken) =>
-        (await _info.ListAsync(horde.Length == 0 ? Entries : $"{Entries}{horde}/", cancellationToken)).Entries.OrderBy(entry => entry.Revision).Select(entry => HordeAction.Parser.ParseFrom(entry.Value.Span));
+        (await _info.ListAsync(horde.Length == 0 ? Entries : $"{Entries}{horde}/", cancellationToken))
+            .Entries.OrderBy(entry => entry.Revision)
+            .Select(entry => HordeAction.Parser.ParseFrom(entry.Value.Span));
 }

@@ -16,7 +16,14 @@ namespace Crux.Placement.Dean;
 
 /// <summary>Runs a <see cref="DeanMachine"/>: writes shares to disk, fetches artifacts, and calls picket.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, MoveDriver moves, NodeContext node, PlacementReporter reporter)
+public sealed class DeanDriver(
+    DeanMachine machine,
+    ShareStore store,
+    Wakeup changed,
+    MoveDriver moves,
+    NodeContext node,
+    PlacementReporter reporter
+)
 {
     private readonly IPicket _picket = node.Get<IPicket>();
     private readonly IPastiche _pastiche = node.Get<IPastiche>();
@@ -46,7 +53,14 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
         Update(() => _witness.Take(machine.Duties));
         node.Reeve.Shadowing = machine.Duties.Shadowing.ToHashSet();
         return Loops.UntilFirstEndsAsync(
-            cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync, _unpacker.RunAsync, _surveyor.RunAsync, token => moves.RunAsync(changed.Set, token));
+            cancellationToken,
+            FollowPicketAsync,
+            StepAsync,
+            _witness.RunAsync,
+            _unpacker.RunAsync,
+            _surveyor.RunAsync,
+            token => moves.RunAsync(changed.Set, token)
+        );
     }
 
     public List<string> ListNeeded()
@@ -84,8 +98,10 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
             share = share.RefuseNew(before, DiskProblem);
         foreach (var refusal in share.Refused.DistinctBy(it => (it.Assignment.Service, it.Reason)))
             reporter.Refused(refusal.Assignment.Id, refusal.Reason);
-        var prepared = share.Stored.Duties?.Prepare
-            .ToDictionary(it => it.Key, it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? "");
+        var prepared = share.Stored.Duties?.Prepare.ToDictionary(
+            it => it.Key,
+            it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? ""
+        );
         // Before any instance of this share starts.
         node.Reeve.Shadowing = share.Stored.Duties?.Shadowing.ToHashSet() ?? [];
         Update(() =>
@@ -149,11 +165,16 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
                 // A request fails only if something is broken, and that stops the daemon.
                 await Task.WhenAll(requests.Where(request => request.IsFaulted));
                 requests.RemoveAll(request => request.IsCompletedSuccessfully);
-                requests.AddRange(step.Stops.Select(id => AskPicketAsync(id, () => _picket.StopAsync(id, cancellationToken))));
+                requests.AddRange(
+                    step.Stops.Select(id => AskPicketAsync(id, () => _picket.StopAsync(id, cancellationToken)))
+                );
                 requests.AddRange(step.Starts.Select(spec => StartAsync(spec, cancellationToken)));
                 if (rendering.IsCompleted)
                     requests.Add(rendering = RenderAsync(cancellationToken));
-                await _wakeup.WaitAsync(hasRequests ? DeanMachine.RetryDelay : Timeout.InfiniteTimeSpan, cancellationToken);
+                await _wakeup.WaitAsync(
+                    hasRequests ? DeanMachine.RetryDelay : Timeout.InfiniteTimeSpan,
+                    cancellationToken
+                );
             }
         }
         finally
@@ -194,11 +215,19 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
             if (IsWanted(spec.Id))
                 await _picket.StartAsync(spec, paths, cancellationToken);
         }
-        catch (Exception problem) when (problem is IOException or SecretException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem
+                    is IOException
+                        or SecretException
+                        or InstanceRefusedException
+                        or FormatException
+                        or UnauthorizedAccessException
+            )
         {
             reporter.Refused(spec.Id, refusal = problem.Message);
             // A launcher that has died during the start is soon back.
-            mayPass = problem is SecretException or InstanceRefusedException { InnerException: EndOfStreamException }
+            mayPass =
+                problem is SecretException or InstanceRefusedException { InnerException: EndOfStreamException }
                 || (problem is IOException && machine.Duties.Fetch.Contains(spec.Artifact));
         }
         Update(() => machine.Started(spec.Id, refusal, node.Clock.Now(), mayPass));
@@ -207,12 +236,19 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
     private async Task<InstanceSpec> RevealAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
         spec = EnvoyValues.Bind(spec, machine.Share?.Stored);
-        if (spec.Secrets.Count == 0 || machine.Share?.Stored is not { } share || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored)
+        if (
+            spec.Secrets.Count == 0
+            || machine.Share?.Stored is not { } share
+            || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored
+        )
             return spec;
         // Its files may have changed meanwhile, together with the manifest.
         if ((spec = EnvoyValues.Bind(stored.Spec, share)).Secrets.Count == 0)
             return spec;
-        return SpecMapper.Reveal(spec, await InstanceSecrets.ReadAsync(node.Get<ManifestSystem>(), share, stored, cancellationToken));
+        return SpecMapper.Reveal(
+            spec,
+            await InstanceSecrets.ReadAsync(node.Get<ManifestSystem>(), share, stored, cancellationToken)
+        );
     }
 
     private async Task AskPicketAsync(string id, Func<Task> request)

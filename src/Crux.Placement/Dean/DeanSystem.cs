@@ -37,7 +37,9 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>
-        _driver?.Report(Inventory()) is { } report ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance)) : [];
+        _driver?.Report(Inventory()) is { } report
+            ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance))
+            : [];
 
     private MoveDriver Moves { get; } = new(node);
 
@@ -48,11 +50,15 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
     public static DeanSystem Create(NodeContext node)
     {
         var system = new DeanSystem(node);
-        node.Get<IPastiche>().Retention.KeepOnNode(() => [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]);
+        node.Get<IPastiche>()
+            .Retention.KeepOnNode(() =>
+                [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]
+            );
         return system;
     }
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(Moves).AddSingleton<CommandDeskService>();
+    public void AddServices(IServiceCollection services) =>
+        services.AddSingleton(this).AddSingleton(Moves).AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
 
@@ -66,19 +72,37 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         var inventory = await ReadInventoryAsync(stopping);
-        _local = _localList.Plan(new PlanNode(node.Facts.Id, inventory.Name, inventory.Rack, inventory.CpuMillis, inventory.MemoryBytes, inventory.Attributes));
+        _local = _localList.Plan(
+            new PlanNode(
+                node.Facts.Id,
+                inventory.Name,
+                inventory.Rack,
+                inventory.CpuMillis,
+                inventory.MemoryBytes,
+                inventory.Attributes
+            )
+        );
         var store = new ShareStore(node.FlockDirectory);
         var stored = store.Read(out var problem);
         if (problem is not null)
             _reporter.ShareFileProblem(problem);
-        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), Moves, node, _reporter);
+        var driver = _driver = new DeanDriver(
+            new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances),
+            store,
+            new Wakeup(node.Clock.Time),
+            Moves,
+            node,
+            _reporter
+        );
         var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, _reporter);
         await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync, Disk.RunAsync);
     }
 
     public void Dispose() => Moves.Dispose();
 
-    private IEnumerable<string> ListNeeded() => _driver?.ListNeeded() ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;
+    private IEnumerable<string> ListNeeded() =>
+        _driver?.ListNeeded()
+        ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;
 
     private async Task<NodeInventory> ReadInventoryAsync(CancellationToken cancellationToken)
     {
@@ -103,15 +127,19 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
 
     private NodeInventory Inventory() => Inventory(Disk.Space);
 
-    private NodeInventory Inventory(DiskSpace disk) => new()
-    {
-        Name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name,
-        Address = node.Facts.Address.ToIPAddress().ToString(),
-        Rack = node.Facts.Rack,
-        CpuMillis = (Environment.ProcessorCount * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
-        MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
-        Attributes = { _attributes.ToDictionary() },
-        DiskBytes = disk.TotalBytes,
-        DiskFreeBytes = disk.FreeBytes,
-    };
+    private NodeInventory Inventory(DiskSpace disk) =>
+        new()
+        {
+            Name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name,
+            Address = node.Facts.Address.ToIPAddress().ToString(),
+            Rack = node.Facts.Rack,
+            CpuMillis =
+                (Environment.ProcessorCount * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
+            MemoryBytes =
+                GC.GetGCMemoryInfo().TotalAvailableMemoryBytes
+                - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
+            Attributes = { _attributes.ToDictionary() },
+            DiskBytes = disk.TotalBytes,
+            DiskFreeBytes = disk.FreeBytes,
+        };
 }

@@ -15,7 +15,9 @@ internal static class DiskGauge
             return reported;
         // The size of a ZFS data set changes all the time.
         var step = now.TotalBytes / 100 * StepPercent;
-        var hasMoved = Math.Abs(now.FreeBytes - reported.FreeBytes) >= step || Math.Abs(now.TotalBytes - reported.TotalBytes) >= step;
+        var hasMoved =
+            Math.Abs(now.FreeBytes - reported.FreeBytes) >= step
+            || Math.Abs(now.TotalBytes - reported.TotalBytes) >= step;
         var isWorse = (now.IsLow && !reported.IsLow) || (now.IsFull && !reported.IsFull);
         // With a margin, so that a disk at a limit does not change its state with every file.
         var less = now with { FreeBytes = now.FreeBytes - (now.FreeBytes / 20) };

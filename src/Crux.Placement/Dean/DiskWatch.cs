@@ -10,7 +10,8 @@ namespace Crux.Placement.Dean;
 /// <remarks>Thread-safe.</remarks>
 public sealed class DiskWatch
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2), CountPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2),
+        CountPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>Counting files takes at most one part in so many of the time.</summary>
     private const int CountShare = 10;
@@ -57,7 +58,8 @@ public sealed class DiskWatch
     /// <summary>That of a node that has a dean.</summary>
     public static DiskWatch Of(NodeContext node) => node.Get<DeanSystem>().Disk;
 
-    internal Task RunAsync(CancellationToken cancellationToken) => Loops.UntilFirstEndsAsync(cancellationToken, LookAsync, CountAsync);
+    internal Task RunAsync(CancellationToken cancellationToken) =>
+        Loops.UntilFirstEndsAsync(cancellationToken, LookAsync, CountAsync);
 
     private void Look()
     {
@@ -85,7 +87,9 @@ public sealed class DiskWatch
         {
             await _moved.WaitAsync(Space.IsLow ? CountPeriod : Timeout.InfiniteTimeSpan, cancellationToken);
             var began = _node.Clock.Now();
-            _users = Space.IsLow ? DiskText.Largest(await _picket.MeasureDiskAsync(prune: false, cancellationToken)) : "";
+            _users = Space.IsLow
+                ? DiskText.Largest(await _picket.MeasureDiskAsync(prune: false, cancellationToken))
+                : "";
             await Task.Delay((_node.Clock.Now() - began) * CountShare, _node.Clock.Time, cancellationToken);
         }
     }

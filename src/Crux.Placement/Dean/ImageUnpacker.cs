@@ -22,7 +22,10 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
     public void Take(Duties duties)
     {
         lock (_gate)
-            _wanted = duties.Unpack.ToDictionary(it => it.Key, it => _wanted.GetValueOrDefault(it.Key) ?? new Work(it.Value));
+            _wanted = duties.Unpack.ToDictionary(
+                it => it.Key,
+                it => _wanted.GetValueOrDefault(it.Key) ?? new Work(it.Value)
+            );
         _wakeup.Set();
     }
 
@@ -69,7 +72,8 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
             // The files may still arrive, and a launcher that has died is soon back.
             return;
         }
-        catch (Exception problem) when (problem is InstanceRefusedException or FormatException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem is InstanceRefusedException or FormatException or UnauthorizedAccessException)
         {
             result = problem.Message;
         }

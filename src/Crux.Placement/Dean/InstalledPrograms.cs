@@ -10,7 +10,10 @@ internal static class InstalledPrograms
     /// <param name="path">Empty for a published program.</param>
     public static string? FindProblem(string path)
     {
-        if (!Path.IsPathRooted(path) || Array.Exists(Private, folder => path.StartsWith(folder, StringComparison.Ordinal)))
+        if (
+            !Path.IsPathRooted(path)
+            || Array.Exists(Private, folder => path.StartsWith(folder, StringComparison.Ordinal))
+        )
             return null;
         try
         {
@@ -19,7 +22,9 @@ internal static class InstalledPrograms
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return problem is FileNotFoundException or DirectoryNotFoundException ? $"There is no program {path} on this node." : null;
+            return problem is FileNotFoundException or DirectoryNotFoundException
+                ? $"There is no program {path} on this node."
+                : null;
         }
     }
 }

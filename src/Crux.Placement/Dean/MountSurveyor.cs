@@ -26,7 +26,9 @@ internal sealed class MountSurveyor(IPicket picket, TimeProvider time, Wakeup ch
     public void AddTo(DeanReport report)
     {
         lock (_gate)
-            report.Surveyed.Add(_answers.Where(it => it.Value is not null).ToDictionary(it => it.Key, it => it.Value is true));
+            report.Surveyed.Add(
+                _answers.Where(it => it.Value is not null).ToDictionary(it => it.Key, it => it.Value is true)
+            );
     }
 
     public async Task RunAsync(CancellationToken cancellationToken)

@@ -11,19 +11,38 @@ namespace Crux.Placement.Dean;
 internal static class NodeLogs
 {
     /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
-    public static IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, LogRequest request, CancellationToken cancellationToken) =>
-        LogMerge.ReadAsync(SourcesAsync(node, request, cancellationToken), atOnce: request.Follow ? LogMerge.All : 1, cancellationToken);
+    public static IAsyncEnumerable<LogPart> ReadAsync(
+        NodeContext node,
+        LogRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        LogMerge.ReadAsync(
+            SourcesAsync(node, request, cancellationToken),
+            atOnce: request.Follow ? LogMerge.All : 1,
+            cancellationToken
+        );
 
-    private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(NodeContext node, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(
+        NodeContext node,
+        LogRequest request,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         HashSet<string>? seen = null;
         await foreach (var statuses in node.Get<IPicket>().WatchAsync(cancellationToken))
         {
-            var matching = statuses.Where(status => request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance)).ToList();
+            var matching = statuses
+                .Where(status =>
+                    request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance)
+                )
+                .ToList();
             matching.RemoveAll(status => request.HasIndex && status.Index != request.Index);
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
-                var isWanted = request.IncludeStopped || status.Phase != InstancePhase.Stopped || request.Resume.ContainsKey(status.Id);
+                var isWanted =
+                    request.IncludeStopped
+                    || status.Phase != InstancePhase.Stopped
+                    || request.Resume.ContainsKey(status.Id);
                 var tailLines = seen is null && request.Resume.Count == 0 ? request.TailLines : int.MaxValue;
                 if (seen is null ? isWanted : !seen.Contains(status.Id))
                     yield return ReadAsync(node, status, tailLines, request, CancellationToken.None);
@@ -34,16 +53,35 @@ internal static class NodeLogs
         }
     }
 
-    private static async IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, InstanceStatus status, int tailLines, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<LogPart> ReadAsync(
+        NodeContext node,
+        InstanceStatus status,
+        int tailLines,
+        LogRequest request,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var isSearch = request.Grep.Length > 0;
         long? position = request.Resume.TryGetValue(status.Id, out var known) ? known : null;
-        var chunks = node.Get<IPicket>().ReadLogAsync(
-            status.Id, isSearch ? int.MaxValue : tailLines, request.Follow, cancellationToken, request.SinceUnixMs, position);
-        await foreach (var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks)
+        var chunks = node.Get<IPicket>()
+            .ReadLogAsync(
+                status.Id,
+                isSearch ? int.MaxValue : tailLines,
+                request.Follow,
+                cancellationToken,
+                request.SinceUnixMs,
+                position
+            );
+        await foreach (
+            var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks
+        )
         {
             if (chunk.Warning.Length > 0)
-                yield return new LogPart { Warning = $"{ServiceNames.ApiOf(status.Instance)}.{status.Index} on {node.Facts.Name}: {chunk.Warning}" };
+                yield return new LogPart
+                {
+                    Warning =
+                        $"{ServiceNames.ApiOf(status.Instance)}.{status.Index} on {node.Facts.Name}: {chunk.Warning}",
+                };
             // A follower needs a position for every instance, also for one that has sent no line.
             if (chunk.Data.IsEmpty && !(request.Follow && chunk.Next is not null && chunk.Next != position))
                 continue;

@@ -14,7 +14,12 @@ namespace Crux.Placement.Dean;
 
 /// <summary>A dean's stream to proctor: reports go out, shares and leases come in. It follows the leader, and reconnects with back-off.</summary>
 public sealed class ProctorLink(
-    DeanDriver dean, DiskWatch disk, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
+    DeanDriver dean,
+    DiskWatch disk,
+    Func<CancellationToken, Task<NodeInventory>> readInventory,
+    NodeContext node,
+    PlacementReporter reporter
+)
 {
     private const int MaxQuietPeriods = 5;
 
@@ -27,7 +32,8 @@ public sealed class ProctorLink(
     /// <summary>Changes within this time go into one report.</summary>
     private static readonly TimeSpan ReportGap = TimeSpan.FromMilliseconds(25);
 
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100), MaxDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100),
+        MaxDelay = TimeSpan.FromSeconds(2);
 
     private TimeSpan _delay = FirstDelay;
 
@@ -50,18 +56,23 @@ public sealed class ProctorLink(
             var view = await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
             var turn = Stagger.TurnOf(view, isFirstLeader);
             await Loops.UntilFirstEndsAsync(
-                cancellationToken, token => FollowAsync(turn, token), token => node.View.WhenAsync(it => it.Leader != view.Leader, token));
+                cancellationToken,
+                token => FollowAsync(turn, token),
+                token => node.View.WhenAsync(it => it.Leader != view.Leader, token)
+            );
             _notice = null;
         }
     }
 
     /// <summary>The node on which proctor should be running.</summary>
-    public static Member? LeaderOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
+    public static Member? LeaderOf(GroupSnapshot view) =>
+        view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
 
     // A dean needs nothing from etcd, and in a large flock it may have to wait minutes for its turn there.
-    private Task WhenProctorMayExistAsync(CancellationToken cancellationToken) => node.Options.Etcd is null
-        ? node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken)
-        : Loops.UntilFirstEndsAsync(cancellationToken, node.Get<IGroupInfo>().WhenCreatedAsync, WhenSealedAsync);
+    private Task WhenProctorMayExistAsync(CancellationToken cancellationToken) =>
+        node.Options.Etcd is null
+            ? node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken)
+            : Loops.UntilFirstEndsAsync(cancellationToken, node.Get<IGroupInfo>().WhenCreatedAsync, WhenSealedAsync);
 
     private async Task WhenSealedAsync(CancellationToken cancellationToken)
     {
@@ -91,8 +102,10 @@ public sealed class ProctorLink(
                 if (LeaderOf(node.View.Current) is { } leader)
                     await AttendAsync(leader, cancellationToken);
             }
-            catch (Exception problem) when ((CallFault.IsOfNetwork(problem) || problem is InvalidDataException)
-                && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when ((CallFault.IsOfNetwork(problem) || problem is InvalidDataException)
+                    && !cancellationToken.IsCancellationRequested
+                )
             {
                 reporter.LinkEnded(problem.Message);
             }
@@ -104,17 +117,26 @@ public sealed class ProctorLink(
 
     private async Task AttendAsync(Member leader, CancellationToken cancellationToken)
     {
-        using var call = new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader)).Attend(cancellationToken: cancellationToken);
+        using var call = new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader)).Attend(
+            cancellationToken: cancellationToken
+        );
         // Each share is complete, so a node that is slower than proctor skips to the newest. Leases never wait for the disk.
-        var shares = Channel.CreateBounded<Share>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        var shares = Channel.CreateBounded<Share>(
+            new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
+        );
         await Loops.UntilFirstEndsAsync(
             cancellationToken,
             token => ReadAsync(call.ResponseStream, shares.Writer, token),
             token => TakeAsync(shares.Reader, token),
-            token => WriteAsync(call.RequestStream, token));
+            token => WriteAsync(call.RequestStream, token)
+        );
     }
 
-    private async Task ReadAsync(IAsyncStreamReader<ProctorMessage> messages, ChannelWriter<Share> shares, CancellationToken cancellationToken)
+    private async Task ReadAsync(
+        IAsyncStreamReader<ProctorMessage> messages,
+        ChannelWriter<Share> shares,
+        CancellationToken cancellationToken
+    )
     {
         var codec = new ShareCodec();
         await foreach (var message in messages.ReadAllAsync(cancellationToken))
@@ -146,7 +168,9 @@ public sealed class ProctorLink(
             report.Level = ProtocolVersion.Current;
             report.DiskUsers = disk.Users;
             report.Followed.AddRange(await node.Reeve.ListFollowedApisAsync(cancellationToken));
-            var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
+            var needsLease = report.Instances.Any(instance =>
+                instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping }
+            );
             if (needsLease || last is null || !report.SaysTheSameAs(last))
             {
                 report.SentTicks = node.Clock.Now().Ticks;
@@ -167,7 +191,10 @@ public sealed class ProctorLink(
         {
             if (await dean.Changed.WaitAsync(ReportPeriod, cancellationToken) || needsLease)
                 return;
-            if (!last.Inventory.Equals(await readInventory(cancellationToken)) || !last.Volumes.SequenceEqual(node.Get<IPicket>().Volumes))
+            if (
+                !last.Inventory.Equals(await readInventory(cancellationToken))
+                || !last.Volumes.SequenceEqual(node.Get<IPicket>().Volumes)
+            )
                 return;
         }
     }

@@ -12,7 +12,9 @@ namespace Crux.Placement.Dean;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
 {
-    private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(50), IdlePeriod = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(50),
+        IdlePeriod = TimeSpan.FromSeconds(1),
+        RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly IngressLink _ingress = node.Get<DeanSystem>().Ingress;
     private readonly Wakeup _wakeup = new(node.Clock.Time);
@@ -50,11 +52,18 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
             }
             foreach (var sum in _fetched.Keys.Except(duties.Fetch))
                 _fetched.TryRemove(sum, out _);
-            foreach (var sum in duties.Fetch.Where(sum => !fetches.ContainsKey(sum) && _fetched.GetValueOrDefault(sum) != ""))
+            foreach (
+                var sum in duties.Fetch.Where(sum => !fetches.ContainsKey(sum) && _fetched.GetValueOrDefault(sum) != "")
+            )
                 fetches[sum] = FetchAsync(sum, cancellationToken);
             await LookAsync(duties, cancellationToken);
             var isBusy = duties.Traffic.Count > 0 || _views.Exists(view => view.Followed);
-            await _wakeup.WaitAsync(duties.Watch.Count == 0 ? Timeout.InfiniteTimeSpan : isBusy ? BusyPeriod : IdlePeriod, cancellationToken);
+            await _wakeup.WaitAsync(
+                duties.Watch.Count == 0 ? Timeout.InfiniteTimeSpan
+                    : isBusy ? BusyPeriod
+                    : IdlePeriod,
+                cancellationToken
+            );
         }
     }
 
@@ -62,7 +71,13 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
     public static ReeveView ViewOf(string service, IEnumerable<Staging>? offers)
     {
         var hashes = (offers ?? []).ToLookup(offer => offer.Stage, offer => Assignments.HashOf(offer.Id));
-        return new ReeveView { Service = service, Followed = offers is not null, Active = { hashes[TrafficStage.Active] }, Trial = { hashes[TrafficStage.Trial] } };
+        return new ReeveView
+        {
+            Service = service,
+            Followed = offers is not null,
+            Active = { hashes[TrafficStage.Active] },
+            Trial = { hashes[TrafficStage.Trial] },
+        };
     }
 
     private async Task LookAsync(Duties duties, CancellationToken cancellationToken)
@@ -71,17 +86,32 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
         foreach (var service in duties.Watch)
         {
             var entries = await node.Reeve.ListFollowedAsync(service, cancellationToken);
-            views.Add(ViewOf(service, entries?.Where(entry => entry.Status is ServiceStatus.Serving or ServiceStatus.Degraded).Select(Staging.Of).OfType<Staging>()));
+            views.Add(
+                ViewOf(
+                    service,
+                    entries
+                        ?.Where(entry => entry.Status is ServiceStatus.Serving or ServiceStatus.Degraded)
+                        .Select(Staging.Of)
+                        .OfType<Staging>()
+                )
+            );
             foreach (var (id, counted) in _ingress.ListCalls(service))
                 views[^1].Calls[Assignments.HashOf(id)] = counted;
         }
         var calls = new Dictionary<string, CallReport>();
-        foreach (var (entry, totals) in views.Count == 0 ? [] : await node.Heartbeater.ListCallsAsync(cancellationToken))
+        foreach (
+            var (entry, totals) in views.Count == 0 ? [] : await node.Heartbeater.ListCallsAsync(cancellationToken)
+        )
         {
             if (!duties.Watch.Contains(entry.Instance.Api) || Staging.Of(entry) is not { Id: var id })
                 continue;
             var sum = calls.GetValueOrDefault(id) ?? new();
-            calls[id] = new CallReport { Finished = sum.Finished + totals.Finished, Failed = sum.Failed + totals.Failed, Open = sum.Open + totals.Open };
+            calls[id] = new CallReport
+            {
+                Finished = sum.Finished + totals.Finished,
+                Failed = sum.Failed + totals.Failed,
+                Open = sum.Open + totals.Open,
+            };
         }
         if (views.SequenceEqual(_views) && calls.SequenceEqual(_calls))
             return;

@@ -46,7 +46,8 @@ public sealed class ShareStore(string flockDirectory)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            problem = $"{_path} can't be used: {failure.Message} Running instances are left alone until proctor sends this node its share again.";
+            problem =
+                $"{_path} can't be used: {failure.Message} Running instances are left alone until proctor sends this node its share again.";
             return null;
         }
     }
@@ -87,7 +88,8 @@ public sealed class ShareStore(string flockDirectory)
         }
     }
 
-    private string MarkOf(string id) => Path.Combine(_folder, RemovedPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id))));
+    private string MarkOf(string id) =>
+        Path.Combine(_folder, RemovedPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id))));
 
     private void Remove(List<string> ids)
     {

@@ -38,7 +38,8 @@ public sealed class MusterSystem : INodeSystem, IArtifactPublisher
         _uploads.PrepareAsync(artifact, cancellationToken);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(new MusterDeskService(_store, _removal));
+    public void AddServices(IServiceCollection services) =>
+        services.AddSingleton(new MusterDeskService(_store, _removal));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<MusterDeskService>();

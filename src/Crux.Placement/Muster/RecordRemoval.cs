@@ -30,8 +30,14 @@ public sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContex
             throw CallFault.Refused($"The record of {instance} changed meanwhile. Try again.");
     }
 
-    public async Task<List<RetentionRule>> ListRulesAsync(string horde, CancellationToken cancellationToken) => [.. (await info.ListAsync(RulesOf(horde), cancellationToken)).Entries
-        .Select(entry => new RetentionRule { Api = entry.Key[RulesOf(horde).Length..], Count = uint.TryParse(entry.Value.Span, out var count) ? count : 0 })];
+    public async Task<List<RetentionRule>> ListRulesAsync(string horde, CancellationToken cancellationToken) =>
+        [
+            .. (await info.ListAsync(RulesOf(horde), cancellationToken)).Entries.Select(entry => new RetentionRule
+            {
+                Api = entry.Key[RulesOf(horde).Length..],
+                Count = uint.TryParse(entry.Value.Span, out var count) ? count : 0,
+            }),
+        ];
 
     /// <summary>Returns the instances that the rule has removed.</summary>
     public async Task<List<string>> SetRuleAsync(string horde, RetentionRule rule, CancellationToken cancellationToken)
@@ -56,16 +62,33 @@ public sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContex
 
     private string RulesOf(string horde) => $"{RulePrefix}{(horde.Length > 0 ? horde : node.Facts.Group)}/";
 
-    private async Task<List<string>> ApplyRulesAsync(string horde, string api, string spared, CancellationToken cancellationToken)
+    private async Task<List<string>> ApplyRulesAsync(
+        string horde,
+        string api,
+        string spared,
+        CancellationToken cancellationToken
+    )
     {
-        var counts = (await ListRulesAsync(horde, cancellationToken)).ToDictionary(rule => rule.Api, rule => rule.Count);
+        var counts = (await ListRulesAsync(horde, cancellationToken)).ToDictionary(
+            rule => rule.Api,
+            rule => rule.Count
+        );
         if (counts.Count == 0)
             return [];
         // Records that can't run are counted apart, so that they never displace those that can.
-        var old = (await store.ListAsync(horde, api, null, cancellationToken)).GroupBy(it => (it.Name.Api, CanRun: store.ProblemOf(it) is null))
-            .SelectMany(group => group.Where((_, newer) => counts.GetValueOrDefault(group.Key.Api, counts.GetValueOrDefault("")) is > 0 and var kept && newer >= kept));
+        var old = (await store.ListAsync(horde, api, null, cancellationToken))
+            .GroupBy(it => (it.Name.Api, CanRun: store.ProblemOf(it) is null))
+            .SelectMany(group =>
+                group.Where(
+                    (_, newer) =>
+                        counts.GetValueOrDefault(group.Key.Api, counts.GetValueOrDefault("")) is > 0 and var kept
+                        && newer >= kept
+                )
+            );
         var (users, removed) = (await ReadUsersAsync(cancellationToken), new List<string>());
-        foreach (var stored in old.Where(it => it.Record.Instance != spared && !users.Contains(store.FullNameOf(it.Record))))
+        foreach (
+            var stored in old.Where(it => it.Record.Instance != spared && !users.Contains(store.FullNameOf(it.Record)))
+        )
         {
             if (await TryDeleteAsync(stored, cancellationToken))
                 removed.Add(stored.Record.Instance);
@@ -74,14 +97,26 @@ public sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContex
     }
 
     private async Task<ILookup<string, string>> ReadUsersAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(Uses.Select(read => read(cancellationToken)))).SelectMany(uses => uses).ToLookup(use => use.Instance, use => use.User);
+        (await Task.WhenAll(Uses.Select(read => read(cancellationToken))))
+            .SelectMany(uses => uses)
+            .ToLookup(use => use.Instance, use => use.User);
 
     private async Task<bool> TryDeleteAsync(StoredRecord stored, CancellationToken cancellationToken)
     {
-        var writes = MusterRules.FilesOf(stored.Record).Select(sum => ReleasedFiles.Release(sum, node.Clock.Time.GetUtcNow())).Prepend(new InfoWrite(stored.Entry.Key, null));
+        var writes = MusterRules
+            .FilesOf(stored.Record)
+            .Select(sum => ReleasedFiles.Release(sum, node.Clock.Time.GetUtcNow()))
+            .Prepend(new InfoWrite(stored.Entry.Key, null));
         foreach (var (index, batch) in writes.Chunk(WritesPerTransaction).Index())
         {
-            if (!(await info.CommitAsync(new(index == 0 ? [new(stored.Entry.Key, stored.Entry.Revision)] : [], batch), cancellationToken)).Succeeded)
+            if (
+                !(
+                    await info.CommitAsync(
+                        new(index == 0 ? [new(stored.Entry.Key, stored.Entry.Revision)] : [], batch),
+                        cancellationToken
+                    )
+                ).Succeeded
+            )
                 return false;
         }
         return true;

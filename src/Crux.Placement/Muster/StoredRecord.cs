@@ -14,5 +14,9 @@ public sealed record StoredRecord(InfoEntry Entry, SignedDocument Document, Must
     public static string KeyOf(MusterRecord record) => $"{Prefix}{record.Horde}/{record.Api}/{record.Instance}";
 
     public static StoredRecord? Read(InfoEntry? entry) =>
-        entry is not null && MusterRules.TryRead(entry.Value, out var document, out var record) && KeyOf(record) == entry.Key ? new(entry, document, record) : null;
+        entry is not null
+        && MusterRules.TryRead(entry.Value, out var document, out var record)
+        && KeyOf(record) == entry.Key
+            ? new(entry, document, record)
+            : null;
 }

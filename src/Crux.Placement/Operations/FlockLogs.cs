@@ -27,25 +27,40 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
     private readonly ConcurrentDictionary<NodeId, LogPositions> _positions = [];
 
     public IAsyncEnumerable<LogPart> ReadAsync(CancellationToken cancellationToken) =>
-        LogMerge.ReadAsync(SourcesAsync(CancellationToken.None), request.Follow ? LogMerge.All : MaxReadAtOnce, cancellationToken);
+        LogMerge.ReadAsync(
+            SourcesAsync(CancellationToken.None),
+            request.Follow ? LogMerge.All : MaxReadAtOnce,
+            cancellationToken
+        );
 
-    private static IAsyncEnumerable<LogPart> Warning(string text) => new[] { new LogPart { Warning = text } }.ToAsyncEnumerable();
+    private static IAsyncEnumerable<LogPart> Warning(string text) =>
+        new[] { new LogPart { Warning = text } }.ToAsyncEnumerable();
 
-    private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var state = await LookAsync(includeStopped: true, cancellationToken);
         if (state.Instances.Count == 0 && (state.Services.Count == 0 || !request.Follow))
         {
             var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
-            var unknown = $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
+            var unknown =
+                $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
             throw CallFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
         }
         // If nothing runs, the operator wants to know what the stopped ones said.
-        request.IncludeStopped |= state.Instances.Count > 0 && state.Instances.All(instance => instance.State == InstanceStates.Stopped);
-        var instances = state.Instances.Where(instance => request.IncludeStopped || instance.State != InstanceStates.Stopped).ToList();
+        request.IncludeStopped |=
+            state.Instances.Count > 0 && state.Instances.All(instance => instance.State == InstanceStates.Stopped);
+        var instances = state
+            .Instances.Where(instance => request.IncludeStopped || instance.State != InstanceStates.Stopped)
+            .ToList();
         if (state.Unavailable.Length > 0)
             yield return Warning($"Only this node's instances are shown. {state.Unavailable}");
-        await foreach (var source in request.Follow ? FollowAsync(instances, cancellationToken) : ListOnce(instances).ToAsyncEnumerable())
+        await foreach (
+            var source in request.Follow
+                ? FollowAsync(instances, cancellationToken)
+                : ListOnce(instances).ToAsyncEnumerable()
+        )
             yield return source;
     }
 
@@ -61,7 +76,9 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
     }
 
     private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> FollowAsync(
-        List<InstanceState> instances, [EnumeratorCancellation] CancellationToken cancellationToken)
+        List<InstanceState> instances,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         var followed = new FollowedNodes(MaxFollowed);
         var isComplete = true;
@@ -79,7 +96,9 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
             _keys.Seek(step.Open);
             foreach (var instance in step.Open)
             {
-                var closed = _open[FollowedNodes.NodeOf(instance)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                var closed = _open[FollowedNodes.NodeOf(instance)] = new(
+                    TaskCreationOptions.RunContinuationsAsynchronously
+                );
                 yield return FollowNodeAsync(instance, closed, CancellationToken.None);
             }
 
@@ -92,19 +111,31 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
 
     private async Task<PlacementState> LookAsync(bool includeStopped, CancellationToken cancellationToken)
     {
-        var wanted = new StateRequest { Service = request.Service, Node = request.Node, IncludeStopped = includeStopped };
+        var wanted = new StateRequest
+        {
+            Service = request.Service,
+            Node = request.Node,
+            IncludeStopped = includeStopped,
+        };
         if (request.HasIndex)
             wanted.Index = request.Index;
         return await new ProctorQueries(node).GetStateAsync(wanted, cancellationToken);
     }
 
-    private IAsyncEnumerable<LogPart> ReadNodeAsync(InstanceState instance, LogRequest asked, CancellationToken cancellationToken) =>
+    private IAsyncEnumerable<LogPart> ReadNodeAsync(
+        InstanceState instance,
+        LogRequest asked,
+        CancellationToken cancellationToken
+    ) =>
         FollowedNodes.NodeOf(instance) == node.Facts.Id
             ? NodeLogs.ReadAsync(node, asked, cancellationToken)
             : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, asked, cancellationToken);
 
     private async IAsyncEnumerable<LogPart> FollowNodeAsync(
-        InstanceState instance, TaskCompletionSource closed, [EnumeratorCancellation] CancellationToken cancellationToken)
+        InstanceState instance,
+        TaskCompletionSource closed,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         try
         {

@@ -17,13 +17,18 @@ internal sealed class FollowedNodes(int limit)
         var waiting = byNode.Select(node => node.Key).Except(open).ToList();
         var room = limit - open.Count;
         // A node whose instances have gone keeps its place until another node needs it.
-        List<NodeId> close = isComplete ? [.. open.Where(node => !byNode.Contains(node)).Take(waiting.Count - room)] : [];
+        List<NodeId> close = isComplete
+            ? [.. open.Where(node => !byNode.Contains(node)).Take(waiting.Count - room)]
+            : [];
         room += close.Count;
 
         var admitted = waiting.Take(room).ToList();
         var leftOut = waiting.Skip(room).SelectMany(node => byNode[node]).ToList();
         var missed = leftOut.FindAll(instance => !_leftOut.Contains(instance.Status.Id));
-        var resumed = admitted.SelectMany(node => byNode[node]).Where(instance => _leftOut.Contains(instance.Status.Id)).ToList();
+        var resumed = admitted
+            .SelectMany(node => byNode[node])
+            .Where(instance => _leftOut.Contains(instance.Status.Id))
+            .ToList();
         if (isComplete)
             _leftOut = [];
         _leftOut.UnionWith(leftOut.Select(instance => instance.Status.Id));
@@ -31,9 +36,11 @@ internal sealed class FollowedNodes(int limit)
         List<string> warnings = [];
         if (missed is [var first, ..])
         {
-            warnings.Add($"At most {limit} nodes are followed, which leaves out {Describe(missed)}. "
-                + $"Follow one instance with 'crux logs {Label(first.Name, first.Status.Index)} -f', or one node with --node. "
-                + "Without --follow, all nodes are read.");
+            warnings.Add(
+                $"At most {limit} nodes are followed, which leaves out {Describe(missed)}. "
+                    + $"Follow one instance with 'crux logs {Label(first.Name, first.Status.Index)} -f', or one node with --node. "
+                    + "Without --follow, all nodes are read."
+            );
         }
         if (resumed.Count > 0)
             warnings.Add($"There is room now to follow {Describe(resumed)}.");
@@ -52,7 +59,13 @@ internal sealed class FollowedNodes(int limit)
         var indexes = instances.Select(instance => instance.Status.Index).Distinct().Order();
         // Consecutive indexes have the same distance from their position.
         var ranges = indexes.Index().GroupBy(it => it.Item - it.Index, it => it.Item);
-        return string.Join(", ", ranges.Select(range =>
-            range.Count() == 1 ? Label(name, range.First()) : $"{Label(name, range.First())} to {Label(name, range.Last())}"));
+        return string.Join(
+            ", ",
+            ranges.Select(range =>
+                range.Count() == 1
+                    ? Label(name, range.First())
+                    : $"{Label(name, range.First())} to {Label(name, range.Last())}"
+            )
+        );
     }
 }

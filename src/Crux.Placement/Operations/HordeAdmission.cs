@@ -15,20 +15,55 @@ internal sealed class HordeAdmission(NodeContext node)
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The verdict holds only while <see cref="IntentKeys.ListsLock"/> is unchanged. Null if proctor has judged another revision than that of <paramref name="intent"/>.</summary>
-    public Task<List<string>?> TryAdmitAsync(AppliedList list, IntentSnapshot intent, CancellationToken cancellationToken) =>
-        TryAdmitAsync(list.Body.Horde, intent.Bound(list), new() { List = list.Body }, intent.With(list), cancellationToken);
+    public Task<List<string>?> TryAdmitAsync(
+        AppliedList list,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    ) =>
+        TryAdmitAsync(
+            list.Body.Horde,
+            intent.Bound(list),
+            new() { List = list.Body },
+            intent.With(list),
+            cancellationToken
+        );
 
     /// <summary>The same for a service that goes back to <paramref name="previous"/>.</summary>
-    public Task<List<string>?> TryAdmitRevertAsync(ListedService previous, IntentSnapshot intent, CancellationToken cancellationToken) =>
-        TryAdmitAsync(previous.Horde, [previous], new() { Horde = previous.Horde, Revert = previous.Name }, intent, cancellationToken);
+    public Task<List<string>?> TryAdmitRevertAsync(
+        ListedService previous,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    ) =>
+        TryAdmitAsync(
+            previous.Horde,
+            [previous],
+            new() { Horde = previous.Horde, Revert = previous.Name },
+            intent,
+            cancellationToken
+        );
 
     /// <summary>Checks all but the sum of what the horde reserves.</summary>
-    public async Task<List<string>> AdmitAsync(string horde, IEnumerable<ListedService> services, IntentSnapshot intent, CancellationToken cancellationToken)
+    public async Task<List<string>> AdmitAsync(
+        string horde,
+        IEnumerable<ListedService> services,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    )
     {
         if (horde.Length == 0)
             return [];
-        intent = intent with { Published = IntentSnapshot.Of(await node.Get<IGroupInfo>().ListAsync($"{IntentKeys.Muster}{horde}/", cancellationToken)).Published };
-        return Enforce(horde, services.SelectMany(service => AdmissionChecks.Check(service, intent, Signatures.Of(node).With(intent.Hordes))));
+        intent = intent with
+        {
+            Published = IntentSnapshot
+                .Of(await node.Get<IGroupInfo>().ListAsync($"{IntentKeys.Muster}{horde}/", cancellationToken))
+                .Published,
+        };
+        return Enforce(
+            horde,
+            services.SelectMany(service =>
+                AdmissionChecks.Check(service, intent, Signatures.Of(node).With(intent.Hordes))
+            )
+        );
     }
 
     /// <summary>Returns the warnings.</summary>
@@ -38,11 +73,19 @@ internal sealed class HordeAdmission(NodeContext node)
         const int MaxNamed = 10;
         var isDenied = violations.ToLookup(it => it.Denied, it => $"{it.Text} ({it.Rule})");
         return isDenied.Contains(true)
-            ? throw CallFault.Refused($"The horde '{horde}' denies this, so nothing was changed: {string.Join("; ", isDenied[true].Take(MaxNamed))}. See 'crux horde show {horde}'.")
+            ? throw CallFault.Refused(
+                $"The horde '{horde}' denies this, so nothing was changed: {string.Join("; ", isDenied[true].Take(MaxNamed))}. See 'crux horde show {horde}'."
+            )
             : [.. isDenied[false].Select(text => $"The horde '{horde}' warns: {text}.")];
     }
 
-    private async Task<List<string>?> TryAdmitAsync(string horde, IEnumerable<ListedService> services, PreviewRequest change, IntentSnapshot intent, CancellationToken cancellationToken)
+    private async Task<List<string>?> TryAdmitAsync(
+        string horde,
+        IEnumerable<ListedService> services,
+        PreviewRequest change,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    )
     {
         if (intent.Hordes.SettingsOf(horde) is not { } settings || AdmissionRules.QuotaOf(settings) is null)
             return await AdmitAsync(horde, services, intent, cancellationToken);

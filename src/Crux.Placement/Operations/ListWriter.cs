@@ -22,27 +22,36 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         return RepeatAsync(intent => TryApplyAsync(document, request, intent, cancellationToken), cancellationToken);
     }
 
-    public Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken) => RepeatAsync(
-        intent =>
-        {
-            if (!intent.Lists.ContainsKey(request.Name))
-                throw CallFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
-            if (request.HasIfRevision)
-                DemandRevision(intent, request.Name, request.IfRevision);
-            var change = ListChange.Delete(intent, request.Name);
-            GuardRoutes(intent, change, request.AllowStop);
-            return TryCommitAsync(change, allowsStop: false, [], cancellationToken);
-        },
-        cancellationToken);
+    public Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken) =>
+        RepeatAsync(
+            intent =>
+            {
+                if (!intent.Lists.ContainsKey(request.Name))
+                    throw CallFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
+                if (request.HasIfRevision)
+                    DemandRevision(intent, request.Name, request.IfRevision);
+                var change = ListChange.Delete(intent, request.Name);
+                GuardRoutes(intent, change, request.AllowStop);
+                return TryCommitAsync(change, allowsStop: false, [], cancellationToken);
+            },
+            cancellationToken
+        );
 
     // The change is committed only if no list has changed since this snapshot, so the check holds until then.
     private static void DemandRevision(IntentSnapshot intent, string name, long revision)
     {
         if ((intent.Lists.GetValueOrDefault(name)?.Revision ?? 0) != revision)
-            throw CallFault.Refused($"The list '{name}' has just been changed by somebody else, so nothing was changed. Run the plan again.");
+            throw CallFault.Refused(
+                $"The list '{name}' has just been changed by somebody else, so nothing was changed. Run the plan again."
+            );
     }
 
-    private static void DemandNoObjection(IntentSnapshot intent, AppliedList list, Signatures signatures, ICollection<string> flags)
+    private static void DemandNoObjection(
+        IntentSnapshot intent,
+        AppliedList list,
+        Signatures signatures,
+        ICollection<string> flags
+    )
     {
         var listed = (intent.Lists.GetValueOrDefault(list.Name)?.Services ?? []).ToDictionary(service => service.Name);
         var resolver = new VersionResolver(intent, signatures);
@@ -59,7 +68,10 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             throw PlacementFault.WouldStop(loss);
     }
 
-    private async Task<IntentReply> RepeatAsync(Func<IntentSnapshot, Task<IntentReply?>> change, CancellationToken cancellationToken)
+    private async Task<IntentReply> RepeatAsync(
+        Func<IntentSnapshot, Task<IntentReply?>> change,
+        CancellationToken cancellationToken
+    )
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -71,7 +83,11 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
 
     // Null if another change came first.
     private async Task<IntentReply?> TryApplyAsync(
-        Document document, ApplyRequest request, IntentSnapshot intent, CancellationToken cancellationToken)
+        Document document,
+        ApplyRequest request,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    )
     {
         var signatures = Signatures.Of(node).With(intent.Hordes);
         var change = ListChange.Apply(intent, document, request.Table);
@@ -95,9 +111,15 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             // The flag is a request by itself: it stops what is out of place already.
             if (request.AllowStop)
                 warnings.AddRange(await CheckStopsAsync(change, allowsStop: true, cancellationToken));
-            var revision = request.AllowStop ? (await _store.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision : 0;
+            var revision = request.AllowStop
+                ? (await _store.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision
+                : 0;
             var dangling = intent.FindDanglingNames(list.Body.Horde);
-            return new IntentReply { Revision = Math.Max(revision, intent.Lists[list.Name].Revision), Warnings = { warnings, dangling } };
+            return new IntentReply
+            {
+                Revision = Math.Max(revision, intent.Lists[list.Name].Revision),
+                Warnings = { warnings, dangling },
+            };
         }
         DemandNoObjection(intent, list, signatures, request.Flags);
         if (intent.Lists.ContainsKey(list.Name))
@@ -106,9 +128,17 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
     }
 
     // Proctor checks again when it takes the change, so a list that passes here unchecked still stops nothing.
-    private async Task<IEnumerable<string>> CheckStopsAsync(ListChange change, bool allowsStop, CancellationToken cancellationToken)
+    private async Task<IEnumerable<string>> CheckStopsAsync(
+        ListChange change,
+        bool allowsStop,
+        CancellationToken cancellationToken
+    )
     {
-        var query = new StopQuery { Lists = { change.ChangedDocuments.Select(Document.BytesOf) }, DroppedServices = { change.Dropped } };
+        var query = new StopQuery
+        {
+            Lists = { change.ChangedDocuments.Select(Document.BytesOf) },
+            DroppedServices = { change.Dropped },
+        };
         if (allowsStop)
             query.CoveredServices.AddRange(change.ListCovered());
         var reply = await new ProctorQueries(node).CheckStopsAsync(query, cancellationToken);
@@ -119,14 +149,31 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         if (reply.Unavailable.Length == 0 || allowsStop)
             return [];
         var outcome = reply.IsUnguarded ? "" : " If it would, proctor refuses it later, and 'crux ps' says so.";
-        return [$"Proctor has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}"];
+        return
+        [
+            $"Proctor has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}",
+        ];
     }
 
     private async Task<IntentReply?> TryCommitAsync(
-        ListChange change, bool allowsStop, List<string> warnings, CancellationToken cancellationToken)
+        ListChange change,
+        bool allowsStop,
+        List<string> warnings,
+        CancellationToken cancellationToken
+    )
     {
-        var outcome = await _store.CommitAsync(change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()), cancellationToken);
+        var outcome = await _store.CommitAsync(
+            change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()),
+            cancellationToken
+        );
         var dangling = change.After.FindDanglingNames(HordeNames.HordeOf(change.Name));
-        return outcome.Succeeded ? new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { warnings, dangling } } : null;
+        return outcome.Succeeded
+            ? new IntentReply
+            {
+                Changed = true,
+                Revision = outcome.Revision,
+                Warnings = { warnings, dangling },
+            }
+            : null;
     }
 }

@@ -27,7 +27,10 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
     {
         if (!request.Cancel)
             await DemandProctorAsync(cancellationToken);
-        return await WriteAsync(intent => IsRepeated(request, intent) ? [] : [ChangeOf(request, intent)], cancellationToken);
+        return await WriteAsync(
+            intent => IsRepeated(request, intent) ? [] : [ChangeOf(request, intent)],
+            cancellationToken
+        );
     }
 
     /// <summary>A request that no proctor takes now would begin later, when nobody expects it.</summary>
@@ -45,26 +48,44 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
         var staying = new SortedSet<string>(StringComparer.Ordinal);
         // A move that proctor has undone meanwhile is not asked for again.
         var asked = new HashSet<string>();
-        for (var batch = new List<(string Owner, InfoTransaction Change)>(); ; asked.UnionWith(batch.Select(it => it.Owner)))
+        for (
+            var batch = new List<(string Owner, InfoTransaction Change)>();
+            ;
+            asked.UnionWith(batch.Select(it => it.Owner))
+        )
         {
             var written = await WriteAsync(
-                intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change), cancellationToken);
+                intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change),
+                cancellationToken
+            );
             if (!written.Changed)
                 break;
             reply.MergeFrom(written);
         }
         if (staying.Count > 0)
-            reply.Warnings.Add($"These volumes stay on the node, because their statements have 'on': {string.Join(", ", staying)}.");
-        var mounts = (await reader.ReadAsync(cancellationToken)).Mounts.Where(it => VolumeBook.NodeOf(it.Value) == drained).ToList();
+            reply.Warnings.Add(
+                $"These volumes stay on the node, because their statements have 'on': {string.Join(", ", staying)}."
+            );
+        var mounts = (await reader.ReadAsync(cancellationToken))
+            .Mounts.Where(it => VolumeBook.NodeOf(it.Value) == drained)
+            .ToList();
         if (mounts.Count > 0)
-            reply.Warnings.Add($"These mounts stay on the node, and so do their instances: {string.Join(", ", mounts.Select(it => it.Key))}.");
+            reply.Warnings.Add(
+                $"These mounts stay on the node, and so do their instances: {string.Join(", ", mounts.Select(it => it.Key))}."
+            );
         return reply;
 
         IEnumerable<(string, InfoTransaction)> ListRequests(IntentSnapshot intent)
         {
-            var tied = intent.Services.Where(service => service.Statement.On is not null).Select(service => service.Name).ToHashSet();
-            var ids = intent.Volumes.Where(it => VolumeBook.NodeOf(it.Value) == drained)
-                .Select(it => VolumeId.TryParse(it.Key, out var id) ? id : default(VolumeId?)).OfType<VolumeId>().ToList();
+            var tied = intent
+                .Services.Where(service => service.Statement.On is not null)
+                .Select(service => service.Name)
+                .ToHashSet();
+            var ids = intent
+                .Volumes.Where(it => VolumeBook.NodeOf(it.Value) == drained)
+                .Select(it => VolumeId.TryParse(it.Key, out var id) ? id : default(VolumeId?))
+                .OfType<VolumeId>()
+                .ToList();
             staying.UnionWith(ids.Where(id => tied.Contains(id.Service)).Select(id => id.ToString()));
             foreach (var owner in ids.Where(id => !tied.Contains(id.Service)).Select(id => id.Owner).Except(asked))
             {
@@ -76,14 +97,19 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
 
     // So that an operator can wait for it again, or add --force.
     private static bool IsRepeated(MoveRequest request, IntentSnapshot intent) =>
-        !request.Cancel && VolumeId.TryParse(request.Volume, out var id) && intent.Volumes.ContainsKey(request.Volume)
-        && intent.Moves.GetValueOrDefault(id.Owner) is { } move && (move.CanUndo() || move.Phase == MovePhase.Starting)
+        !request.Cancel
+        && VolumeId.TryParse(request.Volume, out var id)
+        && intent.Volumes.ContainsKey(request.Volume)
+        && intent.Moves.GetValueOrDefault(id.Owner) is { } move
+        && (move.CanUndo() || move.Phase == MovePhase.Starting)
         && (request.To.Length == 0 || request.To == move.To);
 
     private InfoTransaction ChangeOf(MoveRequest request, IntentSnapshot intent)
     {
         if (!VolumeId.TryParse(request.Volume, out var id) || !intent.Volumes.ContainsKey(request.Volume))
-            throw CallFault.Refused($"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them.");
+            throw CallFault.Refused(
+                $"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them."
+            );
         if (!request.Cancel)
         {
             var move = MoveRecords.TryRequest(intent, id.Owner, request.To, NowUnixMs, out var problem);
@@ -91,21 +117,32 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
         }
         return intent.Moves.GetValueOrDefault(id.Owner) switch
         {
-            { } move when move.CanUndo() => MoveRecords.Store(intent, id.Owner, move.Undo("An operator has cancelled it.")),
+            { } move when move.CanUndo() => MoveRecords.Store(
+                intent,
+                id.Owner,
+                move.Undo("An operator has cancelled it.")
+            ),
             { Phase: MovePhase.Starting or MovePhase.Done } move => throw CallFault.Refused(
-                $"It is on {move.To} already. To go back, run 'crux volume move {HordeNames.LocalOf(request.Volume)} --to {move.From}'."),
+                $"It is on {move.To} already. To go back, run 'crux volume move {HordeNames.LocalOf(request.Volume)} --to {move.From}'."
+            ),
             _ => throw CallFault.Refused("That volume is not moving. See 'crux volume ls'."),
         };
     }
 
-    private async Task<IntentReply> WriteAsync(Func<IntentSnapshot, List<InfoTransaction>> decide, CancellationToken cancellationToken)
+    private async Task<IntentReply> WriteAsync(
+        Func<IntentSnapshot, List<InfoTransaction>> decide,
+        CancellationToken cancellationToken
+    )
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var changes = decide(await reader.ReadAsync(cancellationToken));
             if (changes.Count == 0)
                 return new IntentReply();
-            var all = new InfoTransaction([.. changes.SelectMany(it => it.Conditions)], [.. changes.SelectMany(it => it.Writes)]);
+            var all = new InfoTransaction(
+                [.. changes.SelectMany(it => it.Conditions)],
+                [.. changes.SelectMany(it => it.Writes)]
+            );
             if (await _store.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
                 return new IntentReply { Changed = true, Revision = outcome.Revision };
         }

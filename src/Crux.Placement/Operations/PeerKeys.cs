@@ -21,7 +21,10 @@ internal sealed class PeerKeys(IGroupView view, IPeers peers, TimeProvider time)
     public void Seek(IEnumerable<InstanceState> instances)
     {
         var current = view.Current;
-        var hosts = instances.Where(instance => current.MayBeUnnamed(FollowedNodes.NodeOf(instance)) && IPAddress.IsValid(instance.Address))
+        var hosts = instances
+            .Where(instance =>
+                current.MayBeUnnamed(FollowedNodes.NodeOf(instance)) && IPAddress.IsValid(instance.Address)
+            )
             .Select(instance => NetAddress.From(IPAddress.Parse(instance.Address), 0))
             .ToList();
         if (hosts.Count > 0)
@@ -46,7 +49,9 @@ internal sealed class PeerKeys(IGroupView view, IPeers peers, TimeProvider time)
                 else if (instance.State == InstanceStates.Unknown)
                     return null;
                 else
-                    throw new IOException($"The key of {instance.Node} has not reached this node yet, so its logs are missing. Try again.");
+                    throw new IOException(
+                        $"The key of {instance.Node} has not reached this node yet, so its logs are missing. Try again."
+                    );
             }
             return view.Current.Find(id);
         }

@@ -11,9 +11,14 @@ internal sealed class PeerLogs(IGroupView view, PeerKeys keys, LogConnections co
     /// <summary>The logs of the node that <paramref name="instance"/> is on.</summary>
     /// <exception cref="IOException">They are missing, or a part of them is; the message says why.</exception>
     public async IAsyncEnumerable<LogPart> ReadAsync(
-        InstanceState instance, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+        InstanceState instance,
+        LogRequest request,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        var away = new IOException($"{instance.Node} can't be reached, so its logs are missing. See 'crux doctor {instance.Node}'.");
+        var away = new IOException(
+            $"{instance.Node} can't be reached, so its logs are missing. See 'crux doctor {instance.Node}'."
+        );
         var member = await keys.FindAsync(instance, cancellationToken) ?? throw away;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var client = new DeanPeers.DeanPeersClient(connections.Take(member));
@@ -37,7 +42,8 @@ internal sealed class PeerLogs(IGroupView view, PeerKeys keys, LogConnections co
             {
                 return await parts.MoveNext(end.Token);
             }
-            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem)
+                when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 throw away;
             }
@@ -47,7 +53,10 @@ internal sealed class PeerLogs(IGroupView view, PeerKeys keys, LogConnections co
     // Otherwise a call to a node that went silent would last until TCP gives up.
     private async Task EndWhenGoneAsync(Member member, CancellationTokenSource call)
     {
-        if (await view.WatchAsync(call.Token).AnyAsync(next => next.Find(member.Id)?.Incarnation != member.Incarnation, call.Token))
+        if (
+            await view.WatchAsync(call.Token)
+                .AnyAsync(next => next.Find(member.Id)?.Incarnation != member.Incarnation, call.Token)
+        )
             await call.CancelAsync();
     }
 }

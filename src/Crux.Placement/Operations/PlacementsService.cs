@@ -9,7 +9,8 @@ using Grpc.Core;
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux</c> calls on any node.</summary>
-internal sealed class PlacementsService(NodeContext node, IntentReader reader, LogConnections logConnections) : Placements.PlacementsBase
+internal sealed class PlacementsService(NodeContext node, IntentReader reader, LogConnections logConnections)
+    : Placements.PlacementsBase
 {
     private readonly IntentWriter _intent = new(node, reader);
     private readonly ListWriter _lists = new(node, reader);
@@ -19,24 +20,32 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>
         _lists.ApplyAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) => _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);
+    public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) =>
+        _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);
 
-    public override Task<IntentReply> ControlRollout(ControlRequest request, ServerCallContext context) => _intent.ControlAsync(request, context.CancellationToken);
+    public override Task<IntentReply> ControlRollout(ControlRequest request, ServerCallContext context) =>
+        _intent.ControlAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> GetRevision(NameRequest request, ServerCallContext context) => _intent.GetRevisionAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> GetRevision(NameRequest request, ServerCallContext context) =>
+        _intent.GetRevisionAsync(request.Name, context.CancellationToken);
 
-    public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) => _intent.ForceAsync(request, context.CancellationToken);
+    public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) =>
+        _intent.ForceAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) =>
         _lists.DeleteAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) =>
+        _intent.RestartAsync(request.Name, context.CancellationToken);
 
-    public override Task<IntentReply> RunJob(NameRequest request, ServerCallContext context) => _intent.RunJobAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> RunJob(NameRequest request, ServerCallContext context) =>
+        _intent.RunJobAsync(request.Name, context.CancellationToken);
 
-    public override Task<IntentReply> ReleaseVolume(NameRequest request, ServerCallContext context) => _intent.ReleaseVolumeAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> ReleaseVolume(NameRequest request, ServerCallContext context) =>
+        _intent.ReleaseVolumeAsync(request.Name, context.CancellationToken);
 
-    public override Task<IntentReply> Drain(DrainRequest request, ServerCallContext context) => _intent.DrainAsync(request, context.CancellationToken);
+    public override Task<IntentReply> Drain(DrainRequest request, ServerCallContext context) =>
+        _intent.DrainAsync(request, context.CancellationToken);
 
     public override async Task<IntentReply> DrainWithVolumes(DrainRequest request, ServerCallContext context)
     {
@@ -50,7 +59,8 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<IntentReply> MoveVolume(MoveRequest request, ServerCallContext context) =>
         _moves.MoveAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) => _intent.RebalanceAsync(context.CancellationToken);
+    public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) =>
+        _intent.RebalanceAsync(context.CancellationToken);
 
     public override Task<IntentReply> AllowStop(AllowStopRequest request, ServerCallContext context) =>
         _intent.AllowStopAsync(request, context.CancellationToken);
@@ -67,20 +77,37 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) =>
         _proctor.PreviewCurrentAsync(request, context.CancellationToken);
 
-    public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
+    public override async Task GetLists(
+        GetListsRequest request,
+        IServerStreamWriter<ListState> responseStream,
+        ServerCallContext context
+    )
     {
         var catalog = await reader.ReadCatalogAsync(context.CancellationToken);
-        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 ? ServiceNames.IsIn(request.Horde, list.Name) : list.Name == request.Name))
+        foreach (
+            var list in catalog.Intent.Lists.Values.Where(list =>
+                request.Name.Length == 0 ? ServiceNames.IsIn(request.Horde, list.Name) : list.Name == request.Name
+            )
+        )
         {
             var state = new ListState
             {
                 Name = list.Name,
                 Revision = list.Revision,
                 Signer = list.Document?.Signed is { } document ? node.Operators.NameOf(document.Signer) : "",
-                Instances = { list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance) },
-                Reverted = { list.Services.SelectMany(service => catalog.Services[service.Name].Record?.RevertedBuilds ?? []) },
+                Instances =
+                {
+                    list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance),
+                },
+                Reverted =
+                {
+                    list.Services.SelectMany(service => catalog.Services[service.Name].Record?.RevertedBuilds ?? []),
+                },
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
-                ServiceHashes = { list.Table is null ? [] : list.Services.Select(service => service.Sources.List!.Hash) },
+                ServiceHashes =
+                {
+                    list.Table is null ? [] : list.Services.Select(service => service.Sources.List!.Hash),
+                },
                 Hash = list.Document?.Hash ?? "",
                 Document = Document.BytesOf(request.Name.Length > 0 ? list.Document : null),
                 Problem = catalog.Signatures.CheckList(list) ?? "",
@@ -89,13 +116,21 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
         }
     }
 
-    public override async Task GetState(StateRequest request, IServerStreamWriter<PlacementState> responseStream, ServerCallContext context)
+    public override async Task GetState(
+        StateRequest request,
+        IServerStreamWriter<PlacementState> responseStream,
+        ServerCallContext context
+    )
     {
         await foreach (var part in _proctor.RelayStateAsync(request, context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 
-    public override async Task ReadLogs(LogRequest request, IServerStreamWriter<LogPart> responseStream, ServerCallContext context)
+    public override async Task ReadLogs(
+        LogRequest request,
+        IServerStreamWriter<LogPart> responseStream,
+        ServerCallContext context
+    )
     {
         if (request.Service.Length == 0)
             throw CallFault.Refused("Name a service; 'crux ps' lists them.");

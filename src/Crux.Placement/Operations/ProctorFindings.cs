@@ -26,7 +26,12 @@ internal static class ProctorFindings
         await limit.CancelAsync();
         if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
             return [];
-        var request = new StateRequest { OnlySummary = true, IncludeTroubles = true, CheckHordes = true };
+        var request = new StateRequest
+        {
+            OnlySummary = true,
+            IncludeTroubles = true,
+            CheckHordes = true,
+        };
         return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }
 
@@ -35,22 +40,43 @@ internal static class ProctorFindings
         var restart = $"See 'journalctl -u fulcrum' on {leader}. Restarting fulcrum there stops no instance.";
         List<Finding> troubles = [];
         if (state.Unavailable.Length > 0)
-            troubles.Add(new("proctor-unavailable", true, "Proctor does not answer, so nothing is placed or replaced.", state.Unavailable));
+            troubles.Add(
+                new(
+                    "proctor-unavailable",
+                    true,
+                    "Proctor does not answer, so nothing is placed or replaced.",
+                    state.Unavailable
+                )
+            );
         if (state.SnapshotAgeMs > MaxSnapshotAge.TotalMilliseconds)
             troubles.Add(
-                new("proctor-stalled", true, $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.", restart));
+                new(
+                    "proctor-stalled",
+                    true,
+                    $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.",
+                    restart
+                )
+            );
         if (state.Hold is { } hold)
             troubles.Add(new("proctor-hold", true, $"Proctor is on hold. {hold.Reason}", "See 'crux hold'."));
         if (state.StoreProblem.Length > 0)
-            troubles.Add(new("proctor-store", true, "Proctor can't store its decisions, so changes wait.", state.StoreProblem));
+            troubles.Add(
+                new("proctor-store", true, "Proctor can't store its decisions, so changes wait.", state.StoreProblem)
+            );
         var nodes = state.Nodes == 1 ? "1 node" : $"{state.Nodes} nodes";
         if (troubles.Count == 0)
-            troubles.Add(state.Holding.Length > 0
-                ? new("proctor-starting", true, state.Holding, "Services and disks are not checked until then.")
-                : new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", ""));
-        troubles.AddRange(state.Troubles.Take(MaxTroubles).Select(it => new Finding(it.Kind, true, it.Text, it.Advice)));
+            troubles.Add(
+                state.Holding.Length > 0
+                    ? new("proctor-starting", true, state.Holding, "Services and disks are not checked until then.")
+                    : new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", "")
+            );
+        troubles.AddRange(
+            state.Troubles.Take(MaxTroubles).Select(it => new Finding(it.Kind, true, it.Text, it.Advice))
+        );
         if (state.Troubles.Count + state.FurtherTroubles - MaxTroubles is > 0 and var more)
-            troubles.Add(new("service-short", true, $"{more} more services or nodes are in trouble.", "See 'crux ps'."));
+            troubles.Add(
+                new("service-short", true, $"{more} more services or nodes are in trouble.", "See 'crux ps'.")
+            );
         return troubles;
     }
 }

@@ -17,10 +17,15 @@ internal sealed class ProctorQueries(NodeContext node)
     /// <summary>A dead leader answers nothing until the flock has noticed, and <c>crux</c> waits five seconds.</summary>
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(4);
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50), StoreLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50),
+        StoreLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
-    public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken, TimeSpan? within = null)
+    public async Task<PlacementState> GetStateAsync(
+        StateRequest request,
+        CancellationToken cancellationToken,
+        TimeSpan? within = null
+    )
     {
         try
         {
@@ -37,15 +42,25 @@ internal sealed class ProctorQueries(NodeContext node)
 
     /// <summary>The same in parts, each passed on as it arrives.</summary>
     /// <exception cref="RpcException">Aborted, if proctor stops answering after the first part.</exception>
-    public IAsyncEnumerable<PlacementState> RelayStateAsync(StateRequest request, CancellationToken cancellationToken) =>
+    public IAsyncEnumerable<PlacementState> RelayStateAsync(
+        StateRequest request,
+        CancellationToken cancellationToken
+    ) =>
         StateParts.RelayAsync(
-            ReadPartsAsync(request, FirstAnswerLimit, cancellationToken), problem => DescribeOwn(request, problem), cancellationToken);
+            ReadPartsAsync(request, FirstAnswerLimit, cancellationToken),
+            problem => DescribeOwn(request, problem),
+            cancellationToken
+        );
 
     /// <summary>A preview that includes the last change of a list or a horde. Proctor learns of a change a moment after its command has ended.</summary>
     public async Task<PreviewReply> PreviewCurrentAsync(PreviewRequest request, CancellationToken cancellationToken)
     {
         var revision = await ReadListsRevisionAsync(cancellationToken);
-        for (var until = node.Clock.Now() + FirstAnswerLimit; ; await Task.Delay(RetryPause, node.Clock.Time, cancellationToken))
+        for (
+            var until = node.Clock.Now() + FirstAnswerLimit;
+            ;
+            await Task.Delay(RetryPause, node.Clock.Time, cancellationToken)
+        )
         {
             var reply = await PreviewAsync(request, cancellationToken);
             if (reply.ListsRevision >= revision)
@@ -61,7 +76,10 @@ internal sealed class ProctorQueries(NodeContext node)
     {
         try
         {
-            return await (await ConnectAsync(cancellationToken)).PreviewAsync(request, cancellationToken: cancellationToken);
+            return await (await ConnectAsync(cancellationToken)).PreviewAsync(
+                request,
+                cancellationToken: cancellationToken
+            );
         }
         catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
@@ -77,7 +95,11 @@ internal sealed class ProctorQueries(NodeContext node)
             if (query.OwnNode)
                 query.NodeId = ByteString.CopyFrom(node.Facts.Id.ToArray());
             var proctor = await ConnectAsync(cancellationToken);
-            return await proctor.CheckStopsAsync(query, deadline: DateTime.UtcNow + FirstAnswerLimit, cancellationToken: cancellationToken);
+            return await proctor.CheckStopsAsync(
+                query,
+                deadline: DateTime.UtcNow + FirstAnswerLimit,
+                cancellationToken: cancellationToken
+            );
         }
         catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
@@ -85,11 +107,12 @@ internal sealed class ProctorQueries(NodeContext node)
         }
     }
 
-    private static string Explain(Exception problem) => problem switch
-    {
-        RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
-        _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
-    };
+    private static string Explain(Exception problem) =>
+        problem switch
+        {
+            RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
+            _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
+        };
 
     // 0 if group info does not answer: proctor can preview without it.
     private async Task<long> ReadListsRevisionAsync(CancellationToken cancellationToken)
@@ -100,7 +123,10 @@ internal sealed class ProctorQueries(NodeContext node)
         {
             return (await node.Get<IGroupInfo>().GetAsync(IntentKeys.ListsLock, limit.Token))?.Revision ?? 0;
         }
-        catch (Exception problem) when (problem is GroupInfoException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (problem is GroupInfoException or OperationCanceledException
+                && !cancellationToken.IsCancellationRequested
+            )
         {
             return 0;
         }
@@ -109,11 +135,19 @@ internal sealed class ProctorQueries(NodeContext node)
     private StateAnswer DescribeOwn(StateRequest request, Exception problem)
     {
         var instances = node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance));
-        return new StateAnswer(new PlacementState { Unavailable = Explain(problem) }, Services: [], [.. instances], Volumes: []);
+        return new StateAnswer(
+            new PlacementState { Unavailable = Explain(problem) },
+            Services: [],
+            [.. instances],
+            Volumes: []
+        );
     }
 
     private async IAsyncEnumerable<PlacementState> ReadPartsAsync(
-        StateRequest request, TimeSpan firstWithin, [EnumeratorCancellation] CancellationToken cancellationToken)
+        StateRequest request,
+        TimeSpan firstWithin,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(firstWithin);
@@ -130,7 +164,9 @@ internal sealed class ProctorQueries(NodeContext node)
         if ((await node.Orders.LookAsync(cancellationToken)).Sealing.Uuid == 0)
             throw CallFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
         var leader = ProctorLink.LeaderOf(node.View.Current)
-            ?? throw CallFault.Refused("Proctor can't be asked, because this node knows no elected leader. See 'crux leader'.");
+            ?? throw CallFault.Refused(
+                "Proctor can't be asked, because this node knows no elected leader. See 'crux leader'."
+            );
         return new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader));
     }
 }

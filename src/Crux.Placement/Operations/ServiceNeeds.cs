@@ -12,20 +12,28 @@ internal static class ServiceNeeds
 {
     public static void Register(NodeContext node, IntentReader reader)
     {
-        node.Get<ManifestSystem>().KeepSecrets(async token =>
-            (await ListVersionsAsync(reader, token)).SelectMany(service => service.Sources.Manifests).SelectMany(it => it.Secrets.Values));
+        node.Get<ManifestSystem>()
+            .KeepSecrets(async token =>
+                (await ListVersionsAsync(reader, token))
+                    .SelectMany(service => service.Sources.Manifests)
+                    .SelectMany(it => it.Secrets.Values)
+            );
 
         node.Get<ManifestSystem>().FindReaders = async (owner, token) =>
             from service in (await reader.ReadCatalogAsync(token)).Stored
-            where service.Requested.SecretOwners.Contains(owner) || service.Effective?.SecretOwners.Contains(owner) == true
+            where
+                service.Requested.SecretOwners.Contains(owner)
+                || service.Effective?.SecretOwners.Contains(owner) == true
             select service.Name;
 
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
-        node.Get<IPastiche>().Retention.KeepInFlock(async token =>
-            from service in await ListVersionsAsync(reader, token)
-            from sum in service.Checksums
-            where Checksum.TryParse(sum, out _, out _)
-            select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'"));
+        node.Get<IPastiche>()
+            .Retention.KeepInFlock(async token =>
+                from service in await ListVersionsAsync(reader, token)
+                from sum in service.Checksums
+                where Checksum.TryParse(sum, out _, out _)
+                select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'")
+            );
     }
 
     /// <summary>The instances that run, may soon run, or are the way back.</summary>
@@ -34,13 +42,25 @@ internal static class ServiceNeeds
         var services = (await reader.ReadCatalogAsync(cancellationToken)).Stored.ToList();
         return
         [
-            .. services.Select(it => it.Effective).OfType<ListedService>().Concat(services.Where(it => it.HasRequest).Select(it => it.Requested))
+            .. services
+                .Select(it => it.Effective)
+                .OfType<ListedService>()
+                .Concat(services.Where(it => it.HasRequest).Select(it => it.Requested))
                 .Select(service => new InstanceUse(service.Instance, $"the list '{service.List}'")),
-            .. services.Select(it => it.Previous).OfType<ListedService>().Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
+            .. services
+                .Select(it => it.Previous)
+                .OfType<ListedService>()
+                .Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
         ];
     }
 
-    private static async Task<IEnumerable<ListedService>> ListVersionsAsync(IntentReader reader, CancellationToken cancellationToken) =>
-        (await reader.ReadCatalogAsync(cancellationToken)).Stored
-            .SelectMany(service => service.HasRequest || service.Requested.OwnFiles.Any() ? service.Runnable.Append(service.Requested) : service.Runnable);
+    private static async Task<IEnumerable<ListedService>> ListVersionsAsync(
+        IntentReader reader,
+        CancellationToken cancellationToken
+    ) =>
+        (await reader.ReadCatalogAsync(cancellationToken)).Stored.SelectMany(service =>
+            service.HasRequest || service.Requested.OwnFiles.Any()
+                ? service.Runnable.Append(service.Requested)
+                : service.Runnable
+        );
 }

@@ -27,7 +27,8 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         NodeId dean,
         IAsyncStreamReader<DeanReport> reports,
         IAsyncStreamWriter<ProctorMessage> messages,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken
+    )
     {
         var connection = new DeanConnection(node.Clock.Time);
         lock (_gate)
@@ -40,7 +41,11 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         }
         try
         {
-            await Loops.UntilFirstEndsAsync(cancellationToken, token => connection.WriteAsync(messages, token), ReadAsync);
+            await Loops.UntilFirstEndsAsync(
+                cancellationToken,
+                token => connection.WriteAsync(messages, token),
+                ReadAsync
+            );
         }
         finally
         {
@@ -55,7 +60,11 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         {
             var codec = new ReportCodec();
             while (await reports.MoveNext(token))
-                Receive(dean, connection, codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete."));
+                Receive(
+                    dean,
+                    connection,
+                    codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete.")
+                );
         }
     }
 
@@ -117,7 +126,13 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
 
             // A paused node still sees itself lead when it goes on; the leader's lease tells the truth.
             var now = node.Clock.Now();
-            var ids = leases.Grant(dean, report, _snapshot.Situation.Book.Nodes.GetValueOrDefault(dean), now < node.View.FencedUntil, now);
+            var ids = leases.Grant(
+                dean,
+                report,
+                _snapshot.Situation.Book.Nodes.GetValueOrDefault(dean),
+                now < node.View.FencedUntil,
+                now
+            );
             if (ids.Count > 0)
                 connection.Send(new LeaseGrant { SentTicks = report.SentTicks, Ids = { ids } });
         }

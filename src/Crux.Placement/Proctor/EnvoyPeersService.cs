@@ -10,14 +10,25 @@ namespace Crux.Placement.Proctor;
 /// <summary>Proctor's end of an envoy's stream.</summary>
 internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.EnvoyPeersBase
 {
-    public override async Task Attend(IAsyncStreamReader<EnvoyAnswer> requestStream, IServerStreamWriter<EnvoyEvent> responseStream, ServerCallContext context)
+    public override async Task Attend(
+        IAsyncStreamReader<EnvoyAnswer> requestStream,
+        IServerStreamWriter<EnvoyEvent> responseStream,
+        ServerCallContext context
+    )
     {
         if (!await requestStream.MoveNext(context.CancellationToken))
             return;
-        var (driver, events) = (await proctor.GetDriverAsync(context.CancellationToken), Channel.CreateBounded<EnvoyEvent>(1));
-        var session = new EnvoySession(requestStream.Current.Name, PeerCaller.Of(context), next => _ = (next is not null && events.Writer.TryWrite(next)) || events.Writer.TryComplete());
+        var (driver, events) = (
+            await proctor.GetDriverAsync(context.CancellationToken),
+            Channel.CreateBounded<EnvoyEvent>(1)
+        );
+        var session = new EnvoySession(requestStream.Current.Name, PeerCaller.Of(context), next =>
+            _ = (next is not null && events.Writer.TryWrite(next)) || events.Writer.TryComplete()
+        );
         var opened = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await driver.ChangeEnvoysAsync((board, _) => opened.SetResult(driver.Runs(session.Node, session.Name) && board.TryOpen(session)));
+        await driver.ChangeEnvoysAsync(
+            (board, _) => opened.SetResult(driver.Runs(session.Node, session.Name) && board.TryOpen(session))
+        );
         if (await Task.WhenAny(opened.Task, driver.Ended) != opened.Task || !await opened.Task)
             throw CallFault.Refused($"Another process is the envoy {session.Name}, or no list runs it on this node.");
         try

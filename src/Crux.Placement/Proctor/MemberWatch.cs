@@ -28,7 +28,8 @@ internal sealed class MemberWatch(NodeContext node)
         if (!ReferenceEquals(view, _view))
         {
             _view = view;
-            Alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
+            Alive =
+                view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
             deans.DropUnless(IsAlive);
             // A full collection that stops the process can take as long as the leader's lease, once the heap has a gigabyte.
             if (view.Size >= LargeFlock)

@@ -12,19 +12,25 @@ namespace Crux.Placement.Proctor;
 public sealed class PlacementView(NodeContext node)
 {
     /// <summary>Proctor's state if it runs on this node, and else null.</summary>
-    public PlacementState? FindState(StateRequest request) => node.Get<ProctorSystem>().FindDriver()?.GetState(request).Merge();
+    public PlacementState? FindState(StateRequest request) =>
+        node.Get<ProctorSystem>().FindDriver()?.GetState(request).Merge();
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken) =>
         FindState(request) ?? await new ProctorQueries(node).GetStateAsync(request, cancellationToken);
 
     /// <summary>This node's instances.</summary>
-    public IEnumerable<InstanceState> ListOwn(StateRequest request) => node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance));
+    public IEnumerable<InstanceState> ListOwn(StateRequest request) =>
+        node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance));
 
     /// <summary>The present and past rollouts that group info holds.</summary>
     /// <exception cref="GroupInfoException">Group info does not answer.</exception>
-    public async Task<IEnumerable<(string Service, RolloutSummary Rollout)>> ListRolloutsAsync(CancellationToken cancellationToken) =>
-        from pair in IntentSnapshot.Of(await node.Get<IGroupInfo>().ListAsync(IntentKeys.Rollouts, cancellationToken)).Rollouts
+    public async Task<IEnumerable<(string Service, RolloutSummary Rollout)>> ListRolloutsAsync(
+        CancellationToken cancellationToken
+    ) =>
+        from pair in IntentSnapshot
+            .Of(await node.Get<IGroupInfo>().ListAsync(IntentKeys.Rollouts, cancellationToken))
+            .Rollouts
         from rollout in pair.Value.Record is { } record ? record.History.Prepend(record.Current) : []
         select (pair.Key, rollout);
 }

@@ -15,7 +15,9 @@ internal static class PreviewSize
     {
         if (reply.CalculateSize() <= MaxBytes)
             return reply;
-        reply.Warnings.Add("The preview is so large that it leaves out some steps, rules and unchanged lines. Its totals are complete.");
+        reply.Warnings.Add(
+            "The preview is so large that it leaves out some steps, rules and unchanged lines. Its totals are complete."
+        );
         foreach (var service in reply.Services)
             DropUnshown(service);
         foreach (var limit in StepLimits.TakeWhile(_ => reply.CalculateSize() > MaxBytes))

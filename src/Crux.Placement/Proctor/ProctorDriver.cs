@@ -35,7 +35,8 @@ public sealed class ProctorDriver
     private readonly IGroupInfo _store;
     private readonly PlacementReporter _reporter;
     private readonly MemberWatch _members;
-    private readonly Wakeup _wakeup, _stepped;
+    private readonly Wakeup _wakeup,
+        _stepped;
     private readonly Channel<Action> _inbox = Channel.CreateBounded<Action>(MaxWaiting);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ProctorStep? _lastStep;
@@ -45,7 +46,9 @@ public sealed class ProctorDriver
     public ProctorDriver(IntentSnapshot intent, NodeContext node, PlacementReporter reporter)
     {
         var began = node.Clock.Now();
-        _machine = new ProctorMachine(intent, Signatures.Of(node), began, _ => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        _machine = new ProctorMachine(intent, Signatures.Of(node), began, _ =>
+            node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()
+        );
         _node = node;
         _store = node.Get<IGroupInfo>();
         _reporter = reporter;
@@ -87,21 +90,23 @@ public sealed class ProctorDriver
     {
         var snapshot = Deans.Snapshot;
         var state = StateView.Read(snapshot with { Situation = Present(snapshot) }, request);
-        state.Head.SnapshotAgeMs = (long)(_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
+        state.Head.SnapshotAgeMs = (long)
+            (_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
         return state;
     }
 
-    public Task<PreviewReply> PreviewAsync(PreviewRequest request) => ComputeAsync(() =>
-    {
-        try
+    public Task<PreviewReply> PreviewAsync(PreviewRequest request) =>
+        ComputeAsync(() =>
         {
-            return new PlanPreview(Present(Deans.Snapshot), request).Compute();
-        }
-        catch (RefusalException refusal)
-        {
-            throw CallFault.Refused(refusal.Message);
-        }
-    });
+            try
+            {
+                return new PlanPreview(Present(Deans.Snapshot), request).Compute();
+            }
+            catch (RefusalException refusal)
+            {
+                throw CallFault.Refused(refusal.Message);
+            }
+        });
 
     public Task<StopReply> CheckStopsAsync(StopQuery query)
     {
@@ -110,8 +115,8 @@ public sealed class ProctorDriver
     }
 
     /// <summary>Has the planning loop make a change. Does nothing once the term has ended.</summary>
-    public Task ChangeEnvoysAsync(Action<EnvoyBoard, Instant> change) => PostAsync(
-        () => _machine.ChangeEnvoys(board => change(board, _node.Clock.Now())), CancellationToken.None);
+    public Task ChangeEnvoysAsync(Action<EnvoyBoard, Instant> change) =>
+        PostAsync(() => _machine.ChangeEnvoys(board => change(board, _node.Clock.Now())), CancellationToken.None);
 
     public bool Runs(NodeId host, string service) => Deans.Snapshot.Situation.Book.Runs(host, service);
 
@@ -120,7 +125,11 @@ public sealed class ProctorDriver
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private Situation Present(ProctorSnapshot snapshot) =>
-        snapshot.Situation with { Now = _node.Clock.Now(), NowUnixMs = _node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+        snapshot.Situation with
+        {
+            Now = _node.Clock.Now(),
+            NowUnixMs = _node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+        };
 
     private void NoteOperators()
     {
@@ -130,9 +139,7 @@ public sealed class ProctorDriver
 
     private async Task PostAsync(Action action, CancellationToken cancellationToken)
     {
-        while (await _inbox.Writer.WaitToWriteAsync(cancellationToken) && !_inbox.Writer.TryWrite(action))
-        {
-        }
+        while (await _inbox.Writer.WaitToWriteAsync(cancellationToken) && !_inbox.Writer.TryWrite(action)) { }
         _wakeup.Set();
     }
 
@@ -201,7 +208,10 @@ public sealed class ProctorDriver
                 if (!isCurrent)
                 {
                     var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
-                    await PostAsync(() => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()), cancellationToken);
+                    await PostAsync(
+                        () => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()),
+                        cancellationToken
+                    );
                     revision = listing.Revision;
                 }
                 await foreach (var batch in _store.WatchAsync(IntentKeys.All, revision, cancellationToken))
@@ -221,7 +231,11 @@ public sealed class ProctorDriver
         for (var stored = 0L; ; await _stepped.WaitAsync(IdlePeriod, cancellationToken))
         {
             // A step that has not seen the last write would only repeat it.
-            if (!IsFenced || _lastStep is not { Transaction: { } transaction } step || step.Snapshot.Situation.Intent.Revision < stored)
+            if (
+                !IsFenced
+                || _lastStep is not { Transaction: { } transaction } step
+                || step.Snapshot.Situation.Intent.Revision < stored
+            )
                 continue;
             try
             {
@@ -231,7 +245,10 @@ public sealed class ProctorDriver
             catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
             {
                 _reporter.StoreUnavailable(problem.Message);
-                await PostAsync(() => _machine.NoteRefusal(transaction, problem.Message, _node.Clock.Now()), cancellationToken);
+                await PostAsync(
+                    () => _machine.NoteRefusal(transaction, problem.Message, _node.Clock.Now()),
+                    cancellationToken
+                );
             }
             catch (GroupInfoException problem)
             {

@@ -7,12 +7,21 @@ namespace Crux.Placement.Proctor;
 /// <summary>Proctor, as the other nodes call it.</summary>
 internal sealed class ProctorPeersService(ProctorSystem proctor) : ProctorPeers.ProctorPeersBase
 {
-    public override async Task Attend(IAsyncStreamReader<DeanReport> requestStream, IServerStreamWriter<ProctorMessage> responseStream, ServerCallContext context)
+    public override async Task Attend(
+        IAsyncStreamReader<DeanReport> requestStream,
+        IServerStreamWriter<ProctorMessage> responseStream,
+        ServerCallContext context
+    )
     {
         var driver = await proctor.GetDriverAsync(context.CancellationToken);
         try
         {
-            await driver.Deans.AttendAsync(PeerCaller.Of(context), requestStream, responseStream, context.CancellationToken);
+            await driver.Deans.AttendAsync(
+                PeerCaller.Of(context),
+                requestStream,
+                responseStream,
+                context.CancellationToken
+            );
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException)
         {
@@ -20,7 +29,11 @@ internal sealed class ProctorPeersService(ProctorSystem proctor) : ProctorPeers.
         }
     }
 
-    public override async Task GetState(StateRequest request, IServerStreamWriter<PlacementState> responseStream, ServerCallContext context)
+    public override async Task GetState(
+        StateRequest request,
+        IServerStreamWriter<PlacementState> responseStream,
+        ServerCallContext context
+    )
     {
         var state = (await proctor.GetDriverAsync(context.CancellationToken)).GetState(request);
         foreach (var part in StateParts.Split(state))

@@ -48,7 +48,8 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     public static ProctorSystem Create(NodeContext node)
     {
         var system = new ProctorSystem(node);
-        node.Get<ManifestSystem>().RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
+        node.Get<ManifestSystem>().RunsApplication = (host, service) =>
+            system._term.Current.Driver?.Runs(host, service) == true;
         node.Get<MusterSystem>().KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
         ServiceNeeds.Register(node, system._intent);
         return system;
@@ -57,9 +58,13 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
         ProctorFindings.ListAsync(node, cancellationToken);
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(_intent)
-        .AddSingleton(_logConnections).AddGrpc()
-        .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+    public void AddServices(IServiceCollection services) =>
+        services
+            .AddSingleton(this)
+            .AddSingleton(_intent)
+            .AddSingleton(_logConnections)
+            .AddGrpc()
+            .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 
     public void MapOperatorServices(IEndpointRouteBuilder routes)
     {
@@ -73,7 +78,9 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         routes.MapGrpcService<EnvoyPeersService>();
     }
 
-    public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Standing> FollowBootAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         await foreach (var term in _term.WatchAsync(cancellationToken))
             yield return term.Standing;
@@ -85,7 +92,11 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         while (true)
         {
             await node.View.WhenAsync(Leads, stopping);
-            await Loops.UntilFirstEndsAsync(stopping, token => node.View.WhenAsync(view => !Leads(view), token), ServeAsync);
+            await Loops.UntilFirstEndsAsync(
+                stopping,
+                token => node.View.WhenAsync(view => !Leads(view), token),
+                ServeAsync
+            );
             _term.Publish(new Term(null, Standing.Idle));
         }
     }
@@ -101,11 +112,15 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         limit.CancelAfter(StartWait);
         try
         {
-            return (await _term.WatchAsync(limit.Token).FirstAsync(term => term.Driver is not null, limit.Token)).Driver!;
+            return (
+                await _term.WatchAsync(limit.Token).FirstAsync(term => term.Driver is not null, limit.Token)
+            ).Driver!;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw CallFault.Refused($"Proctor is not running on {node.Facts.Name}: it needs an elected leader and a majority of the keepers. See 'crux leader' and 'crux info status'.");
+            throw CallFault.Refused(
+                $"Proctor is not running on {node.Facts.Name}: it needs an elected leader and a majority of the keepers. See 'crux leader' and 'crux info status'."
+            );
         }
     }
 
@@ -141,7 +156,12 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
             if (node.Clock.Now() >= node.View.FencedUntil)
                 return null;
             var random = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
-            var (epoch, transaction) = EpochRules.Raise(intent, last, random, node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            var (epoch, transaction) = EpochRules.Raise(
+                intent,
+                last,
+                random,
+                node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()
+            );
             if (!await TryCommitAsync(transaction, intent, cancellationToken))
                 return null;
             intent = intent.UpdatedTo(await _store.ListAsync(IntentKeys.All, cancellationToken));
@@ -150,13 +170,18 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         catch (GroupInfoException problem)
         {
             _reporter.StoreUnavailable(problem.Message);
-            var lacking = problem.Fault == InfoFault.Refused ? "room in group info" : "a majority of the keepers of group info";
+            var lacking =
+                problem.Fault == InfoFault.Refused ? "room in group info" : "a majority of the keepers of group info";
             _term.Publish(new Term(null, Standing.Waiting(lacking)));
             return null;
         }
     }
 
-    private async Task<bool> TryCommitAsync(InfoTransaction transaction, IntentSnapshot intent, CancellationToken cancellationToken)
+    private async Task<bool> TryCommitAsync(
+        InfoTransaction transaction,
+        IntentSnapshot intent,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -165,7 +190,10 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
         {
             // A store that release 0.2.0 has filled has no reserve, and can do without its id until it has room.
-            var essential = transaction with { Writes = [.. transaction.Writes.Where(write => write.Key != IntentKeys.Proctor)] };
+            var essential = transaction with
+            {
+                Writes = [.. transaction.Writes.Where(write => write.Key != IntentKeys.Proctor)],
+            };
             return (await _store.CommitAsync(WritePlanner.FromReserve(essential, intent), cancellationToken)).Succeeded;
         }
     }

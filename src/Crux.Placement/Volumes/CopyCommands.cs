@@ -47,17 +47,36 @@ internal static partial class CopyCommands
     // Labels of SELinux belong to the machine.
     private static readonly string[] Options =
     [
-        "--recursive", "--links", "--perms", "--times", "--devices", "--specials", "--hard-links", "--acls", "--xattrs", "--sparse",
-        "--numeric-ids", "--delete", "--inplace", "--modify-window=-1", "--timeout=600", "--blocking-io",
-        "--filter=-x security.selinux", "--filter=-x system.*",
+        "--recursive",
+        "--links",
+        "--perms",
+        "--times",
+        "--devices",
+        "--specials",
+        "--hard-links",
+        "--acls",
+        "--xattrs",
+        "--sparse",
+        "--numeric-ids",
+        "--delete",
+        "--inplace",
+        "--modify-window=-1",
+        "--timeout=600",
+        "--blocking-io",
+        "--filter=-x security.selinux",
+        "--filter=-x system.*",
     ];
 
     /// <summary>None of these follows a link, names a path or changes a file.</summary>
-    [GeneratedRegex(@"^(-[lHogDtpAXrSni]+e[0-9]*\.[A-Za-z0-9]*|--(numeric-ids|inplace|timeout=[0-9]+|log-format=%i))\z",
-        RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^(-[lHogDtpAXrSni]+e[0-9]*\.[A-Za-z0-9]*|--(numeric-ids|inplace|timeout=[0-9]+|log-format=%i))\z",
+        RegexOptions.ExplicitCapture
+    )]
     private static partial Regex ServerOption { get; }
 
-    [GeneratedRegex("No space left|quota exceeded|Permission denied|not permitted|not supported|Read-only file|Input/output error")]
+    [GeneratedRegex(
+        "No space left|quota exceeded|Permission denied|not permitted|not supported|Read-only file|Input/output error"
+    )]
     private static partial Regex LastingError { get; }
 
     /// <summary>On the old node. Its output is that of <c>MovePeers.ListFiles</c>.</summary>
@@ -112,5 +131,10 @@ internal static partial class CopyCommands
     private static IEnumerable<string> PathsOf(MoveDuty duty) => duty.Volumes.Select(name => $"./{name}");
 
     private static VolumeRun RunOf(MoveDuty duty, string[] command) =>
-        new() { Owner = duty.Owner, Names = { duty.Volumes }, Command = { command } };
+        new()
+        {
+            Owner = duty.Owner,
+            Names = { duty.Volumes },
+            Command = { command },
+        };
 }

@@ -8,5 +8,8 @@ internal sealed class CopyException(string message, bool willRecur) : Exception(
     public bool WillRecur => willRecur;
 
     public static CopyException ForStall(ProgressWatch watch) =>
-        new($"Copying made no progress for {watch.Limit.TotalSeconds:0} s. Check the disks of both nodes.", willRecur: false);
+        new(
+            $"Copying made no progress for {watch.Limit.TotalSeconds:0} s. Check the disks of both nodes.",
+            willRecur: false
+        );
 }

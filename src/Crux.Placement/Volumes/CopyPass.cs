@@ -14,12 +14,20 @@ namespace Crux.Placement.Volumes;
 /// <param name="received">Gets the size of each piece that arrives.</param>
 /// <param name="watch">Ends the pass when no program and no node has sent anything for its limit.</param>
 internal sealed class CopyPass(
-    MoveDuty duty, VolumeAccess access, MovePeers.MovePeersClient peer, FileLedger ledger, Action<int> received, ProgressWatch watch)
+    MoveDuty duty,
+    VolumeAccess access,
+    MovePeers.MovePeersClient peer,
+    FileLedger ledger,
+    Action<int> received,
+    ProgressWatch watch
+)
 {
     /// <summary>The exit codes of rsync for files that have changed or vanished under it.</summary>
-    private const int Partial = 23, Vanished = 24;
+    private const int Partial = 23,
+        Vanished = 24;
 
-    private const int MaxLineBytes = 8 << 10, MaxReasonLength = 300;
+    private const int MaxLineBytes = 8 << 10,
+        MaxReasonLength = 300;
 
     /// <exception cref="CopyException">A program has failed or stalled, or the last pass has left a difference.</exception>
     /// <exception cref="RpcException">The old node refuses, or can't be reached.</exception>
@@ -50,7 +58,12 @@ internal sealed class CopyPass(
             return;
         var compared = await SyncAsync(CopyKind.Comparison, hasOwners, cancellationToken);
         Demand(compared);
-        if (compared.Messages.Split('\n').FirstOrDefault(line => line.StartsWith(CopyCommands.Difference, StringComparison.Ordinal)) is { } first)
+        if (
+            compared
+                .Messages.Split('\n')
+                .FirstOrDefault(line => line.StartsWith(CopyCommands.Difference, StringComparison.Ordinal)) is
+            { } first
+        )
             throw new CopyException($"The copy {Shorten(first)}.", willRecur: true);
     }
 
@@ -60,10 +73,14 @@ internal sealed class CopyPass(
             return;
         var lines = end.Messages.Split('\n');
         var reason = lines.FirstOrDefault(CopyCommands.WillRecur) ?? lines[0];
-        throw new CopyException($"Copying failed with exit code {end.ExitCode}: {Shorten(reason)}.", CopyCommands.WillRecur(reason));
+        throw new CopyException(
+            $"Copying failed with exit code {end.ExitCode}: {Shorten(reason)}.",
+            CopyCommands.WillRecur(reason)
+        );
     }
 
-    private static string Shorten(string line) => string.Concat(line.EnumerateRunes().Take(MaxReasonLength)).TrimEnd('.');
+    private static string Shorten(string line) =>
+        string.Concat(line.EnumerateRunes().Take(MaxReasonLength)).TrimEnd('.');
 
     // Null if the program has ended before.
     private static async Task<string?> ReadLineAsync(VolumeProcess process, CancellationToken cancellationToken)
@@ -79,7 +96,13 @@ internal sealed class CopyPass(
         return null;
     }
 
-    private CopyRequest RequestOf(bool isLast) => new() { Owner = duty.Owner, Id = duty.Id, IsLast = isLast };
+    private CopyRequest RequestOf(bool isLast) =>
+        new()
+        {
+            Owner = duty.Owner,
+            Id = duty.Id,
+            IsLast = isLast,
+        };
 
     // A file that is missing from the list counts as changed, so a failure of the program does no harm. Returns CopyPart.HasOwners.
     private async Task<bool> ListAsync(bool isLast, CancellationToken cancellationToken)
@@ -99,7 +122,10 @@ internal sealed class CopyPass(
 
     private async Task MarkAsync(CancellationToken cancellationToken)
     {
-        await using var process = await access.StartAsync(CopyCommands.Mark(duty, Random.Shared.Next(1_000, 10_000_000)), cancellationToken);
+        await using var process = await access.StartAsync(
+            CopyCommands.Mark(duty, Random.Shared.Next(1_000, 10_000_000)),
+            cancellationToken
+        );
         var changed = new ArrayBufferWriter<byte>();
         var isListed = false;
         var paths = new EntrySplitter(path =>
@@ -143,7 +169,11 @@ internal sealed class CopyPass(
     }
 
     // Returns how the server has ended; null if the client has ended first.
-    private async Task<VolumeRunEnd?> RelayAsync(VolumeProcess client, CopyRequest request, CancellationToken cancellationToken)
+    private async Task<VolumeRunEnd?> RelayAsync(
+        VolumeProcess client,
+        CopyRequest request,
+        CancellationToken cancellationToken
+    )
     {
         using var call = peer.Sync(cancellationToken: cancellationToken);
         await call.RequestStream.WriteAsync(new CopyPart { Request = request }, cancellationToken);

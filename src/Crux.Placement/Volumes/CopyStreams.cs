@@ -11,18 +11,30 @@ internal static class CopyStreams
     private const int ChunkBytes = 64 << 10;
 
     /// <summary>Until the program's output ends.</summary>
-    public static async Task SendAsync(VolumeProcess from, IAsyncStreamWriter<CopyPart> to, Action sent, CancellationToken cancellationToken)
+    public static async Task SendAsync(
+        VolumeProcess from,
+        IAsyncStreamWriter<CopyPart> to,
+        Action sent,
+        CancellationToken cancellationToken
+    )
     {
         var buffer = new byte[ChunkBytes];
         while (await ReadAsync(from, buffer, cancellationToken) is > 0 and var count)
         {
-            await to.WriteAsync(new CopyPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, cancellationToken);
+            await to.WriteAsync(
+                new CopyPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) },
+                cancellationToken
+            );
             sent();
         }
     }
 
     /// <summary>0 at the end of the output.</summary>
-    public static async ValueTask<int> ReadAsync(VolumeProcess from, Memory<byte> buffer, CancellationToken cancellationToken)
+    public static async ValueTask<int> ReadAsync(
+        VolumeProcess from,
+        Memory<byte> buffer,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -35,7 +47,11 @@ internal static class CopyStreams
     }
 
     /// <summary>False if the program has closed its input.</summary>
-    public static async ValueTask<bool> TryWriteAsync(VolumeProcess to, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    public static async ValueTask<bool> TryWriteAsync(
+        VolumeProcess to,
+        ReadOnlyMemory<byte> data,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

@@ -10,7 +10,9 @@ namespace Crux.Placement.Volumes;
 /// <remarks>It takes 24 bytes a file. A new ledger knows no file, so to lose one only costs time.</remarks>
 internal sealed class FileLedger
 {
-    private List<ulong> _copied = [], _listed = [], _unchangedPaths = [];
+    private List<ulong> _copied = [],
+        _listed = [],
+        _unchangedPaths = [];
     private bool _isSorted;
 
     /// <summary>Call it before the first <see cref="Add"/> of a pass.</summary>

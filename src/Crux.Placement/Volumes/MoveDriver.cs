@@ -38,8 +38,12 @@ public sealed class MoveDriver(NodeContext node) : IDisposable
     {
         if (Access is null)
             return null;
-        var stored = Access.Incoming
-            .Select(it => new MoveProgress { Owner = it.Owner, Id = it.Id, Stage = it.Complete ? CopyStage.Complete : CopyStage.Copying });
+        var stored = Access.Incoming.Select(it => new MoveProgress
+        {
+            Owner = it.Owner,
+            Id = it.Id,
+            Stage = it.Complete ? CopyStage.Complete : CopyStage.Copying,
+        });
         return new MoveReport
         {
             Obstacle = Access.FindObstacle(CopyCommands.Program) ?? "",
@@ -52,11 +56,18 @@ public sealed class MoveDriver(NodeContext node) : IDisposable
     {
         try
         {
-            for (; ; await _wakeup.WaitAsync(_jobs.Count > 0 ? RepeatPeriod : Timeout.InfiniteTimeSpan, cancellationToken))
+            for (
+                ;
+                ;
+                await _wakeup.WaitAsync(_jobs.Count > 0 ? RepeatPeriod : Timeout.InfiniteTimeSpan, cancellationToken)
+            )
             {
                 // A job fails only if something is broken, and that stops the daemon.
                 await Task.WhenAll(_jobs.Values.Select(job => job.Running).Where(running => running.IsFaulted));
-                var wanted = _duties.Where(duty => duty.Task is not (MoveTask.Send or MoveTask.Seal)).DistinctBy(KeyOf).ToDictionary(KeyOf);
+                var wanted = _duties
+                    .Where(duty => duty.Task is not (MoveTask.Send or MoveTask.Seal))
+                    .DistinctBy(KeyOf)
+                    .ToDictionary(KeyOf);
                 var ended = _jobs.Keys.Except(wanted.Keys).ToList();
                 foreach (var key in ended)
                     await EndAsync(key);
@@ -116,7 +127,15 @@ public sealed class MoveDriver(NodeContext node) : IDisposable
         {
             try
             {
-                await Access!.ChangeAsync(new VolumeChange { Kind = kind, Owner = duty.Owner, Id = duty.Id }, cancellationToken);
+                await Access!.ChangeAsync(
+                    new VolumeChange
+                    {
+                        Kind = kind,
+                        Owner = duty.Owner,
+                        Id = duty.Id,
+                    },
+                    cancellationToken
+                );
                 _reporter.VolumesChanged(duty.Owner, kind);
                 changed();
             }

@@ -15,7 +15,11 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(15);
 
-    public override Task ListFiles(CopyRequest request, IServerStreamWriter<CopyPart> responseStream, ServerCallContext context) =>
+    public override Task ListFiles(
+        CopyRequest request,
+        IServerStreamWriter<CopyPart> responseStream,
+        ServerCallContext context
+    ) =>
         ExplainingAsync(async () =>
         {
             var token = context.CancellationToken;
@@ -33,24 +37,33 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
         });
 
     public override Task Sync(
-        IAsyncStreamReader<CopyPart> requestStream, IServerStreamWriter<CopyPart> responseStream, ServerCallContext context) =>
+        IAsyncStreamReader<CopyPart> requestStream,
+        IServerStreamWriter<CopyPart> responseStream,
+        ServerCallContext context
+    ) =>
         ExplainingAsync(async () =>
         {
             var token = context.CancellationToken;
             if (!await requestStream.MoveNext(token) || requestStream.Current.Request is not { } request)
                 throw CallFault.Refused("The request names no move.");
             var run = CopyCommands.Server(await FindDutyAsync(request, context), request)
-                ?? throw CallFault.Refused($"It does not allow these options of rsync: {string.Join(' ', request.Options)}.");
+                ?? throw CallFault.Refused(
+                    $"It does not allow these options of rsync: {string.Join(' ', request.Options)}."
+                );
             await using var process = await driver.Access!.StartAsync(run, token);
-            await Loops.UntilFirstEndsAsync(token, ending => AnswerAsync(process, responseStream, ending), async ending =>
-            {
-                while (await requestStream.MoveNext(ending)
-                    && await CopyStreams.TryWriteAsync(process, requestStream.Current.Data.Memory, ending))
+            await Loops.UntilFirstEndsAsync(
+                token,
+                ending => AnswerAsync(process, responseStream, ending),
+                async ending =>
                 {
+                    while (
+                        await requestStream.MoveNext(ending)
+                        && await CopyStreams.TryWriteAsync(process, requestStream.Current.Data.Memory, ending)
+                    ) { }
+                    process.EndInput();
+                    await Task.Delay(Timeout.InfiniteTimeSpan, ending);
                 }
-                process.EndInput();
-                await Task.Delay(Timeout.InfiniteTimeSpan, ending);
-            });
+            );
         });
 
     private static async Task ExplainingAsync(Func<Task> serve)
@@ -64,13 +77,22 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             throw CallFault.Refused(problem.Message);
         }
         catch (Exception problem)
-            when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
+            when (problem
+                    is InstanceRefusedException
+                        or IOException
+                        or OperationCanceledException
+                        or InvalidOperationException
+            )
         {
             throw new RpcException(new Status(StatusCode.Unavailable, problem.Message));
         }
     }
 
-    private async Task AnswerAsync(VolumeProcess process, IServerStreamWriter<CopyPart> replies, CancellationToken cancellationToken)
+    private async Task AnswerAsync(
+        VolumeProcess process,
+        IServerStreamWriter<CopyPart> replies,
+        CancellationToken cancellationToken
+    )
     {
         await CopyStreams.SendAsync(process, replies, () => { }, cancellationToken);
         var end = await process.WaitAsync(cancellationToken);
@@ -80,10 +102,19 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
     private async Task<MoveDuty> FindDutyAsync(CopyRequest request, ServerCallContext context)
     {
         var caller = PeerCaller.Of(context).ToArray();
-        for (var until = node.Clock.Now() + ShareLimit; ; await Task.Delay(LookPeriod, node.Clock.Time, context.CancellationToken))
+        for (
+            var until = node.Clock.Now() + ShareLimit;
+            ;
+            await Task.Delay(LookPeriod, node.Clock.Time, context.CancellationToken)
+        )
         {
-            var own = driver.Duties.Where(it => (it.Owner, it.Id) == (request.Owner, request.Id) && it.PeerId.Span.SequenceEqual(caller));
-            if (own.FirstOrDefault(it => it.Task == MoveTask.Seal || (it.Task == MoveTask.Send && !request.IsLast)) is { } duty)
+            var own = driver.Duties.Where(it =>
+                (it.Owner, it.Id) == (request.Owner, request.Id) && it.PeerId.Span.SequenceEqual(caller)
+            );
+            if (
+                own.FirstOrDefault(it => it.Task == MoveTask.Seal || (it.Task == MoveTask.Send && !request.IsLast)) is
+                { } duty
+            )
                 return duty;
             if (node.Clock.Now() >= until)
                 throw new RpcException(new Status(StatusCode.Unavailable, "Proctor has not told it of this move."));

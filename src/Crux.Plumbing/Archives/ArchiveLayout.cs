@@ -26,7 +26,9 @@ internal sealed class ArchiveLayout(ArchiveLimits limits)
         for (; !_directories.Contains(path); path = ParentOf(path))
         {
             if (_files.ContainsKey(path) || _links.ContainsKey(path))
-                throw new InvalidDataException($"'{path}' is both a directory and a file or link. Make the archive again from a directory.");
+                throw new InvalidDataException(
+                    $"'{path}' is both a directory and a file or link. Make the archive again from a directory."
+                );
             Count();
             _directories.Add(path);
         }
@@ -36,19 +38,32 @@ internal sealed class ArchiveLayout(ArchiveLimits limits)
     {
         Claim(path);
         if (sizeBytes > limits.MaxBytes - _bytes)
-            throw new InvalidDataException($"The artifact holds more than {limits.MaxBytes:N0} bytes, which is the limit. Leave large data out, and store it with 'crux files put'.");
+            throw new InvalidDataException(
+                $"The artifact holds more than {limits.MaxBytes:N0} bytes, which is the limit. Leave large data out, and store it with 'crux files put'."
+            );
         _bytes += sizeBytes;
         _files.Add(path, sizeBytes);
     }
 
     /// <summary>Adds a hard link as a copy of an earlier file.</summary>
-    public void AddCopy(string path, string original) => AddFile(path, _files.TryGetValue(original, out var sizeBytes) ? sizeBytes
-        : throw new InvalidDataException($"The hard link '{path}' refers to '{original}', which is not an earlier file of the archive. Make the archive with 'tar --hard-dereference'."));
+    public void AddCopy(string path, string original) =>
+        AddFile(
+            path,
+            _files.TryGetValue(original, out var sizeBytes)
+                ? sizeBytes
+                : throw new InvalidDataException(
+                    $"The hard link '{path}' refers to '{original}', which is not an earlier file of the archive. Make the archive with 'tar --hard-dereference'."
+                )
+        );
 
     public void AddLink(string path, string target)
     {
         Claim(path);
-        if (target.Length == 0 || target.Contains('\0', StringComparison.Ordinal) || Encoding.UTF8.GetByteCount(target) > ArtifactPath.MaxPathBytes)
+        if (
+            target.Length == 0
+            || target.Contains('\0', StringComparison.Ordinal)
+            || Encoding.UTF8.GetByteCount(target) > ArtifactPath.MaxPathBytes
+        )
             throw new InvalidDataException($"The link '{path}' has no valid target. Remove it.");
         _links.Add(path, target);
     }
@@ -70,9 +85,14 @@ internal sealed class ArchiveLayout(ArchiveLimits limits)
         {
             if (part is "" or ".")
                 continue;
-            var next = part != ".." ? Path.Join(at, part) : at.Length > 0 ? ParentOf(at) : throw Outside(path);
+            var next =
+                part != ".." ? Path.Join(at, part)
+                : at.Length > 0 ? ParentOf(at)
+                : throw Outside(path);
             if (next.Length > ArtifactPath.MaxPathBytes)
-                throw new InvalidDataException($"The link '{path}' leads to a path that is longer than {ArtifactPath.MaxPathBytes} bytes. Remove it.");
+                throw new InvalidDataException(
+                    $"The link '{path}' leads to a path that is longer than {ArtifactPath.MaxPathBytes} bytes. Remove it."
+                );
             if (!_links.TryGetValue(next, out var target))
             {
                 at = next;
@@ -94,7 +114,9 @@ internal sealed class ArchiveLayout(ArchiveLimits limits)
     private void Claim(string path)
     {
         if (_directories.Contains(path) || _files.ContainsKey(path) || _links.ContainsKey(path))
-            throw new InvalidDataException($"'{path}' is in the archive twice. Make the archive again from a directory.");
+            throw new InvalidDataException(
+                $"'{path}' is in the archive twice. Make the archive again from a directory."
+            );
         AddDirectory(ParentOf(path));
         Count();
     }
@@ -103,6 +125,8 @@ internal sealed class ArchiveLayout(ArchiveLimits limits)
     private void Count()
     {
         if (_directories.Count + _files.Count + _links.Count > limits.MaxEntries)
-            throw new InvalidDataException($"The artifact has more than {limits.MaxEntries:N0} entries, which is the limit. Leave out what the program does not need.");
+            throw new InvalidDataException(
+                $"The artifact has more than {limits.MaxEntries:N0} entries, which is the limit. Leave out what the program does not need."
+            );
     }
 }

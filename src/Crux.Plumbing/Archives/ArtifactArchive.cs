@@ -17,7 +17,11 @@ public static class ArtifactArchive
 
     /// <summary>Writes the archive of <paramref name="entries"/>. The same names, contents and run bits always give the same bytes.</summary>
     /// <exception cref="IOException">A file can't be read, or its size has changed.</exception>
-    public static async Task PackAsync(IEnumerable<ArtifactEntry> entries, Stream tar, CancellationToken cancellationToken)
+    public static async Task PackAsync(
+        IEnumerable<ArtifactEntry> entries,
+        Stream tar,
+        CancellationToken cancellationToken
+    )
     {
         await using var writer = new TarWriter(tar, TarEntryFormat.Gnu, leaveOpen: true);
         foreach (var entry in entries.OrderBy(entry => entry.Name, StringComparer.Ordinal))
@@ -25,7 +29,10 @@ public static class ArtifactArchive
             await using var content = entry.Source is null ? null : File.OpenRead(entry.Source);
             var header = entry switch
             {
-                { LinkTarget: { } target } => new GnuTarEntry(TarEntryType.SymbolicLink, entry.Name) { LinkName = target },
+                { LinkTarget: { } target } => new GnuTarEntry(TarEntryType.SymbolicLink, entry.Name)
+                {
+                    LinkName = target,
+                },
                 { Source: null } => new GnuTarEntry(TarEntryType.Directory, entry.Name + "/"),
                 _ => new GnuTarEntry(TarEntryType.RegularFile, entry.Name) { DataStream = content },
             };
@@ -33,7 +40,9 @@ public static class ArtifactArchive
             header.ModificationTime = DateTimeOffset.UnixEpoch;
             await writer.WriteEntryAsync(header, cancellationToken);
             if (content is not null && content.Position != entry.SizeBytes)
-                throw new IOException($"{entry.Source} changed while it was read. Wait until it is complete, and try again.");
+                throw new IOException(
+                    $"{entry.Source} changed while it was read. Wait until it is complete, and try again."
+                );
         }
     }
 }

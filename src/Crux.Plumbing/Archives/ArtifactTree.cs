@@ -23,7 +23,12 @@ public sealed class ArtifactTree : IDisposable
     /// <exception cref="InvalidDataException">It is over a limit, or has an entry that is not allowed.</exception>
     /// <exception cref="IOException">It can't be read.</exception>
     /// <param name="scratch">A private directory in which to unpack an archive; by default the system's temporary one.</param>
-    public static ArtifactTree Open(string path, ArchiveLimits limits, CancellationToken cancellationToken, string? scratch = null)
+    public static ArtifactTree Open(
+        string path,
+        ArchiveLimits limits,
+        CancellationToken cancellationToken,
+        string? scratch = null
+    )
     {
         var tree = new ArtifactTree(limits);
         try
@@ -45,7 +50,8 @@ public sealed class ArtifactTree : IDisposable
     }
 
     /// <summary>The file at a normalized path, after following links; null if there is none.</summary>
-    public ArtifactEntry? FindFile(string name) => _entries.GetValueOrDefault(_layout.Resolve(name)) is { Source: not null } file ? file : null;
+    public ArtifactEntry? FindFile(string name) =>
+        _entries.GetValueOrDefault(_layout.Resolve(name)) is { Source: not null } file ? file : null;
 
     /// <summary>Gives a file its run bit in the artifact. The file on this machine stays as it is.</summary>
     public void MakeExecutable(ArtifactEntry file) => _entries[file.Name] = file with { IsExecutable = true };
@@ -67,7 +73,11 @@ public sealed class ArtifactTree : IDisposable
 
     private static bool IsArchive(string path)
     {
-        if (path.EndsWith(".tar", StringComparison.Ordinal) || path.EndsWith(".tar.gz", StringComparison.Ordinal) || path.EndsWith(".tgz", StringComparison.Ordinal))
+        if (
+            path.EndsWith(".tar", StringComparison.Ordinal)
+            || path.EndsWith(".tar.gz", StringComparison.Ordinal)
+            || path.EndsWith(".tgz", StringComparison.Ordinal)
+        )
             return true;
         using var content = Decompressed(path);
         Span<byte> head = stackalloc byte[TarMagicOffset + 6];
@@ -78,18 +88,30 @@ public sealed class ArtifactTree : IDisposable
     private static void DemandRegularFile(string path)
     {
         if (!Posix.IsRegularFile(path))
-            throw new InvalidDataException($"{path} is a device, a pipe or a socket. An artifact holds only plain files, directories and links.");
+            throw new InvalidDataException(
+                $"{path} is a device, a pipe or a socket. An artifact holds only plain files, directories and links."
+            );
     }
 
-    private void AddFileOrArchive(string path, ArchiveLimits limits, string? scratch, CancellationToken cancellationToken)
+    private void AddFileOrArchive(
+        string path,
+        ArchiveLimits limits,
+        string? scratch,
+        CancellationToken cancellationToken
+    )
     {
         DemandRegularFile(path);
         if (!IsArchive(path))
         {
-            AddFile(Path.GetFileName(path), (FileInfo?)new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path));
+            AddFile(
+                Path.GetFileName(path),
+                (FileInfo?)new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path)
+            );
             return;
         }
-        _temporary = scratch is null ? Directory.CreateTempSubdirectory("crux-publish-") : Directory.CreateDirectory(Path.Join(scratch, Path.GetRandomFileName()));
+        _temporary = scratch is null
+            ? Directory.CreateTempSubdirectory("crux-publish-")
+            : Directory.CreateDirectory(Path.Join(scratch, Path.GetRandomFileName()));
         // Unpacking opens its directory to everybody, so it gets one inside the private one.
         var root = _temporary.CreateSubdirectory("tree");
         using var tar = Decompressed(path);
@@ -131,6 +153,14 @@ public sealed class ArtifactTree : IDisposable
     private void AddFile(string name, FileInfo file)
     {
         _layout.AddFile(name, file.Length);
-        _entries.Add(name, new ArtifactEntry(name) { Source = file.FullName, SizeBytes = file.Length, IsExecutable = ArchiveModes.IsExecutable(file.UnixFileMode) });
+        _entries.Add(
+            name,
+            new ArtifactEntry(name)
+            {
+                Source = file.FullName,
+                SizeBytes = file.Length,
+                IsExecutable = ArchiveModes.IsExecutable(file.UnixFileMode),
+            }
+        );
     }
 }

@@ -42,10 +42,21 @@ internal sealed class Extraction(string root, ArchiveLimits limits, bool durable
         {
             return reader.GetNextEntry();
         }
-        catch (Exception problem) when (problem is InvalidDataException or EndOfStreamException or FormatException or OverflowException
-            or ArgumentException or NotSupportedException or InvalidOperationException)
+        catch (Exception problem)
+            when (problem
+                    is InvalidDataException
+                        or EndOfStreamException
+                        or FormatException
+                        or OverflowException
+                        or ArgumentException
+                        or NotSupportedException
+                        or InvalidOperationException
+            )
         {
-            throw new InvalidDataException($"The archive is damaged, or is not a tar archive that Crux can read: {problem.Message}", problem);
+            throw new InvalidDataException(
+                $"The archive is damaged, or is not a tar archive that Crux can read: {problem.Message}",
+                problem
+            );
         }
     }
 
@@ -57,7 +68,9 @@ internal sealed class Extraction(string root, ArchiveLimits limits, bool durable
         for (var headers = 0L; Next(reader, input) is { } entry; headers++)
         {
             if (headers > 2L * limits.MaxEntries)
-                throw new InvalidDataException($"The archive has more than {limits.MaxEntries:N0} entries, which is the limit.");
+                throw new InvalidDataException(
+                    $"The archive has more than {limits.MaxEntries:N0} entries, which is the limit."
+                );
             input.BudgetBytes = long.MaxValue;
             if (entry.EntryType != TarEntryType.GlobalExtendedAttributes)
                 Write(entry, ArtifactPath.Normalize(entry.Name));
@@ -80,21 +93,33 @@ internal sealed class Extraction(string root, ArchiveLimits limits, bool durable
                 using (var content = File.OpenRead(Path.Join(root, original)))
                     WriteFile(path, content, content.Length, File.GetUnixFileMode(content.SafeFileHandle));
                 break;
-            case TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile when !IsSparse(entry):
+            case TarEntryType.RegularFile
+            or TarEntryType.V7RegularFile
+            or TarEntryType.ContiguousFile when !IsSparse(entry):
                 _layout.AddFile(path, entry.Length);
                 WriteFile(path, entry.DataStream ?? Stream.Null, entry.Length, entry.Mode);
                 break;
             default:
-                throw new InvalidDataException($"'{path}' is a device, a pipe or a sparse file. An artifact holds only plain files, directories and links.");
+                throw new InvalidDataException(
+                    $"'{path}' is a device, a pipe or a sparse file. An artifact holds only plain files, directories and links."
+                );
         }
     }
 
-    private static bool IsSparse(TarEntry entry) => entry is PaxTarEntry pax && pax.ExtendedAttributes.Keys.Any(key => key.StartsWith("GNU.sparse.", StringComparison.Ordinal));
+    private static bool IsSparse(TarEntry entry) =>
+        entry is PaxTarEntry pax
+        && pax.ExtendedAttributes.Keys.Any(key => key.StartsWith("GNU.sparse.", StringComparison.Ordinal));
 
     private void WriteFile(string path, Stream content, long sizeBytes, UnixFileMode mode)
     {
         Directory.CreateDirectory(Path.Join(root, ArchiveLayout.ParentOf(path)), ArchiveModes.Executable);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0, UnixCreateMode = DurableFile.OwnerOnly };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            BufferSize = 0,
+            UnixCreateMode = DurableFile.OwnerOnly,
+        };
         using var file = new FileStream(Path.Join(root, path), options);
         content.CopyTo(file, CopyBytes);
         if (file.Position != sizeBytes)
@@ -107,7 +132,10 @@ internal sealed class Extraction(string root, ArchiveLimits limits, bool durable
     private void Finish()
     {
         var links = _layout.CheckLinks();
-        var directories = _layout.Directories.Select(path => Path.Join(root, path)).Order(StringComparer.Ordinal).ToList();
+        var directories = _layout
+            .Directories.Select(path => Path.Join(root, path))
+            .Order(StringComparer.Ordinal)
+            .ToList();
         foreach (var directory in directories)
             Directory.CreateDirectory(directory, ArchiveModes.Executable).UnixFileMode = ArchiveModes.Executable;
         foreach (var (path, target) in links)

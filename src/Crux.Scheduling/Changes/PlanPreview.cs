@@ -18,7 +18,8 @@ public sealed class PlanPreview
     private readonly PreviewRequest _request;
     private readonly IntentSnapshot _intent;
     private readonly AppliedList? _list;
-    private readonly Dictionary<string, ListedService> _before, _after;
+    private readonly Dictionary<string, ListedService> _before,
+        _after;
 
     /// <exception cref="RefusalException">The list could not be applied.</exception>
     public PlanPreview(Situation situation, PreviewRequest request)
@@ -31,7 +32,10 @@ public sealed class PlanPreview
             return;
 
         var list = _list = AppliedList.Of(request.List);
-        if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is { } refusal)
+        if (
+            (list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is
+            { } refusal
+        )
             throw new RefusalException(refusal);
         var others = _before.Values.Where(service => service.List != list.Name);
         _after = _intent.Bound(list).UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
@@ -44,9 +48,13 @@ public sealed class PlanPreview
     public PreviewReply Compute()
     {
         var nodes = _situation.PlanNodes();
-        var isLost = nodes.ToLookup(node => _request.LostKey.Length > 0 && node.ValueOf(_request.LostKey) == _request.LostValue);
+        var isLost = nodes.ToLookup(node =>
+            _request.LostKey.Length > 0 && node.ValueOf(_request.LostKey) == _request.LostValue
+        );
         if (_request.LostKey.Length > 0 && !isLost.Contains(true))
-            throw new RefusalException($"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes.");
+            throw new RefusalException(
+                $"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes."
+            );
 
         var table = _situation.NewTable([.. isLost[false]]);
         var trial = new ChangeTrial(_situation, table);
@@ -66,7 +74,13 @@ public sealed class PlanPreview
         {
             Nodes = (uint)table.Nodes.Count,
             LostNodes = { isLost[true].Select(node => node.Name).Order(StringComparer.Ordinal) },
-            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), _intent.FindUnpublished(Horde), misfits },
+            Warnings =
+            {
+                _intent.FindDanglingNames(Horde),
+                _intent.FindPortClashes(Horde),
+                _intent.FindUnpublished(Horde),
+                misfits,
+            },
             Admission = AdmissionPreview.Judge(_situation, Horde, _list, _request.Revert, nodes),
             ListsRevision = _intent.ListsLock,
             Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() },
@@ -77,7 +91,14 @@ public sealed class PlanPreview
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
         AddIngress(reply, table.Nodes);
         var objections = _list is null ? [] : ChangeRules.Check(_situation.Intent, _list, _before.GetValueOrDefault);
-        reply.Objections.AddRange(objections.Select(it => new ListObjection { Service = it.Service, Text = it.Text, Flag = it.Flag }));
+        reply.Objections.AddRange(
+            objections.Select(it => new ListObjection
+            {
+                Service = it.Service,
+                Text = it.Text,
+                Flag = it.Flag,
+            })
+        );
         return reply;
     }
 
@@ -87,9 +108,18 @@ public sealed class PlanPreview
             return;
         var (before, after) = (_situation.Intent.IngressList?.Ingress, _intent.IngressList?.Ingress);
         if (!(before?.Lines ?? []).SequenceEqual(after?.Lines ?? []))
-            reply.Services.Add(new ServiceChange { Name = "ingress", Before = { before?.Lines ?? [] }, After = { after?.Lines ?? [] } });
+            reply.Services.Add(
+                new ServiceChange
+                {
+                    Name = "ingress",
+                    Before = { before?.Lines ?? [] },
+                    After = { after?.Lines ?? [] },
+                }
+            );
         if (after is not null && !nodes.Any(after.Includes))
-            reply.Warnings.Add($"No node is in the set of 'ingress on {after.On.Text}'. See 'crux members --attributes'.");
+            reply.Warnings.Add(
+                $"No node is in the set of 'ingress on {after.On.Text}'. See 'crux members --attributes'."
+            );
         if (before is not null && after is null)
             reply.Warnings.Add("Without the 'ingress' statement, no route is served.");
     }
@@ -112,7 +142,12 @@ public sealed class PlanPreview
     private IEnumerable<string> WarningsOf(ChangeVerdict verdict, PlanningTable table)
     {
         var service = verdict.Service;
-        if (service.IsJob || verdict.Stop is not null || !_before.TryGetValue(service.Name, out var old) || old.Digest == service.Digest)
+        if (
+            service.IsJob
+            || verdict.Stop is not null
+            || !_before.TryGetValue(service.Name, out var old)
+            || old.Digest == service.Digest
+        )
             return [];
         // Not the verdict's own problem, because the list of a preview is not signed.
         var misfit = Fit.FindWrongArch(service, verdict.Plan, table) ?? verdict.Shortage;
@@ -122,11 +157,15 @@ public sealed class PlanPreview
     private void AddChange(PreviewReply reply, string name, ServicePlan? plan, PlanningTable table, bool shrinks)
     {
         var service = _after.GetValueOrDefault(name);
-        var steps = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks).OrderBy(step => step.Index).ToList();
+        var steps = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks)
+            .OrderBy(step => step.Index)
+            .ToList();
         var isAsked = _list is null || service?.List == _list.Name;
         // The list's scheduled jobs start nothing now, but must have a node when their time comes.
         if (service is { Statement.Schedule: not null } && service.List == _list?.Name && _situation.IsIdle(service))
-            plan = table.Copy().Plan(_situation.InputFor(service) with { Service = _situation.Confine(service.Statement) });
+            plan = table
+                .Copy()
+                .Plan(_situation.InputFor(service) with { Service = _situation.Confine(service.Statement) });
         var change = new ServiceChange
         {
             Name = name,
@@ -140,19 +179,31 @@ public sealed class PlanPreview
         };
         if (isAsked && plan is { Wanted: 0, Service.Max: > 0 })
         {
-            var needs = plan.Rules.Where(rule => rule.Removed > 0 && plan.Service.Needs.Any(need => need.Text == rule.Rule));
+            var needs = plan.Rules.Where(rule =>
+                rule.Removed > 0 && plan.Service.Needs.Any(need => need.Text == rule.Rule)
+            );
             reply.Warnings.AddRange(needs.Select(rule => $"{name} would run nowhere: {rule.Rule}."));
         }
         if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
             reply.Services.Add(change);
     }
 
-    private IEnumerable<PlanStep> Steps(ListedService? service, ServicePlan? plan, IReadOnlyList<PlacedInstance> instances, bool shrinks)
+    private IEnumerable<PlanStep> Steps(
+        ListedService? service,
+        ServicePlan? plan,
+        IReadOnlyList<PlacedInstance> instances,
+        bool shrinks
+    )
     {
         // When a 'run' statement becomes a job, its instances stop.
         var isRetired = instances.ToLookup(instance => service is { IsJob: true } && instance.Assignment.Run == 0);
         foreach (var instance in isRetired[true])
-            yield return new PlanStep { Action = "stop", Index = instance.Assignment.Index, From = NameOf(instance.Node) };
+            yield return new PlanStep
+            {
+                Action = "stop",
+                Index = instance.Assignment.Index,
+                From = NameOf(instance.Node),
+            };
 
         var byIndex = isRetired[false].ToLookup(instance => instance.Assignment.Index);
         var run = JobCalendar.CurrentOf(_intent.Jobs.GetValueOrDefault(service?.Name ?? ""));
@@ -163,7 +214,11 @@ public sealed class PlanPreview
             if (there.Exists(it => isJob ? it.Assignment.Run == run?.StartedUnixMs : IsCurrent(it, service)))
                 continue;
             var old = isJob ? null : there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
-            var action = isJob && _request.Release ? "run" : old is null ? "start" : there.Count > 0 ? "replace" : "move";
+            var action =
+                isJob && _request.Release ? "run"
+                : old is null ? "start"
+                : there.Count > 0 ? "replace"
+                : "move";
             yield return new PlanStep
             {
                 Action = action,
@@ -174,15 +229,27 @@ public sealed class PlanPreview
         }
 
         var staying = shrinks ? [] : plan?.Misplaced.Where(it => Stays(it, service!)).Select(it => it.Slot.Index) ?? [];
-        foreach (var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group => group.Key))
-            yield return new PlanStep { Action = "stop", Index = surplus.Key, From = NameOf(surplus.First().Node) };
+        foreach (
+            var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group =>
+                group.Key
+            )
+        )
+            yield return new PlanStep
+            {
+                Action = "stop",
+                Index = surplus.Key,
+                From = NameOf(surplus.First().Node),
+            };
     }
 
     // What only the nodes have put out of place stays, unless its own node is lost or an order that waits covers it.
     private bool Stays(Misplacement misplacement, ListedService service) =>
         misplacement.Kind != MisplacementKind.LeftBehind
-        && !_intent.StopOrders.Values.Any(order => order.Covers(service) && order.Covers(misplacement.Slot.Node)
-            && (!order.SurplusOnly || misplacement.Kind == MisplacementKind.BeyondCount));
+        && !_intent.StopOrders.Values.Any(order =>
+            order.Covers(service)
+            && order.Covers(misplacement.Slot.Node)
+            && (!order.SurplusOnly || misplacement.Kind == MisplacementKind.BeyondCount)
+        );
 
     // Only a release counts a restart that waits: it is no effect of a changed list or of lost nodes.
     private bool IsCurrent(PlacedInstance instance, ListedService service) =>

@@ -44,8 +44,12 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     /// <summary>What instances hold, one for each index.</summary>
     public static IEnumerable<Reservation> ReservedBy(IEnumerable<PlacedInstance> instances) =>
-        instances.DistinctBy(instance => instance.Assignment.Index)
-            .Select(instance => new Reservation(instance.Node, instance.Reserved) { Index = instance.Assignment.Index });
+        instances
+            .DistinctBy(instance => instance.Assignment.Index)
+            .Select(instance => new Reservation(instance.Node, instance.Reserved)
+            {
+                Index = instance.Assignment.Index,
+            });
 
     public List<PlanNode> PlanNodes() =>
         [.. Book.Nodes.Values.Select(node => node.ForPlanner(IsDraining(node.Id), Hordes.AttributesOf(node.Id)))];
@@ -78,17 +82,34 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     }
 
     /// <param name="instances">The newest first.</param>
-    public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes, MountBook mounts)
+    public ServiceInput InputFor(
+        ListedService service,
+        IReadOnlyList<PlacedInstance> instances,
+        VolumeBook volumes,
+        MountBook mounts
+    )
     {
         var health = Health[service.Name];
         var failed = ListFailedReplacements(service, instances, health);
-        var preferred = instances.OrderBy(it => (it.Assignment.Digest != service.Digest, failed.Contains(it.Assignment.Id), GivesWay(it))).ToList();
-        var outdated = preferred.Count == 0 || preferred[^1].Assignment.Digest == service.Digest
-            ? []
-            : preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
+        var preferred = instances
+            .OrderBy(it => (it.Assignment.Digest != service.Digest, failed.Contains(it.Assignment.Id), GivesWay(it)))
+            .ToList();
+        var outdated =
+            preferred.Count == 0 || preferred[^1].Assignment.Digest == service.Digest
+                ? []
+                : preferred
+                    .DistinctBy(instance => instance.Slot)
+                    .Where(instance => instance.Assignment.Digest != service.Digest);
         var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
-        var ordered = orders.Count == 0 ? [] : instances.Where(instance => orders.Exists(order => order.Covers(instance.Node))).ToList();
-        var pinned = preferred.Take(1).Except(ordered).Where(it => IsPinned(it, service) && !health.Moving.Contains(it.Slot)).ToList();
+        var ordered =
+            orders.Count == 0
+                ? []
+                : instances.Where(instance => orders.Exists(order => order.Covers(instance.Node))).ToList();
+        var pinned = preferred
+            .Take(1)
+            .Except(ordered)
+            .Where(it => IsPinned(it, service) && !health.Moving.Contains(it.Slot))
+            .ToList();
         var candidates = pinned.Count > 0 ? pinned : preferred;
         return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
         {
@@ -123,24 +144,38 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     {
         var broken = instances.Where(IsBroken).Select(instance => instance.Assignment.Index).ToHashSet();
         if (broken.Count > 0)
-            broken.ExceptWith(instances.Where(it => it.IsReady && !IsBroken(it)).Select(instance => instance.Assignment.Index));
+            broken.ExceptWith(
+                instances.Where(it => it.IsReady && !IsBroken(it)).Select(instance => instance.Assignment.Index)
+            );
         return broken;
 
         bool IsBroken(PlacedInstance instance) =>
             health.Crashing.Contains(instance.Assignment.Id)
-            || (!instance.IsReady && (InstanceStates.IsTroubled(instance.State) || instance.Report?.Status.Restarts > 0));
+            || (
+                !instance.IsReady && (InstanceStates.IsTroubled(instance.State) || instance.Report?.Status.Restarts > 0)
+            );
     }
 
     // A replacement that does not stay up gives way to the instance that still serves, if that may stay, as after a drain has been ended.
     // One that a restart has asked to replace does not count: its node would get a new instance at each crash elsewhere.
-    private HashSet<string> ListFailedReplacements(ListedService service, IReadOnlyList<PlacedInstance> instances, ServiceHealth health)
+    private HashSet<string> ListFailedReplacements(
+        ListedService service,
+        IReadOnlyList<PlacedInstance> instances,
+        ServiceHealth health
+    )
     {
-        var failed = instances.Where(it => it.State == InstanceStates.Failed || (!it.IsServing && IsCrashing(it))).ToList();
+        var failed = instances
+            .Where(it => it.State == InstanceStates.Failed || (!it.IsServing && IsCrashing(it)))
+            .ToList();
         if (failed.Count == 0)
             return [];
-        var well = instances.Where(it => it is { IsServing: true, Report.Status.Stale: false } && !IsCrashing(it))
-            .Where(it => it.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, it.Assignment.Restart))
-            .Select(it => it.Assignment.Index).ToHashSet();
+        var well = instances
+            .Where(it => it is { IsServing: true, Report.Status.Stale: false } && !IsCrashing(it))
+            .Where(it =>
+                it.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, it.Assignment.Restart)
+            )
+            .Select(it => it.Assignment.Index)
+            .ToHashSet();
         return [.. failed.Where(it => well.Contains(it.Assignment.Index)).Select(it => it.Assignment.Id)];
 
         bool IsCrashing(PlacedInstance instance) => health.Crashing.Contains(instance.Assignment.Id);
@@ -153,8 +188,10 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     // An exclusive instance stops before its replacement starts, so only a request moves it: a drain, a restart, an update or an order.
     private bool IsPinned(PlacedInstance instance, ListedService service) =>
-        Movable?.Contains(service.Name) != true && instance is { Assignment.Exclusive: true, IsUp: true }
-        && instance.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, instance.Assignment.Restart)
+        Movable?.Contains(service.Name) != true
+        && instance is { Assignment.Exclusive: true, IsUp: true }
+        && instance.Assignment.Digest == service.Digest
+        && !Intent.HasRestarted(service.Name, instance.Assignment.Restart)
         && !Intent.Drains.ContainsKey(instance.Node);
 
     // A sidecar's data must not be left behind either, nor get a second writer while its main instance is replaced.
@@ -164,7 +201,10 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         var mounts = Intent.MountsOf(service);
         return mounts.Count == program.Container.Mounts.Count
             ? service.Statement
-            : service.Statement with { Program = program with { Container = program.Container with { Mounts = mounts } } };
+            : service.Statement with
+            {
+                Program = program with { Container = program.Container with { Mounts = mounts } },
+            };
     }
 
     private Service StatementOf(ListedService service)
@@ -173,6 +213,12 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         if (IsIdle(service))
             return statement with { On = null, Min = 0, Max = 0 };
         var least = service.IsJob ? JobCalendar.LeastOf(service, Intent, Absent) : 0;
-        return least == 0 ? statement : statement with { Min = Math.Max(statement.Min, least), Max = Math.Max(statement.Max, least) };
+        return least == 0
+            ? statement
+            : statement with
+            {
+                Min = Math.Max(statement.Min, least),
+                Max = Math.Max(statement.Max, least),
+            };
     }
 }

@@ -32,28 +32,49 @@ public static class StopCheck
         var trial = new ChangeTrial(situation, table.Copy());
         trial.Drop(query.DroppedServices);
         var verdicts = trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []);
-        var warnings = reading.Where(service => service.Problem is not null)
-            .Select(service => $"{service.Name} can't use this manifest, and stays as it is: {service.Problem!.TrimEnd('.')}.");
-        var stops = verdicts.Where(verdict => verdict.Stop is not null)
+        var warnings = reading
+            .Where(service => service.Problem is not null)
+            .Select(service =>
+                $"{service.Name} can't use this manifest, and stays as it is: {service.Problem!.TrimEnd('.')}."
+            );
+        var stops = verdicts
+            .Where(verdict => verdict.Stop is not null)
             .Select(verdict => WithEarlier(verdict.Stop!, verdict.Plan, situation, table));
         return new StopReply { Stops = { stops }, Warnings = { warnings } };
     }
 
     // The order of --allow-stop also stops the service's instances that were out of place before, so they must be named too.
-    private static UnreplacedStop WithEarlier(UnreplacedStop stop, ServicePlan plan, Situation situation, PlanningTable table)
+    private static UnreplacedStop WithEarlier(
+        UnreplacedStop stop,
+        ServicePlan plan,
+        Situation situation,
+        PlanningTable table
+    )
     {
         var all = UnreplacedStops.Describe(plan.Misplaced, situation.Book.InstancesOf(stop.Service), table) ?? stop;
-        return new UnreplacedStop { Service = stop.Service, Instances = { all.Instances }, Rules = { all.Rules }, Advice = { stop.Advice } };
+        return new UnreplacedStop
+        {
+            Service = stop.Service,
+            Instances = { all.Instances },
+            Rules = { all.Rules },
+            Advice = { stop.Advice },
+        };
     }
 
     private static IEnumerable<UnreplacedStop> OfCovered(
-        StopQuery query, List<ListedService> changed, Situation situation, PlanningTable table)
+        StopQuery query,
+        List<ListedService> changed,
+        Situation situation,
+        PlanningTable table
+    )
     {
         var covered = query.CoveredServices.ToHashSet();
-        var services = changed.UnionBy(situation.Catalog.Effective, service => service.Name)
+        var services = changed
+            .UnionBy(situation.Catalog.Effective, service => service.Name)
             .Where(service => covered.Contains(service.Name) && !service.IsJob);
         new ChangeTrial(situation, table).Drop(query.DroppedServices);
-        return (situation with { Movable = covered }).PlanAll(table, services)
+        return (situation with { Movable = covered })
+            .PlanAll(table, services)
             .OrderBy(plan => plan.Key, StringComparer.Ordinal)
             .Select(plan => UnreplacedStops.Describe(plan.Value.Misplaced, situation.Book.InstancesOf(plan.Key), table))
             .OfType<UnreplacedStop>();
@@ -66,7 +87,10 @@ public static class StopCheck
             yield break;
         foreach (var name in read.AllowedServices.Prepend(read.App).Distinct())
         {
-            if (catalog.Services.GetValueOrDefault(name)?.Effective is not { ReadsManifest: true, Sources: var sources } present)
+            if (
+                catalog.Services.GetValueOrDefault(name)?.Effective
+                is not { ReadsManifest: true, Sources: var sources } present
+            )
                 continue;
             var listed = sources.List!.List.Services.First(service => service.Name == name);
             if (name == read.App)
@@ -78,9 +102,9 @@ public static class StopCheck
 
     private static StopReply OfNodes(StopQuery query, Situation situation)
     {
-        var hordes = query.HordeRecords.Aggregate(
-            situation.Intent.Hordes,
-            (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
+        var hordes = query.HordeRecords.Aggregate(situation.Intent.Hordes, (book, record) =>
+            book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0)
+        );
         var changed = situation with { TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
         var services = situation.Catalog.Effective.Where(service => !service.IsJob).ToList();
         var table = changed.NewTable(changed.PlanNodes());
@@ -93,12 +117,17 @@ public static class StopCheck
         foreach (var name in services.Select(service => service.Name))
         {
             var instances = situation.Book.InstancesOf(name);
-            if (UnreplacedStops.Describe(UnreplacedStops.Interrupted(after[name], instances), instances, table) is { } move)
+            if (
+                UnreplacedStops.Describe(UnreplacedStops.Interrupted(after[name], instances), instances, table) is
+                { } move
+            )
                 reply.Moves.Add(move);
             var misplaced = UnreplacedStops.NewlyMisplaced(before[name], after[name]);
             if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, instances, table) is not { } stop)
                 continue;
-            stop.Advice.AddRange(advice.Concat(RuleAdvice.For(after[name].Service, table.Nodes, situation.Catalog.Services.Keys)));
+            stop.Advice.AddRange(
+                advice.Concat(RuleAdvice.For(after[name].Service, table.Nodes, situation.Catalog.Services.Keys))
+            );
             reply.Stops.Add(WithEarlier(stop, after[name], situation, table));
         }
         return reply;
@@ -109,7 +138,10 @@ public static class StopCheck
     {
         if (record.Settings is null || !NodeFilter.TryRead(record.Settings.Nodes, out var filter, out _))
             return [];
-        return RuleAdvice.For(filter, [.. nodes.Select(node => node with { Attributes = hordes.Map.AttributesOf(node.Id) })]);
+        return RuleAdvice.For(
+            filter,
+            [.. nodes.Select(node => node with { Attributes = hordes.Map.AttributesOf(node.Id) })]
+        );
     }
 
     private static bool IsReported(StopQuery query, NodeBook book) =>

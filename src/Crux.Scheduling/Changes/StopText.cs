@@ -6,7 +6,8 @@ public static class StopText
     /// <summary>The gRPC trailer that marks such a refusal.</summary>
     public const string Trailer = "crux-would-stop";
 
-    private const int MaxServices = 5, MaxInstances = 5;
+    private const int MaxServices = 5,
+        MaxInstances = 5;
 
     /// <summary>The message of a command that is refused.</summary>
     public static string Unchanged(IReadOnlyList<UnreplacedStop> stops) => $"Nothing was changed: {Refusal(stops)}";
@@ -28,7 +29,10 @@ public static class StopText
 
     private static string Instances(UnreplacedStop stop)
     {
-        var named = stop.Instances.Take(MaxInstances).Select(instance => $"{stop.Service}.{instance.Index} on {instance.Node}");
-        return string.Join(", ", named) + (stop.Instances.Count > MaxInstances ? $" and {stop.Instances.Count - MaxInstances} more" : "");
+        var named = stop
+            .Instances.Take(MaxInstances)
+            .Select(instance => $"{stop.Service}.{instance.Index} on {instance.Node}");
+        return string.Join(", ", named)
+            + (stop.Instances.Count > MaxInstances ? $" and {stop.Instances.Count - MaxInstances} more" : "");
     }
 }

@@ -35,20 +35,37 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         };
         var refused = new List<(Assignment, string)>();
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
-        stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
-        stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key.Split('/')[0])).ToDictionary());
+        stored.Assignments.AddRange(
+            assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>()
+        );
+        stored.Manifests.Add(
+            Stored
+                .Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key.Split('/')[0]))
+                .ToDictionary()
+        );
         TakeFiles(stored, offer, offered, signatures);
-        foreach (var alike in assignments.Where(assignment => !known.ContainsKey(assignment.Id)).GroupBy(assignment => (assignment.Service, assignment.Digest)))
+        foreach (
+            var alike in assignments
+                .Where(assignment => !known.ContainsKey(assignment.Id))
+                .GroupBy(assignment => (assignment.Service, assignment.Digest))
+        )
         {
             var (service, reason) = Resolve(alike.First(), offered, offer, signatures);
             foreach (var assignment in alike)
             {
                 if (service is null || assignment.Index < 0 || stored.Assignments.Count >= MaxInstances)
                 {
-                    refused.Add((assignment, service is null ? reason : $"A node runs at most {MaxInstances} instances, numbered from 0."));
+                    refused.Add(
+                        (
+                            assignment,
+                            service is null ? reason : $"A node runs at most {MaxInstances} instances, numbered from 0."
+                        )
+                    );
                     continue;
                 }
-                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = SpecOf(service, assignment) });
+                stored.Assignments.Add(
+                    new StoredAssignment { Assignment = assignment, Spec = SpecOf(service, assignment) }
+                );
                 if (stored.Assignments[^1].Spec.Secrets.Count > 0)
                     KeepManifests(stored, service);
             }
@@ -90,29 +107,49 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
     // Files that can't be verified stay as they are.
     private static void TakeFiles(StoredShare stored, Share offer, List<AppliedList> offered, Signatures signatures)
     {
-        foreach (var (place, old) in stored.Assignments.Index().Where(it => !IsWanted(offer, it.Item.Assignment, it.Item.Spec.FilesDigest)).ToList())
+        foreach (
+            var (place, old) in stored
+                .Assignments.Index()
+                .Where(it => !IsWanted(offer, it.Item.Assignment, it.Item.Spec.FilesDigest))
+                .ToList()
+        )
         {
             if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
                 continue;
-            stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = SpecOf(service, old.Assignment) };
+            stored.Assignments[place] = new StoredAssignment
+            {
+                Assignment = old.Assignment,
+                Spec = SpecOf(service, old.Assignment),
+            };
             KeepManifests(stored, service);
         }
     }
 
-    private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) => (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
+    private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) =>
+        (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
 
     private static (ListedService? Service, string Reason) Resolve(
-        Assignment assignment, List<AppliedList> offered, Share offer, Signatures signatures)
+        Assignment assignment,
+        List<AppliedList> offered,
+        Share offer,
+        Signatures signatures
+    )
     {
         // A share repeats the documents of all that the node has yet to report, so only those that are used are verified.
         var matches =
             from list in offered
             from listed in list.Services
             where listed.Name == assignment.Service
-            from version in offer.Supplements.Where(more => more.Service == listed.Name)
-                .Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest), more.Shared.Select(Document.Of)))
+            from version in offer
+                .Supplements.Where(more => more.Service == listed.Name)
+                .Select(more =>
+                    listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest), more.Shared.Select(Document.Of))
+                )
                 .Prepend(listed)
-            where version.Problem is null && version.Digest == assignment.Digest && IsWanted(offer, assignment, version.FilesDigest)
+            where
+                version.Problem is null
+                && version.Digest == assignment.Digest
+                && IsWanted(offer, assignment, version.FilesDigest)
             select (Service: (ListedService?)version, Problem: signatures.CheckList(list));
         var (service, problem) = matches.OrderBy(it => it.Problem is not null).FirstOrDefault();
         if (service is null && offered.Find(list => list.Name == assignment.List) is { } named)

@@ -39,7 +39,11 @@ internal sealed class PortHolds
     {
         foreach (var port in spec.Ports.Select(port => spec.PrivateNetwork ? port.Published : port.Number))
         {
-            if (_lastUses.GetValueOrDefault(port) is not { } use || now >= use.HeldUntil || use.Service == ServiceNames.ApiOf(spec.Instance))
+            if (
+                _lastUses.GetValueOrDefault(port) is not { } use
+                || now >= use.HeldUntil
+                || use.Service == ServiceNames.ApiOf(spec.Instance)
+            )
                 continue;
             if (listed.Contains(HordeNames.LocalOf(use.Service)))
                 return $"waits up to {Time.TotalSeconds} s for port {port}, which a template may still list as an address of {use.Service}";
@@ -47,7 +51,8 @@ internal sealed class PortHolds
         return null;
     }
 
-    private static (bool, long) Order(InstanceStatus status) => (status.Phase != InstancePhase.Stopped, status.StartedUnixMs);
+    private static (bool, long) Order(InstanceStatus status) =>
+        (status.Phase != InstancePhase.Stopped, status.StartedUnixMs);
 
     private sealed record Use(string Id, string Service, Instant HeldUntil);
 }

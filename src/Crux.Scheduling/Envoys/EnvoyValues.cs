@@ -10,8 +10,12 @@ public static class EnvoyValues
 
     /// <summary>By application, for all instances of a share.</summary>
     public static IEnumerable<(string App, string Key, string Value)> Of(StoredShare? share) =>
-        (share?.Assignments ?? []).SelectMany(it => it.Spec.EnvoyKeys.Select(key => (it.Assignment.Service, key))).Distinct()
-            .Select(it => (it.Service, it.key, share?.Duties?.EnvoyValues.GetValueOrDefault(KeyOf(it.Service, it.key)) ?? ""));
+        (share?.Assignments ?? [])
+            .SelectMany(it => it.Spec.EnvoyKeys.Select(key => (it.Assignment.Service, key)))
+            .Distinct()
+            .Select(it =>
+                (it.Service, it.key, share?.Duties?.EnvoyValues.GetValueOrDefault(KeyOf(it.Service, it.key)) ?? "")
+            );
 
     /// <summary>A copy of <paramref name="spec"/> with the present values in place of their variables.</summary>
     public static InstanceSpec Bind(InstanceSpec spec, StoredShare? share)
@@ -20,9 +24,22 @@ public static class EnvoyValues
             return spec;
         spec = spec.Clone();
         var service = share?.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id)?.Assignment.Service ?? "";
-        Template[] templates = [.. spec.Command, .. spec.Check?.Command ?? [], .. spec.Environment.Select(variable => variable.Value), .. spec.Files.Select(file => file.Content)];
-        foreach (var part in templates.SelectMany(template => template.Parts).Where(part => part.Variable.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal)))
-            part.Literal = share?.Duties?.EnvoyValues.GetValueOrDefault(KeyOf(service, part.Variable[TemplateText.ManifestPrefix.Length..])) ?? "";
+        Template[] templates =
+        [
+            .. spec.Command,
+            .. spec.Check?.Command ?? [],
+            .. spec.Environment.Select(variable => variable.Value),
+            .. spec.Files.Select(file => file.Content),
+        ];
+        foreach (
+            var part in templates
+                .SelectMany(template => template.Parts)
+                .Where(part => part.Variable.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal))
+        )
+            part.Literal = share?.Duties?.EnvoyValues.GetValueOrDefault(
+                KeyOf(service, part.Variable[TemplateText.ManifestPrefix.Length..])
+            )
+                ?? "";
         return spec;
     }
 }

@@ -11,12 +11,16 @@ internal sealed class CrashCount
     /// <summary>An instance that has served for this long without a crash is well again.</summary>
     public static readonly TimeSpan StableTime = TimeSpan.FromMinutes(1);
 
-    private int _forgiven, _crashes;
+    private int _forgiven,
+        _crashes;
     private Instant _stableAt = Instant.Never;
 
     // A new proctor can't tell when the earlier crashes were.
     public CrashCount(PlacedInstance instance) =>
-        _forgiven = _crashes = Of(instance) is var crashes && instance.IsServing ? crashes : crashes <= Limit ? 0 : crashes - 1;
+        _forgiven = _crashes =
+            Of(instance) is var crashes && instance.IsServing ? crashes
+            : crashes <= Limit ? 0
+            : crashes - 1;
 
     /// <summary>Null unless it keeps crashing.</summary>
     public Instant? CrashingSince { get; private set; }

@@ -8,7 +8,8 @@ namespace Crux.Scheduling.Healing;
 /// </summary>
 internal sealed class CrashWatch
 {
-    private const int QuickMoves = 2, MaxMoves = 8;
+    private const int QuickMoves = 2,
+        MaxMoves = 8;
 
     /// <summary>If most instances crash, on so many nodes, the cause is unlikely to be the nodes.</summary>
     private const int WidespreadNodes = 3;
@@ -30,21 +31,42 @@ internal sealed class CrashWatch
 
     /// <param name="instances">Those of the present version.</param>
     /// <param name="whyStay">Why none of them may move now, as a clause; null if they may.</param>
-    public ServiceHealth Look(string service, IReadOnlyList<PlacedInstance> instances, string? whyStay, NodeBook book, Instant now)
+    public ServiceHealth Look(
+        string service,
+        IReadOnlyList<PlacedInstance> instances,
+        string? whyStay,
+        NodeBook book,
+        Instant now
+    )
     {
         Count(instances, now);
-        var crashing = instances.Where(it => _counts.GetValueOrDefault(it.Assignment.Id)?.CrashingSince is not null).ToList();
+        var crashing = instances
+            .Where(it => _counts.GetValueOrDefault(it.Assignment.Id)?.CrashingSince is not null)
+            .ToList();
         // One that serves at the moment may have recovered, and is never stopped.
         var down = crashing.FindAll(it => !it.IsServing && it.Report is not null);
         foreach (var instance in down)
             Remember(instance, book, now);
 
-        var isWidespread = 2 * crashing.Count > instances.Count && crashing.DistinctBy(it => it.Node).Count() >= WidespreadNodes;
-        var moves = down.ConvertAll(it => (Instance: it, At: WhyStays(it) is null ? MoveTimeOf(it, isWidespread) : Instant.Never));
-        var dues = moves.Select(move => move.At).Concat(_counts.Values.Select(it => it.Due)).Concat(_failures.Values.Select(it => it.Until));
-        var left = _failures.Where(it => !instances.Any(instance => instance.Node == it.Key && instance.Assignment.Index == it.Value.Index));
-        var notes = moves.Select(move => DescribeCrashing(service, move.Instance, WhyStays(move.Instance) ?? WhyWait(move.At, now)))
-            .Concat(left.Select(it => $"{service}.{it.Value.Index} has left {it.Value.Node}, where it kept crashing: {it.Value.LastExit}."));
+        var isWidespread =
+            2 * crashing.Count > instances.Count && crashing.DistinctBy(it => it.Node).Count() >= WidespreadNodes;
+        var moves = down.ConvertAll(it =>
+            (Instance: it, At: WhyStays(it) is null ? MoveTimeOf(it, isWidespread) : Instant.Never)
+        );
+        var dues = moves
+            .Select(move => move.At)
+            .Concat(_counts.Values.Select(it => it.Due))
+            .Concat(_failures.Values.Select(it => it.Until));
+        var left = _failures.Where(it =>
+            !instances.Any(instance => instance.Node == it.Key && instance.Assignment.Index == it.Value.Index)
+        );
+        var notes = moves
+            .Select(move => DescribeCrashing(service, move.Instance, WhyStays(move.Instance) ?? WhyWait(move.At, now)))
+            .Concat(
+                left.Select(it =>
+                    $"{service}.{it.Value.Index} has left {it.Value.Node}, where it kept crashing: {it.Value.LastExit}."
+                )
+            );
         return new ServiceHealth
         {
             Crashing = crashing.Select(it => it.Assignment.Id).ToHashSet(),
@@ -58,9 +80,10 @@ internal sealed class CrashWatch
     }
 
     /// <summary>Why this one instance does not move to get away from a crash, as a clause; null if it may.</summary>
-    public static string? FindTie(PlacedInstance instance) => instance.Report?.Status.HasOwnFiles is true
-        ? "its container has written files, which a move would discard. 'crux restart' replaces it with a new one"
-        : null;
+    public static string? FindTie(PlacedInstance instance) =>
+        instance.Report?.Status.HasOwnFiles is true
+            ? "its container has written files, which a move would discard. 'crux restart' replaces it with a new one"
+            : null;
 
     private static string WhyWait(Instant moveAt, Instant now) =>
         moveAt <= now ? "no other node can take it, or it has crashed on those too"
@@ -98,7 +121,12 @@ internal sealed class CrashWatch
     private void Remember(PlacedInstance instance, NodeBook book, Instant now)
     {
         var index = instance.Assignment.Index;
-        _failures[instance.Node] = new Failure(index, book.Nodes[instance.Node].Inventory.Name, instance.Report!.Status.LastExit, now + Memory);
+        _failures[instance.Node] = new Failure(
+            index,
+            book.Nodes[instance.Node].Inventory.Name,
+            instance.Report!.Status.LastExit,
+            now + Memory
+        );
         _tried.TryAdd(index, []);
         _tried[index].Add(instance.Node);
     }

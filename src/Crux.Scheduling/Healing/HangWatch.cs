@@ -23,7 +23,13 @@ internal sealed class HangWatch
 
     /// <param name="health">With the restarts that are due.</param>
     public ServiceHealth Look(
-        string service, IReadOnlyList<PlacedInstance> instances, bool mayMove, NodeBook book, ServiceHealth health, Instant now)
+        string service,
+        IReadOnlyList<PlacedInstance> instances,
+        bool mayMove,
+        NodeBook book,
+        ServiceHealth health,
+        Instant now
+    )
     {
         if (IsEmpty && health.Restarting.Count == 0)
             return health;
@@ -38,11 +44,20 @@ internal sealed class HangWatch
             if (!mayMove || isWidespread || streak.Restarts < CrashCount.Limit || streak.Moves >= MaxMoves)
                 continue;
             moving.Add(instance.Slot);
-            _avoided[instance.Node] = (instance.Assignment.Index, book.Nodes[instance.Node].Inventory.Name, now + Memory);
+            _avoided[instance.Node] = (
+                instance.Assignment.Index,
+                book.Nodes[instance.Node].Inventory.Name,
+                now + Memory
+            );
         }
 
-        var notes = _avoided.Where(it => !instances.Any(instance => instance.Node == it.Key && instance.Assignment.Index == it.Value.Index))
-            .Select(it => $"{service}.{it.Value.Index} has left {it.Value.Node}, where restarts did not make it healthy.");
+        var notes = _avoided
+            .Where(it =>
+                !instances.Any(instance => instance.Node == it.Key && instance.Assignment.Index == it.Value.Index)
+            )
+            .Select(it =>
+                $"{service}.{it.Value.Index} has left {it.Value.Node}, where restarts did not make it healthy."
+            );
         var dues = _streaks.Values.Select(it => it.StableAt).Concat(_avoided.Values.Select(it => it.Until));
         return health with
         {
@@ -55,7 +70,8 @@ internal sealed class HangWatch
 
     private Streak Count(PlacedInstance instance)
     {
-        var streak = _streaks.GetValueOrDefault(instance.Assignment.Index) ?? new Streak(instance.Node, "", 0, 0, Instant.Never);
+        var streak = _streaks.GetValueOrDefault(instance.Assignment.Index)
+            ?? new Streak(instance.Node, "", 0, 0, Instant.Never);
         if (streak.Node != instance.Node)
             streak = streak with { Node = instance.Node, Restarts = 0, Moves = streak.Moves + 1 };
         if (streak.Id != instance.Assignment.Id)
@@ -68,7 +84,10 @@ internal sealed class HangWatch
         foreach (var (index, streak) in _streaks.ToList())
         {
             var isWell = instances[index].Any(it => it.IsServing) || !instances.Contains(index);
-            _streaks[index] = streak with { StableAt = isWell ? Instant.Min(streak.StableAt, now + CrashCount.StableTime) : Instant.Never };
+            _streaks[index] = streak with
+            {
+                StableAt = isWell ? Instant.Min(streak.StableAt, now + CrashCount.StableTime) : Instant.Never,
+            };
             if (now >= _streaks[index].StableAt)
                 _streaks.Remove(index);
         }

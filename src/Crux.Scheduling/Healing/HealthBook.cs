@@ -10,7 +10,10 @@ public sealed class HealthBook
     public ServiceHealth this[string service]
     {
         get => _services.GetValueOrDefault(service, ServiceHealth.Untroubled);
-        set => _services = ReferenceEquals(value, ServiceHealth.Untroubled) ? _services.Remove(service) : _services.SetItem(service, value);
+        set =>
+            _services = ReferenceEquals(value, ServiceHealth.Untroubled)
+                ? _services.Remove(service)
+                : _services.SetItem(service, value);
     }
 
     public HealthBook Copy() => (HealthBook)MemberwiseClone();

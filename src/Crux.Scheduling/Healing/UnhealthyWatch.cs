@@ -11,9 +11,11 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
     private const int InstancesPerRestart = 10;
 
     /// <summary>The same for the flock, by its nodes.</summary>
-    private const int NodesPerRestart = 10, LeastOfFlock = 3;
+    private const int NodesPerRestart = 10,
+        LeastOfFlock = 3;
 
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(30), FlockPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(30),
+        FlockPeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>How long <c>crux why</c> tells of a restart.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromHours(1);
@@ -27,12 +29,20 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
 
     public bool IsEmpty => _sick.Count == 0 && _last is null;
 
-    public static bool IsSick(PlacedInstance instance) => instance.State is InstanceStates.Unhealthy or InstanceStates.Starting;
+    public static bool IsSick(PlacedInstance instance) =>
+        instance.State is InstanceStates.Unhealthy or InstanceStates.Starting;
 
     /// <summary>Adds the instances to restart to <paramref name="health"/>.</summary>
     /// <param name="mayAct">False during a hold or an update. The time counts all the same.</param>
     public ServiceHealth Look(
-        Service service, IReadOnlyList<PlacedInstance> instances, bool mayAct, NodeBook book, RefusalBook refusals, ServiceHealth health, Instant now)
+        Service service,
+        IReadOnlyList<PlacedInstance> instances,
+        bool mayAct,
+        NodeBook book,
+        RefusalBook refusals,
+        ServiceHealth health,
+        Instant now
+    )
     {
         var sick = instances.Where(IsSick).ToList();
         _sick = sick.ToDictionary(it => it.Assignment.Id, it => Follow(it, now));
@@ -41,17 +51,26 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
 
         var due = Instant.Min(health.Due, _last?.Until ?? Instant.Never);
         var waiting = 0;
-        foreach (var instance in sick.Where(it => mayAct && !_restarting.Contains(it.Assignment.Id)).OrderBy(it => DueOf(it, service)))
+        foreach (
+            var instance in sick.Where(it => mayAct && !_restarting.Contains(it.Assignment.Id))
+                .OrderBy(it => DueOf(it, service))
+        )
         {
             var ofService = _limit.NextAt(Math.Max(1, instances.Count / InstancesPerRestart), now);
-            var allowedAt = Instant.Max(ofService, ofFlock.NextAt(Math.Max(LeastOfFlock, book.Nodes.Count / NodesPerRestart), now));
+            var allowedAt = Instant.Max(
+                ofService,
+                ofFlock.NextAt(Math.Max(LeastOfFlock, book.Nodes.Count / NodesPerRestart), now)
+            );
             var restartAt = Instant.Max(DueOf(instance, service), allowedAt);
             if (restartAt <= now)
             {
                 Restart(instance, now);
                 continue;
             }
-            due = Instant.Min(due, Instant.Min(restartAt, DueOf(instance, service) > now ? DueOf(instance, service) : Instant.Never));
+            due = Instant.Min(
+                due,
+                Instant.Min(restartAt, DueOf(instance, service) > now ? DueOf(instance, service) : Instant.Never)
+            );
             waiting += DueOf(instance, service) <= now ? 1 : 0;
         }
 
@@ -59,9 +78,13 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
         var ordered = sick.Where(it => _restarting.Contains(it.Assignment.Id));
         notes.AddRange(ordered.Take(MaxNotes).Select(it => DescribeWait(it, book, refusals)));
         if (_last is { } last && !_restarting.Contains(last.Id))
-            notes.Add($"Proctor has {(last.IsReplaced ? "restarted" : "stopped")} {service.Name}.{last.Index}, because {last.Cause}.");
+            notes.Add(
+                $"Proctor has {(last.IsReplaced ? "restarted" : "stopped")} {service.Name}.{last.Index}, because {last.Cause}."
+            );
         if (waiting > 0)
-            notes.Add($"Restarts of unhealthy instances are held to a rate, and {waiting} of {service.Name} must wait.");
+            notes.Add(
+                $"Restarts of unhealthy instances are held to a rate, and {waiting} of {service.Name} must wait."
+            );
         return health with { Restarting = _restarting.ToHashSet(), Notes = notes, Due = due };
     }
 
@@ -96,8 +119,10 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
     }
 
     // One that has never passed its check may be slow to start, so it gets as long as an update would give it.
-    private Instant DueOf(PlacedInstance instance, Service service) => _sick[instance.Assignment.Id].Since
-        + service.Program.RestartUnhealthyAfter + (instance.State == InstanceStates.Starting ? service.Program.Update.Deadline : TimeSpan.Zero);
+    private Instant DueOf(PlacedInstance instance, Service service) =>
+        _sick[instance.Assignment.Id].Since
+        + service.Program.RestartUnhealthyAfter
+        + (instance.State == InstanceStates.Starting ? service.Program.Update.Deadline : TimeSpan.Zero);
 
     private void Restart(PlacedInstance instance, Instant now)
     {

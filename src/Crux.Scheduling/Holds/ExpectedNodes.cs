@@ -48,7 +48,10 @@ internal sealed class ExpectedNodes
 
     public void Lose(NodeRecord node, Instant now)
     {
-        var lists = node.Instances.Values.Where(it => !it.HasExited).Select(it => (it.Assignment ?? it.Origin)?.List).OfType<string>();
+        var lists = node
+            .Instances.Values.Where(it => !it.HasExited)
+            .Select(it => (it.Assignment ?? it.Origin)?.List)
+            .OfType<string>();
         var record = new ExpectedNode(RecordOf(node)) { ListsKnown = true };
         record.Lists.AddRange(lists.Distinct().Order(StringComparer.Ordinal));
         _absent[node.Id] = new Absence(node.Id, record, now, _intent.Nodes.ContainsKey(node.Id));
@@ -68,7 +71,10 @@ internal sealed class ExpectedNodes
 
     public void Update(IntentSnapshot intent, NodeBook book, Instant now)
     {
-        _isChanged |= intent.Nodes != _intent.Nodes || intent.Drains != _intent.Drains || intent.Lists.IsEmpty != _intent.Lists.IsEmpty;
+        _isChanged |=
+            intent.Nodes != _intent.Nodes
+            || intent.Drains != _intent.Drains
+            || intent.Lists.IsEmpty != _intent.Lists.IsEmpty;
         _intent = intent;
         if (!_isChanged)
             return;
@@ -82,7 +88,11 @@ internal sealed class ExpectedNodes
             else if (isStored && !absence.WasStored)
                 _absent[absence.Node] = absence with { WasStored = true };
         }
-        foreach (var (id, stored) in intent.Nodes.Where(it => !book.Nodes.ContainsKey(it.Key) && !_absent.ContainsKey(it.Key)))
+        foreach (
+            var (id, stored) in intent.Nodes.Where(it =>
+                !book.Nodes.ContainsKey(it.Key) && !_absent.ContainsKey(it.Key)
+            )
+        )
         {
             var isUnheard = stored.Unheard || (!stored.GivenUp && intent.IsRestored(IntentKeys.Nodes + id));
             _absent[id] = new Absence(id, new(stored) { Unheard = isUnheard }, now, WasStored: true);
@@ -92,14 +102,27 @@ internal sealed class ExpectedNodes
         _namesakes.IntersectWith(book.Nodes.Keys);
         _namesakes.UnionWith(successors.ListNamesakes());
         // A node that is unheard since a restore may have had volumes that no binding names. Only an operator may give those up.
-        var replaced = _absent.Values.Where(it => !it.Record.Unheard && successors.Find(it.Node, it.Record.Name) is not null).ToList();
+        var replaced = _absent
+            .Values.Where(it => !it.Record.Unheard && successors.Find(it.Node, it.Record.Name) is not null)
+            .ToList();
         replaced.ForEach(it => _absent.Remove(it.Node));
         MoveDrains(successors);
 
         Absent = Absent.SequenceEqual(_absent.Values) ? Absent : [.. _absent.Values];
-        Awaited = [.. Absent.Where(it => it.Record is { GivenUp: false } and not { ListsKnown: true, Lists.Count: 0 } && !IsDrained(it))];
+        Awaited =
+        [
+            .. Absent.Where(it =>
+                it.Record is { GivenUp: false } and not { ListsKnown: true, Lists.Count: 0 } && !IsDrained(it)
+            ),
+        ];
         Writes = intent.Lists.IsEmpty ? [] : [.. FindWrites(book)];
-        Writes = [.. Writes, .. replaced.Where(it => intent.Nodes.ContainsKey(it.Node)).Select(it => new InfoWrite(IntentKeys.Nodes + it.Node, null))];
+        Writes =
+        [
+            .. Writes,
+            .. replaced
+                .Where(it => intent.Nodes.ContainsKey(it.Node))
+                .Select(it => new InfoWrite(IntentKeys.Nodes + it.Node, null)),
+        ];
 
         bool IsDrained(Absence absence) => intent.Drains.ContainsKey(absence.Node);
     }
@@ -107,7 +130,12 @@ internal sealed class ExpectedNodes
     private bool HadNamesake(NodeId node) => _namesakes.Contains(node) || Successors.HadNamesake(_intent, node);
 
     private ExpectedNode RecordOf(NodeRecord node) =>
-        new() { Version = Version, Name = node.Inventory.Name, HadNamesake = HadNamesake(node.Id) };
+        new()
+        {
+            Version = Version,
+            Name = node.Inventory.Name,
+            HadNamesake = HadNamesake(node.Id),
+        };
 
     private void MoveDrains(Successors successors)
     {

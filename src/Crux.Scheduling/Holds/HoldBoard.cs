@@ -14,8 +14,10 @@ internal sealed class HoldBoard
     private readonly Instant _began;
     private readonly NodeHold _nodes;
     private readonly StoreHold _store = new();
-    private Instant _lastArrival, _startEnds;
-    private int _met, _restarted;
+    private Instant _lastArrival,
+        _startEnds;
+    private int _met,
+        _restarted;
     private bool _isStarting = true;
 
     public HoldBoard(ulong epoch, Instant began)
@@ -56,14 +58,18 @@ internal sealed class HoldBoard
     {
         var haveAllReported = book.Nodes.Count >= members;
         Expected.Update(intent, book, now);
-        _startEnds = Instant.Min(Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp(haveAllReported)), _began + LongestStart);
+        _startEnds = Instant.Min(
+            Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp(haveAllReported)),
+            _began + LongestStart
+        );
         _isStarting &= now < _startEnds;
         if (!_isStarting)
         {
             _nodes.Update(intent, book, now, nowUnixMs);
             Expected.Update(intent, book, now);
         }
-        Restraint = _isStarting ? Restraint.Starting
+        Restraint =
+            _isStarting ? Restraint.Starting
             : _store.Find(intent) is not null ? Restraint.StoreInDoubt
             : _nodes.Current is not null ? Restraint.NodesMissing
             : Restraint.None;
@@ -98,7 +104,9 @@ internal sealed class HoldBoard
 
     // After a power cut the nodes come with their instances. While they keep coming, a stand-in would only be started to be stopped.
     private Instant EndOfPowerUp(bool haveAllReported) =>
-        Expected.Awaited.Count > 0 && 2 * _restarted > _met ? _lastArrival + (haveAllReported ? Graces.Lost : Graces.Member) : _began;
+        Expected.Awaited.Count > 0 && 2 * _restarted > _met
+            ? _lastArrival + (haveAllReported ? Graces.Lost : Graces.Member)
+            : _began;
 
     // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.

@@ -20,11 +20,13 @@ internal sealed class NodeHold(ExpectedNodes expected)
     private static readonly TimeSpan TotalLimit = TimeSpan.FromMinutes(30);
 
     /// <summary>A large part of the flock is at least this many nodes, and at least one in <see cref="OneIn"/>.</summary>
-    private const int MinMissing = 2, OneIn = 3;
+    private const int MinMissing = 2,
+        OneIn = 3;
 
     private Instant _lastReturn;
     private int _awaited;
-    private bool _wasStored, _hasLooked;
+    private bool _wasStored,
+        _hasLooked;
 
     /// <summary>The record that this proctor has ended, until group info has deleted it.</summary>
     private HoldRecord? _ended;
@@ -55,7 +57,15 @@ internal sealed class NodeHold(ExpectedNodes expected)
         var isFirstLook = !_hasLooked;
         _hasLooked = true;
         if (Current is null && FindCause(intent, book, isFirstLook) is { } cause)
-            Begin(new HoldRecord { Version = EpochRules.RecordVersion, Cause = cause, SinceUnixMs = nowUnixMs }, now);
+            Begin(
+                new HoldRecord
+                {
+                    Version = EpochRules.RecordVersion,
+                    Cause = cause,
+                    SinceUnixMs = nowUnixMs,
+                },
+                now
+            );
         if (Current is null)
         {
             expected.GiveUpOverdue(now);

@@ -28,12 +28,22 @@ internal sealed class StoreHold
             _foreign.Add(report.StoreId);
     }
 
-    public void Observe(IntentSnapshot intent) => _foreign.RemoveWhere(id => intent.Proctor is { } own && IsKnown(own, id));
+    public void Observe(IntentSnapshot intent) =>
+        _foreign.RemoveWhere(id => intent.Proctor is { } own && IsKnown(own, id));
 
     /// <summary>Null if there is no hold. It counts even before it is stored.</summary>
-    public HoldRecord? Find(IntentSnapshot intent) => intent.StoreHold ?? (_foreign.Count == 0
-        ? null
-        : new HoldRecord { Version = EpochRules.RecordVersion, Cause = HoldCause.NewStore, SinceUnixMs = _foundUnixMs });
+    public HoldRecord? Find(IntentSnapshot intent) =>
+        intent.StoreHold
+        ?? (
+            _foreign.Count == 0
+                ? null
+                : new HoldRecord
+                {
+                    Version = EpochRules.RecordVersion,
+                    Cause = HoldCause.NewStore,
+                    SinceUnixMs = _foundUnixMs,
+                }
+        );
 
     /// <summary>They must be stored together: once a store is known, only the stored hold keeps proctor back.</summary>
     public List<InfoWrite> FindWrites(IntentSnapshot intent)
@@ -49,5 +59,6 @@ internal sealed class StoreHold
         return writes;
     }
 
-    private static bool IsKnown(ProctorRecord own, ulong store) => own.StoreId == store || own.FormerStoreIds.Contains(store);
+    private static bool IsKnown(ProctorRecord own, ulong store) =>
+        own.StoreId == store || own.FormerStoreIds.Contains(store);
 }

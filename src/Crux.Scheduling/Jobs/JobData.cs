@@ -15,7 +15,10 @@ internal readonly record struct JobData(long EmptiedAt, bool IsMissing)
         if (job.Statement is not { Schedule: null, After.Count: > 0 })
             return default;
 
-        var listed = (intent.Lists.GetValueOrDefault(job.List)?.Services ?? []).ToDictionary(it => it.Name, it => it.Statement);
+        var listed = (intent.Lists.GetValueOrDefault(job.List)?.Services ?? []).ToDictionary(
+            it => it.Name,
+            it => it.Statement
+        );
         var seen = new HashSet<string>();
         var open = new Stack<string>(job.Statement.After.Select(it => it.Service));
         var data = default(JobData);
@@ -28,7 +31,10 @@ internal readonly record struct JobData(long EmptiedAt, bool IsMissing)
                 open.Push(prerequisite.Service);
 
             var ages = ListAges(name, intent);
-            var isMissing = ages.Count == 0 && statement is { Program.Volumes.Count: > 0, Max: > 0, Count: not Khan.Model.Count.Number { Value: 0 } };
+            var isMissing =
+                ages.Count == 0
+                && statement
+                    is { Program.Volumes.Count: > 0, Max: > 0, Count: not Khan.Model.Count.Number { Value: 0 } };
             // A job that may run again does so for any new volume. Another does only when none of the old data is left.
             var age = job.Statement.Program.RerunsOnChange ? ages.DefaultIfEmpty().Max() : ages.DefaultIfEmpty().Min();
             data = new(Math.Max(data.EmptiedAt, age), data.IsMissing || isMissing);
@@ -38,9 +44,9 @@ internal readonly record struct JobData(long EmptiedAt, bool IsMissing)
 
     // For each name of a volume the oldest of the instances' copies, because a new replica gets its data from the others.
     private static List<long> ListAges(string service, IntentSnapshot intent) =>
-    [
-        .. from id in intent.VolumeIds.GetValueOrDefault(service, [])
-           group intent.Volumes[id].EmptiedAt by (VolumeId.TryParse(id, out var volume) ? volume.Name : "") into copies
-           select copies.Min(),
-    ];
+        [
+            .. from id in intent.VolumeIds.GetValueOrDefault(service, [])
+            group intent.Volumes[id].EmptiedAt by (VolumeId.TryParse(id, out var volume) ? volume.Name : "") into copies
+            select copies.Min(),
+        ];
 }

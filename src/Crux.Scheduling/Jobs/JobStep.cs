@@ -26,16 +26,30 @@ internal sealed class JobStep : ServiceStep
         _absent = absent;
         _heldSinceUnixMs = heldSinceUnixMs;
         Facts = facts;
-        State = JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs, JobCalendar.MayBegin(facts.Service, facts.Restraint));
-        if (facts.Restraint != Restraint.None && !State.Equals(JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs)))
+        State = JobCalendar.Advance(
+            facts.Service,
+            facts.Intent,
+            nowUnixMs,
+            JobCalendar.MayBegin(facts.Service, facts.Restraint)
+        );
+        if (
+            facts.Restraint != Restraint.None
+            && !State.Equals(JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs))
+        )
             WaitsFor = ServiceFacts.Held;
         // The record may be older than the job's last run, so nothing follows from it, and nothing is written over it.
         if (facts.Restraint == Restraint.StoreInDoubt)
             return;
 
         var stored = facts.Intent.Jobs.GetValueOrDefault(Service.Name);
-        var (run, limitMs) = (JobCalendar.CurrentOf(stored), (long)Service.Statement.Program.RunLimit.TotalMilliseconds);
-        var dueAt = run is null ? State.NextUnixMs : limitMs > 0 ? run.StartedUnixMs + limitMs : 0;
+        var (run, limitMs) = (
+            JobCalendar.CurrentOf(stored),
+            (long)Service.Statement.Program.RunLimit.TotalMilliseconds
+        );
+        var dueAt =
+            run is null ? State.NextUnixMs
+            : limitMs > 0 ? run.StartedUnixMs + limitMs
+            : 0;
         Wait = dueAt > nowUnixMs ? TimeSpan.FromMilliseconds(Math.Min(dueAt - nowUnixMs, MaxWaitMs)) : null;
         var next = State.Record.Clone();
         // From its first record on, so that no loss of a node can come before it.
@@ -62,29 +76,49 @@ internal sealed class JobStep : ServiceStep
 
     protected override ServiceFacts Facts { get; }
 
-    private static bool HasEnded(PlacedInstance instance) => instance.State is InstanceStates.Exited or InstanceStates.Failed;
+    private static bool HasEnded(PlacedInstance instance) =>
+        instance.State is InstanceStates.Exited or InstanceStates.Failed;
 
     private void Continue(JobRecord next, bool isOverdue, long nowUnixMs)
     {
         var (run, done) = (next.Runs[0], next.Done.ToHashSet());
-        var kept = Facts.Instances.Where(it => it.Assignment.Run == run.StartedUnixMs && Stays(it, done)).OrderBy(it => it.State != InstanceStates.Exited).DistinctBy(it => it.Assignment.Index).ToList();
+        var kept = Facts
+            .Instances.Where(it => it.Assignment.Run == run.StartedUnixMs && Stays(it, done))
+            .OrderBy(it => it.State != InstanceStates.Exited)
+            .DistinctBy(it => it.Assignment.Index)
+            .ToList();
         Stops.AddRange(Facts.Instances.Except(kept));
         Ready = Math.Min(done.Count, Math.Max(0, Needed - 1));
-        next.Done.AddRange(kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add));
+        next.Done.AddRange(
+            kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add)
+        );
         var failed = kept.Find(it => it.State == InstanceStates.Failed);
-        var missing = Plan.Slots.ExceptBy(done.Concat(kept.Select(it => it.Assignment.Index)), slot => slot.Index).ToList();
-        var isComplete = kept.TrueForAll(HasEnded) && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Needed)));
+        var missing = Plan
+            .Slots.ExceptBy(done.Concat(kept.Select(it => it.Assignment.Index)), slot => slot.Index)
+            .ToList();
+        var isComplete =
+            kept.TrueForAll(HasEnded)
+            && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Needed)));
         if (isComplete || isOverdue)
         {
-            var failure = failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason : isComplete ? "" : "it did not finish within its deadline";
-            (run.EndedUnixMs, run.Failure) = (nowUnixMs, string.Concat(failure.EnumerateRunes().Take(MaxFailureLength)));
+            var failure =
+                failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason
+                : isComplete ? ""
+                : "it did not finish within its deadline";
+            (run.EndedUnixMs, run.Failure) = (
+                nowUnixMs,
+                string.Concat(failure.EnumerateRunes().Take(MaxFailureLength))
+            );
             next.Succeeded |= failure.Length == 0;
             next.EmptiedAt = Math.Max(next.EmptiedAt, JobData.Of(Service, Facts.Intent).EmptiedAt);
             return;
         }
-        if (done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed
-            && _absent.FirstOrDefault(it => it.MayRun(Service.List)) is { } lost)
-            WaitsFor = $"{lost.Record.Name}, which is away. If it is gone for good, run 'crux node forget {lost.Record.Name}'";
+        if (
+            done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed
+            && _absent.FirstOrDefault(it => it.MayRun(Service.List)) is { } lost
+        )
+            WaitsFor =
+                $"{lost.Record.Name}, which is away. If it is gone for good, run 'crux node forget {lost.Record.Name}'";
         // A missing node may be running an index of a run that is older than the hold.
         if (missing.Count > 0 && run.StartedUnixMs < _heldSinceUnixMs)
         {
@@ -93,7 +127,14 @@ internal sealed class JobStep : ServiceStep
         }
         foreach (var slot in failed is null ? missing : [])
         {
-            if ((Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index) ? EarlierInstance : Facts.FindObstacle(slot)) is { } obstacle)
+            if (
+                (
+                    Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index)
+                        ? EarlierInstance
+                        : Facts.FindObstacle(slot)
+                ) is
+                { } obstacle
+            )
                 WaitsFor = obstacle;
             else
                 Starts.Add((slot, Service, TrafficStage.Active));
@@ -102,6 +143,7 @@ internal sealed class JobStep : ServiceStep
 
     // One that has begun may finish, whatever happens to its statement or its node.
     private bool Stays(PlacedInstance instance, HashSet<int> done) =>
-        done.Contains(instance.Assignment.Index) ? instance.State == InstanceStates.Exited && !Facts.IsDraining(instance.Node)
-        : HasEnded(instance) || !Facts.Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
+        done.Contains(instance.Assignment.Index)
+            ? instance.State == InstanceStates.Exited && !Facts.IsDraining(instance.Node)
+            : HasEnded(instance) || !Facts.Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 }

@@ -38,7 +38,11 @@ public sealed class LeaseBook(ulong epoch, Instant began)
         if (_isSuperseded || !isFenced)
             return [];
         var granted = ReviewHolders(from, report, now);
-        foreach (var instance in report.Instances.Where(instance => instance is { Started: true, Assignment.Exclusive: true }))
+        foreach (
+            var instance in report.Instances.Where(instance =>
+                instance is { Started: true, Assignment.Exclusive: true }
+            )
+        )
         {
             var id = instance.Assignment.Id;
             var isRunning = instance.Status.Pid != 0;

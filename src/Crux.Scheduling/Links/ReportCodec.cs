@@ -13,7 +13,9 @@ public sealed class ReportCodec
             return report;
         var known = ById(last.Instances);
         var delta = new ReportDelta { SameRest = report.HasSameRestAs(last) };
-        var changed = ById(report.Instances).Values.Where(it => !known.Remove(it.Status.Id, out var same) || !same.Equals(it)).ToList();
+        var changed = ById(report.Instances)
+            .Values.Where(it => !known.Remove(it.Status.Id, out var same) || !same.Equals(it))
+            .ToList();
         delta.RemovedIds.AddRange(known.Keys);
         var message = Assemble(delta.SameRest ? new DeanReport() : report, changed, report.SentTicks);
         message.Delta = delta;
@@ -30,7 +32,9 @@ public sealed class ReportCodec
         if (_last is null || (!delta.SameRest && message.Inventory is null))
             return null;
         var replaced = delta.RemovedIds.Concat(message.Instances.Select(instance => instance.Status.Id)).ToHashSet();
-        var instances = _last.Instances.Where(instance => !replaced.Contains(instance.Status.Id)).Concat(message.Instances);
+        var instances = _last
+            .Instances.Where(instance => !replaced.Contains(instance.Status.Id))
+            .Concat(message.Instances);
         return _last = Assemble(delta.SameRest ? _last : message, instances, message.SentTicks);
     }
 
@@ -39,22 +43,23 @@ public sealed class ReportCodec
         instances.DistinctBy(instance => instance.Status.Id).ToDictionary(instance => instance.Status.Id);
 
     // It shares the parts, where a clone would copy each instance.
-    private static DeanReport Assemble(DeanReport rest, IEnumerable<InstanceReport> instances, long sentTicks) => new()
-    {
-        SentTicks = sentTicks,
-        Instances = { instances },
-        Inventory = rest.Inventory,
-        Epoch = rest.Epoch,
-        Views = { rest.Views },
-        Fetched = { rest.Fetched },
-        Volumes = { rest.Volumes },
-        Moves = rest.Moves,
-        DiskUsers = rest.DiskUsers,
-        Level = rest.Level,
-        StoreId = rest.StoreId,
-        Restarted = rest.Restarted,
-        Followed = { rest.Followed },
-        Prepared = { rest.Prepared },
-        Surveyed = { rest.Surveyed },
-    };
+    private static DeanReport Assemble(DeanReport rest, IEnumerable<InstanceReport> instances, long sentTicks) =>
+        new()
+        {
+            SentTicks = sentTicks,
+            Instances = { instances },
+            Inventory = rest.Inventory,
+            Epoch = rest.Epoch,
+            Views = { rest.Views },
+            Fetched = { rest.Fetched },
+            Volumes = { rest.Volumes },
+            Moves = rest.Moves,
+            DiskUsers = rest.DiskUsers,
+            Level = rest.Level,
+            StoreId = rest.StoreId,
+            Restarted = rest.Restarted,
+            Followed = { rest.Followed },
+            Prepared = { rest.Prepared },
+            Surveyed = { rest.Surveyed },
+        };
 }

@@ -23,7 +23,10 @@ public sealed class ShareCodec
         if (message.CalculateSize() <= PartBytes)
             return [new ProctorMessage { Share = message }];
         var parts = message.ToByteArray().Chunk(PartBytes).ToList();
-        return parts.Select(part => new ProctorMessage { Part = new() { Data = ByteString.CopyFrom(part), Last = part == parts[^1] } });
+        return parts.Select(part => new ProctorMessage
+        {
+            Part = new() { Data = ByteString.CopyFrom(part), Last = part == parts[^1] },
+        });
     }
 
     /// <summary>The whole share; null if the message completes none.</summary>
@@ -38,9 +41,15 @@ public sealed class ShareCodec
             throw new InvalidDataException("A stream began with a delta.");
 
         var removed = delta.RemovedIds.ToHashSet();
-        var assignments = _last.Assignments.Where(assignment => !removed.Contains(assignment.Id)).Concat(share.Assignments);
+        var assignments = _last
+            .Assignments.Where(assignment => !removed.Contains(assignment.Id))
+            .Concat(share.Assignments);
         var duties = share.Duties ?? new Duties();
-        return _last = Assemble(share, assignments, delta.SameVersions ? Combine(duties, _last.Duties ?? new Duties()) : duties);
+        return _last = Assemble(
+            share,
+            assignments,
+            delta.SameVersions ? Combine(duties, _last.Duties ?? new Duties()) : duties
+        );
     }
 
     private static Share Shorten(Share share, Share last)
@@ -48,42 +57,47 @@ public sealed class ShareCodec
         var known = last.Assignments.Select(assignment => assignment.Id).ToHashSet();
         var added = share.Assignments.Where(assignment => !known.Remove(assignment.Id)).ToList();
         var (duties, before) = (share.Duties, last.Duties);
-        var isSame = duties.Keep.Equals(before.Keep) && duties.FilesDigests.Equals(before.FilesDigests)
-            && duties.EnvoyValues.Equals(before.EnvoyValues) && duties.Shadowing.Equals(before.Shadowing)
+        var isSame =
+            duties.Keep.Equals(before.Keep)
+            && duties.FilesDigests.Equals(before.FilesDigests)
+            && duties.EnvoyValues.Equals(before.EnvoyValues)
+            && duties.Shadowing.Equals(before.Shadowing)
             && duties.Listed.Equals(before.Listed);
         var message = Assemble(share, added, isSame ? Combine(duties, new Duties()) : duties);
         message.Delta = new ShareDelta { RemovedIds = { known.Order(StringComparer.Ordinal) }, SameVersions = isSame };
         return message;
     }
 
-    private static Duties Combine(Duties current, Duties versions) => new()
-    {
-        Ingress = current.Ingress,
-        Traffic = { current.Traffic },
-        Watch = { current.Watch },
-        Fetch = { current.Fetch },
-        Prepare = { current.Prepare },
-        Unpack = { current.Unpack },
-        Survey = { current.Survey },
-        Moves = { current.Moves },
-        Keep = { versions.Keep },
-        FilesDigests = { versions.FilesDigests },
-        EnvoyValues = { versions.EnvoyValues },
-        Shadowing = { versions.Shadowing },
-        Listed = { versions.Listed },
-    };
+    private static Duties Combine(Duties current, Duties versions) =>
+        new()
+        {
+            Ingress = current.Ingress,
+            Traffic = { current.Traffic },
+            Watch = { current.Watch },
+            Fetch = { current.Fetch },
+            Prepare = { current.Prepare },
+            Unpack = { current.Unpack },
+            Survey = { current.Survey },
+            Moves = { current.Moves },
+            Keep = { versions.Keep },
+            FilesDigests = { versions.FilesDigests },
+            EnvoyValues = { versions.EnvoyValues },
+            Shadowing = { versions.Shadowing },
+            Listed = { versions.Listed },
+        };
 
-    private static Share Assemble(Share rest, IEnumerable<Assignment> assignments, Duties duties) => new()
-    {
-        Assignments = { assignments },
-        Duties = duties,
-        Epoch = rest.Epoch,
-        Generation = rest.Generation,
-        StoreId = rest.StoreId,
-        Lists = { rest.Lists },
-        Supplements = { rest.Supplements },
-        Hordes = { rest.Hordes },
-    };
+    private static Share Assemble(Share rest, IEnumerable<Assignment> assignments, Duties duties) =>
+        new()
+        {
+            Assignments = { assignments },
+            Duties = duties,
+            Epoch = rest.Epoch,
+            Generation = rest.Generation,
+            StoreId = rest.StoreId,
+            Lists = { rest.Lists },
+            Supplements = { rest.Supplements },
+            Hordes = { rest.Hordes },
+        };
 
     private Share? Join(SharePart part)
     {

@@ -10,7 +10,14 @@ namespace Crux.Scheduling.Moves;
 
 /// <summary>Decides the next phase of one move. A phase takes effect only once it is stored.</summary>
 /// <param name="plan">Null if no list runs the service.</param>
-internal sealed class MovePhases(string name, int index, Situation situation, PlanningTable table, MoveBook moves, ServicePlan? plan)
+internal sealed class MovePhases(
+    string name,
+    int index,
+    Situation situation,
+    PlanningTable table,
+    MoveBook moves,
+    ServicePlan? plan
+)
 {
     private readonly VolumeMove _move = moves.Records[index];
 
@@ -68,8 +75,9 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         var bindings = MoveRecords.BindingsOf(situation.Intent, moves.OwnerOf(index));
         var copies = moves.CopiesOn(From, index);
         // Of those that wait, the lowest index goes first.
-        var ahead = moves.Records
-            .Where(it => it.Key != index && it.Value.IsUnderWay() && (it.Value.Phase != MovePhase.Requested || it.Key < index));
+        var ahead = moves.Records.Where(it =>
+            it.Key != index && it.Value.IsUnderWay() && (it.Value.Phase != MovePhase.Requested || it.Key < index)
+        );
         if (ahead.Select(it => moves.OwnerOf(it.Key)).FirstOrDefault() is { } other)
             return Wait($"the move of {other}");
         if (FindDelay() is { } delay)
@@ -78,12 +86,21 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
             return _move.Undo("Its statement has 'on', so each instance belongs to its node.");
         if (TargetChoice.FindInability(situation.Book.Nodes[From]) is { } inability)
             return _move.Undo($"{_move.From} can't send volumes. {inability}");
-        if (bindings.Exists(it => it.Binding.Created && !copies.Exists(copy => copy.Id == $"{moves.OwnerOf(index)}.{it.Name}"))
-            && situation.Book.Nodes[From].Report.Moves.Incoming.All(it => it.Owner != moves.OwnerOf(index)))
+        if (
+            bindings.Exists(it =>
+                it.Binding.Created && !copies.Exists(copy => copy.Id == $"{moves.OwnerOf(index)}.{it.Name}")
+            ) && situation.Book.Nodes[From].Report.Moves.Incoming.All(it => it.Owner != moves.OwnerOf(index))
+        )
             return _move.Undo($"A volume is missing on {_move.From}. See 'crux volume ls'.");
         // Until then proctor has changes of its own for these bindings.
-        if (!moves.IsUsableOn(From, index) || copies.Count != bindings.Count
-            || bindings.Exists(it => !it.Binding.Created || situation.Intent.IsRestored($"{IntentKeys.Volumes}{moves.OwnerOf(index)}.{it.Name}")))
+        if (
+            !moves.IsUsableOn(From, index)
+            || copies.Count != bindings.Count
+            || bindings.Exists(it =>
+                !it.Binding.Created
+                || situation.Intent.IsRestored($"{IntentKeys.Volumes}{moves.OwnerOf(index)}.{it.Name}")
+            )
+        )
             return Wait($"{_move.From} to report its volumes");
         // Without the size, the copy could fill the new node's disk.
         if (copies.Exists(copy => !copy.HasBytes))
@@ -93,8 +110,14 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         if (Choice.Choose(next, out var problem) is not { } target)
             return _move.Undo(problem);
         // Above every id that a copy of these volumes has, whatever the leaders' clocks say.
-        var known = situation.Book.VolumesOf(name).Select(it => it.Node).Distinct().SelectMany(node => moves.CopiesOn(node, index))
-            .Select(copy => copy.Seal).Concat(bindings.Select(it => it.Binding.MoveId)).Append(_move.Id);
+        var known = situation
+            .Book.VolumesOf(name)
+            .Select(it => it.Node)
+            .Distinct()
+            .SelectMany(node => moves.CopiesOn(node, index))
+            .Select(copy => copy.Seal)
+            .Concat(bindings.Select(it => it.Binding.MoveId))
+            .Append(_move.Id);
         next.Id = Math.Max((ulong)situation.NowUnixMs, known.Max() + 1);
         next.ToId = MoveRecords.BytesOf(target.Id);
         next.To = target.Inventory.Name;
@@ -109,13 +132,22 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         if (FindDelay() is { } delay)
             return Wait(delay);
         if (progress is not { Stage: CopyStage.CaughtUp })
-            return Wait(progress is { Problem.Length: > 0 } ? $"another attempt, after: {progress.Problem.TrimEnd('.')}" : "");
+            return Wait(
+                progress is { Problem.Length: > 0 } ? $"another attempt, after: {progress.Problem.TrimEnd('.')}" : ""
+            );
         // The gap would count against the update's deadline.
-        if (situation.Catalog.Services.GetValueOrDefault(name)?.Record?.IsGuarded == true && moves.InstancesAt(index).Any(it => it.IsServing))
+        if (
+            situation.Catalog.Services.GetValueOrDefault(name)?.Record?.IsGuarded == true
+            && moves.InstancesAt(index).Any(it => it.IsServing)
+        )
             return Wait($"the update of {name} to end");
         if (Choice.FindProblem(situation.Book.Nodes[To], _move) is { } problem)
             return _move.Undo(problem);
-        return new VolumeMove(_move) { Phase = MovePhase.Cutover, WasRunning = IsWanted && (_move.WasRunning || moves.IsAssigned(index)) };
+        return new VolumeMove(_move)
+        {
+            Phase = MovePhase.Cutover,
+            WasRunning = IsWanted && (_move.WasRunning || moves.IsAssigned(index)),
+        };
     }
 
     private VolumeMove CutOver(MoveProgress? progress)
@@ -124,7 +156,12 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         // The last pass reads only volumes that have this move's seal, and that seal stays until the move is stored as undone.
         if (progress is { Stage: CopyStage.Complete } && moves.IsConnected(To))
         {
-            var next = new VolumeMove(_move) { Phase = MovePhase.Starting, StoppedUnixMs = stopped, CopiedBytes = progress.Bytes };
+            var next = new VolumeMove(_move)
+            {
+                Phase = MovePhase.Starting,
+                StoppedUnixMs = stopped,
+                CopiedBytes = progress.Bytes,
+            };
             next.OldCopies.Add(new OldCopy { NodeId = _move.FromId, Seal = _move.Id });
             return next;
         }
@@ -134,8 +171,14 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
             return Wait("its instance to end");
         if (!moves.IsConnected(To))
             return Wait($"{_move.To}, which is away");
-        if (situation.Refusals.Active(name, situation.Now).Exists(it => it.Node == To) || !plan.Slots.Contains(new Slot(name, index, To)))
-            return _move.Undo(Choice.FindProblem(situation.Book.Nodes[To], _move) ?? $"Its instance is out of place. See 'crux why {name}'.");
+        if (
+            situation.Refusals.Active(name, situation.Now).Exists(it => it.Node == To)
+            || !plan.Slots.Contains(new Slot(name, index, To))
+        )
+            return _move.Undo(
+                Choice.FindProblem(situation.Book.Nodes[To], _move)
+                    ?? $"Its instance is out of place. See 'crux why {name}'."
+            );
         return _move;
     }
 
@@ -143,14 +186,20 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
     private VolumeMove End(NodeId home, MovePhase phase)
     {
         // On any node, because a restored record may be older than a later move.
-        var isBack = moves.InstancesAt(index).Any(it => it.IsReady || (phase == MovePhase.Undone && it.Report is { Started: true }));
+        var isBack = moves
+            .InstancesAt(index)
+            .Any(it => it.IsReady || (phase == MovePhase.Undone && it.Report is { Started: true }));
         if (_move.WasRunning && IsWanted ? !isBack : phase == MovePhase.Done && !moves.IsUsableOn(home, index))
-            return Wait(moves.IsConnected(home) ? "" : $"{(phase == MovePhase.Done ? _move.To : _move.From)}, which is away");
+            return Wait(
+                moves.IsConnected(home) ? "" : $"{(phase == MovePhase.Done ? _move.To : _move.From)}, which is away"
+            );
         return new VolumeMove(_move) { Phase = phase, EndedUnixMs = situation.NowUnixMs };
     }
 
     private string? FindDelay() =>
-        !moves.IsConnected(From) ? $"{_move.From}, which is away" : situation.Restraint != Restraint.None ? ServiceFacts.Held : null;
+        !moves.IsConnected(From) ? $"{_move.From}, which is away"
+        : situation.Restraint != Restraint.None ? ServiceFacts.Held
+        : null;
 
     private VolumeMove Wait(string reason)
     {

@@ -20,7 +20,8 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
     /// <summary>For one instance. Earlier ones stay until an operator removes them.</summary>
     private const int MaxOldCopies = 16;
 
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1), IdlePeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1),
+        IdlePeriod = TimeSpan.FromMinutes(10);
 
     public List<InfoTransaction> Changes { get; } = [];
 
@@ -59,17 +60,28 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
     }
 
     // What a later release has recorded may need any copy.
-    private bool IsKnown(int index) => moves.Records.GetValueOrDefault(index) is null or { Version: MoveRecords.Version };
+    private bool IsKnown(int index) =>
+        moves.Records.GetValueOrDefault(index) is null or { Version: MoveRecords.Version };
 
     private void Store(int index, VolumeMove move, VolumeMove next)
     {
         if (next.Equals(move))
             return;
         var owner = moves.OwnerOf(index);
-        var binding = new VolumeBinding { Version = VolumeBook.Version, NodeId = move.ToId, Node = move.To, Created = true, MoveId = move.Id };
+        var binding = new VolumeBinding
+        {
+            Version = VolumeBook.Version,
+            NodeId = move.ToId,
+            Node = move.To,
+            Created = true,
+            MoveId = move.Id,
+        };
         // With the phase, in one transaction: from then on the new copy is the one that counts.
         var switched = (move.Phase, next.Phase) is (MovePhase.Cutover, MovePhase.Starting) ? move.Volumes : [];
-        var writes = switched.Select(volume => new InfoWrite($"{IntentKeys.Volumes}{owner}.{volume}", binding.ToByteArray()));
+        var writes = switched.Select(volume => new InfoWrite(
+            $"{IntentKeys.Volumes}{owner}.{volume}",
+            binding.ToByteArray()
+        ));
         Changes.Add(MoveRecords.Store(situation.Intent, owner, next, writes));
     }
 
@@ -77,22 +89,49 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
     {
         var home = FindHome(index);
         var hasServed = moves.InstancesAt(index).Any(it => it.IsReady && it.Node == home);
-        var kept = move.OldCopies.Where(old => MoveRecords.NodeOf(old.NodeId) is var node
-            && (!moves.IsConnected(node) || move.IsUnderWay() || moves.CopiesOn(node, index).Exists(copy => copy.Seal == old.Seal)));
+        var kept = move.OldCopies.Where(old =>
+            MoveRecords.NodeOf(old.NodeId) is var node
+            && (
+                !moves.IsConnected(node)
+                || move.IsUnderWay()
+                || moves.CopiesOn(node, index).Exists(copy => copy.Seal == old.Seal)
+            )
+        );
         var next = move.Clone();
         next.OldCopies.Clear();
-        next.OldCopies.AddRange(kept.TakeLast(MaxOldCopies).Select(old => old.ExpiresUnixMs == 0 && hasServed
-            ? new OldCopy(old) { ExpiresUnixMs = situation.NowUnixMs + (long)OldCopyLife.TotalMilliseconds }
-            : old));
+        next.OldCopies.AddRange(
+            kept.TakeLast(MaxOldCopies)
+                .Select(old =>
+                    old.ExpiresUnixMs == 0 && hasServed
+                        ? new OldCopy(old) { ExpiresUnixMs = situation.NowUnixMs + (long)OldCopyLife.TotalMilliseconds }
+                        : old
+                )
+        );
         return next;
     }
 
     private void AskForCopy(int index, VolumeMove move)
     {
         var isLast = move.Phase == MovePhase.Cutover && !moves.IsAssigned(index);
-        var duty = new MoveDuty { Owner = moves.OwnerOf(index), Id = move.Id, Volumes = { move.Volumes }, Bytes = move.Bytes };
-        Duties.Add((MoveRecords.NodeOf(move.FromId), new(duty) { Task = isLast ? MoveTask.Seal : MoveTask.Send, PeerId = move.ToId }));
-        Duties.Add((MoveRecords.NodeOf(move.ToId), new(duty) { Task = isLast ? MoveTask.Finish : MoveTask.Receive, PeerId = move.FromId }));
+        var duty = new MoveDuty
+        {
+            Owner = moves.OwnerOf(index),
+            Id = move.Id,
+            Volumes = { move.Volumes },
+            Bytes = move.Bytes,
+        };
+        Duties.Add(
+            (
+                MoveRecords.NodeOf(move.FromId),
+                new(duty) { Task = isLast ? MoveTask.Seal : MoveTask.Send, PeerId = move.ToId }
+            )
+        );
+        Duties.Add(
+            (
+                MoveRecords.NodeOf(move.ToId),
+                new(duty) { Task = isLast ? MoveTask.Finish : MoveTask.Receive, PeerId = move.FromId }
+            )
+        );
     }
 
     private void Settle(NodeId node, int index, MoveProgress copy)
@@ -104,7 +143,11 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
         else if (IsCopying(index, copy.Id))
             return;
         // After a restore of group info, a complete copy of an unknown move may be the last one.
-        else if (copy.Stage != CopyStage.Complete || move?.Id == copy.Id || (FindHome(index) is { } home && moves.IsUsableOn(home, index)))
+        else if (
+            copy.Stage != CopyStage.Complete
+            || move?.Id == copy.Id
+            || (FindHome(index) is { } home && moves.IsUsableOn(home, index))
+        )
             Ask(node, MoveTask.Discard, index, copy.Id);
     }
 
@@ -113,16 +156,30 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
         if (FindHome(index) is not { } home || IsCopying(index, seal))
             return;
         // A seal from before the move that has brought the volumes here is on an old copy, which that move's copy replaces.
-        if (home == node && MoveRecords.BindingsOf(situation.Intent, moves.OwnerOf(index)).TrueForAll(it => it.Binding.MoveId < seal))
+        if (
+            home == node
+            && MoveRecords.BindingsOf(situation.Intent, moves.OwnerOf(index)).TrueForAll(it => it.Binding.MoveId < seal)
+        )
             Ask(node, MoveTask.Unseal, index, seal);
-        var expires = moves.Records.GetValueOrDefault(index)?.OldCopies.FirstOrDefault(old => old.Seal == seal)?.ExpiresUnixMs ?? 0;
+        var expires = moves
+            .Records.GetValueOrDefault(index)
+            ?.OldCopies.FirstOrDefault(old => old.Seal == seal)
+            ?.ExpiresUnixMs
+            ?? 0;
         // While the volumes' own node is away, the old copy may be all that is left.
-        if (home != node && expires > 0 && expires <= situation.NowUnixMs && moves.IsUsableOn(home, index) && !moves.IsRestored(index))
+        if (
+            home != node
+            && expires > 0
+            && expires <= situation.NowUnixMs
+            && moves.IsUsableOn(home, index)
+            && !moves.IsRestored(index)
+        )
             Ask(node, MoveTask.Expire, index, seal);
     }
 
     private bool IsCopying(int index, ulong id) =>
-        moves.Records.GetValueOrDefault(index) is { Phase: MovePhase.Copying or MovePhase.Cutover } move && move.Id == id;
+        moves.Records.GetValueOrDefault(index) is { Phase: MovePhase.Copying or MovePhase.Cutover } move
+        && move.Id == id;
 
     /// <summary>The node of all of an index's bindings; null if one may be out of date.</summary>
     private NodeId? FindHome(int index)
@@ -130,9 +187,21 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
         var owner = moves.OwnerOf(index);
         var bindings = MoveRecords.BindingsOf(situation.Intent, owner);
         var isRestored = bindings.Exists(it => situation.Intent.IsRestored($"{IntentKeys.Volumes}{owner}.{it.Name}"));
-        return !isRestored && bindings.Select(it => VolumeBook.NodeOf(it.Binding)).Distinct().ToList() is [var home] ? home : null;
+        return !isRestored && bindings.Select(it => VolumeBook.NodeOf(it.Binding)).Distinct().ToList() is [var home]
+            ? home
+            : null;
     }
 
     private void Ask(NodeId node, MoveTask task, int index, ulong id) =>
-        Duties.Add((node, new MoveDuty { Task = task, Owner = moves.OwnerOf(index), Id = id }));
+        Duties.Add(
+            (
+                node,
+                new MoveDuty
+                {
+                    Task = task,
+                    Owner = moves.OwnerOf(index),
+                    Id = id,
+                }
+            )
+        );
 }

@@ -11,11 +11,14 @@ namespace Crux.Scheduling.Moves;
 internal sealed class TargetChoice(string name, int index, Situation situation, PlanningTable table, MoveBook moves)
 {
     /// <summary>Null if no statement has these volumes any more.</summary>
-    private readonly ListedService? _service =
-        situation.Catalog.Services.GetValueOrDefault(name)?.Effective is { Statement.Program.Volumes.Count: > 0 } listed ? listed : null;
+    private readonly ListedService? _service = situation.Catalog.Services.GetValueOrDefault(name)?.Effective
+        is { Statement.Program.Volumes.Count: > 0 } listed
+        ? listed
+        : null;
 
     /// <summary>Why a node can neither send nor receive volumes, in sentences; null if it can.</summary>
-    public static string? FindInability(NodeRecord node) => node.Report.Moves is { Obstacle: { Length: > 0 } obstacle } ? obstacle : null;
+    public static string? FindInability(NodeRecord node) =>
+        node.Report.Moves is { Obstacle: { Length: > 0 } obstacle } ? obstacle : null;
 
     /// <summary>Null with the reason if there is none.</summary>
     public NodeRecord? Choose(VolumeMove move, out string problem)
@@ -23,18 +26,27 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
         var nodes = situation.Book.Nodes.Values;
         if (move.To.Length > 0)
         {
-            var named = nodes.Where(it => it.AwaySince is null && (it.Inventory.Name == move.To || it.Id.ToString() == move.To)).ToList();
-            problem = named.Count == 0 ? $"No connected node is called {move.To}. See 'crux members'."
+            var named = nodes
+                .Where(it => it.AwaySince is null && (it.Inventory.Name == move.To || it.Id.ToString() == move.To))
+                .ToList();
+            problem =
+                named.Count == 0 ? $"No connected node is called {move.To}. See 'crux members'."
                 : named.Count > 1 ? $"Several nodes are called {move.To}. Name one by its id."
                 : FindProblem(named[0], move) ?? "";
             return problem.Length == 0 ? named[0] : null;
         }
-        var barred = nodes.Select(node => (Node: node.Id, Reason: FindBar(node, move)!)).Where(it => it.Reason is not null).ToList();
+        var barred = nodes
+            .Select(node => (Node: node.Id, Reason: FindBar(node, move)!))
+            .Where(it => it.Reason is not null)
+            .ToList();
         var rules = barred.Select(it => it.Reason);
         NodeId? chosen;
         if (_service is null)
         {
-            chosen = nodes.ExceptBy(barred.Select(it => it.Node), node => node.Id).MaxBy(node => node.Disk.FreeBytes)?.Id;
+            chosen = nodes
+                .ExceptBy(barred.Select(it => it.Node), node => node.Id)
+                .MaxBy(node => node.Disk.FreeBytes)
+                ?.Id;
         }
         else
         {
@@ -44,13 +56,17 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
             chosen = plan.Slots.Where(slot => slot.Index == index).Select(slot => (NodeId?)slot.Node).FirstOrDefault();
             rules = plan.Rules.Where(it => it.Removed > 0).Select(it => it.Rule);
         }
-        problem = chosen is null ? $"No other node can take it: {string.Join("; ", rules.Distinct().Select(it => it.TrimEnd('.')))}." : "";
+        problem = chosen is null
+            ? $"No other node can take it: {string.Join("; ", rules.Distinct().Select(it => it.TrimEnd('.')))}."
+            : "";
         return chosen is { } id ? situation.Book.Nodes[id] : null;
     }
 
     /// <summary>In sentences; null if the node can take the instance, and no other of its service loses its place by that.</summary>
     public string? FindProblem(NodeRecord node, VolumeMove move) =>
-        (FindBar(node, move) ?? FindRule(node.Id)) is { } reason ? $"{node.Inventory.Name} can't take it: {reason.TrimEnd('.')}." : null;
+        (FindBar(node, move) ?? FindRule(node.Id)) is { } reason
+            ? $"{node.Inventory.Name} can't take it: {reason.TrimEnd('.')}."
+            : null;
 
     private string? FindBar(NodeRecord node, VolumeMove move) =>
         node.Id == MoveRecords.NodeOf(move.FromId) ? "the volumes are there now"
@@ -66,12 +82,19 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
             return null;
         var others = InputWithout();
         var slot = new Slot(name, index, node);
-        var after = table.Copy().Plan(others with { Present = [.. others.Present, slot], Bound = [.. others.Bound, (slot, "it moves")] });
+        var after = table
+            .Copy()
+            .Plan(others with { Present = [.. others.Present, slot], Bound = [.. others.Bound, (slot, "it moves")] });
         if (!after.Slots.Contains(slot))
-            return after.Misplaced.FirstOrDefault(it => it.Slot == slot)?.Reason ?? "its statement does not allow it there";
+            return after.Misplaced.FirstOrDefault(it => it.Slot == slot)?.Reason
+                ?? "its statement does not allow it there";
         var settled = others.Bound.Select(it => it.Slot).Intersect(table.Copy().Plan(others).Slots);
-        return settled.Except(after.Slots)
-            .Select(lost => after.Misplaced.FirstOrDefault(it => it.Slot == lost)?.Reason ?? $"{name}.{lost.Index} would lose its place")
+        return settled
+            .Except(after.Slots)
+            .Select(lost =>
+                after.Misplaced.FirstOrDefault(it => it.Slot == lost)?.Reason
+                ?? $"{name}.{lost.Index} would lose its place"
+            )
             .FirstOrDefault();
     }
 
@@ -82,7 +105,12 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
         var statement = input.Service;
         return input with
         {
-            Service = statement with { Min = Math.Max(statement.Min, index + 1), Max = Math.Max(statement.Max, index + 1), Quota = null },
+            Service = statement with
+            {
+                Min = Math.Max(statement.Min, index + 1),
+                Max = Math.Max(statement.Max, index + 1),
+                Quota = null,
+            },
             Present = [.. input.Present.Where(slot => slot.Index != index)],
             Bound = [.. input.Bound.Where(it => it.Slot.Index != index)],
             Pinned = input.Pinned.Where(other => other != index).ToHashSet(),

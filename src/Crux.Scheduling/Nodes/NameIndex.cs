@@ -8,9 +8,7 @@ internal sealed class NameIndex<T>
     private readonly ImmutableSortedDictionary<string, ImmutableSortedSet<T>> _sets;
 
     public NameIndex()
-        : this(ImmutableSortedDictionary.Create<string, ImmutableSortedSet<T>>(StringComparer.Ordinal))
-    {
-    }
+        : this(ImmutableSortedDictionary.Create<string, ImmutableSortedSet<T>>(StringComparer.Ordinal)) { }
 
     private NameIndex(ImmutableSortedDictionary<string, ImmutableSortedSet<T>> sets) => _sets = sets;
 

@@ -10,7 +10,8 @@ public sealed class NodeBook
 {
     private NameIndex<(NodeId Node, string Id)> _instances = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
-    private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(), _incoming = new();
+    private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(),
+        _incoming = new();
     private NameIndex<NodeId> _callers = new();
 
     /// <summary>A step asks for these many times. A copy has none, because several threads read it.</summary>
@@ -37,28 +38,39 @@ public sealed class NodeBook
         Recall(_recordsOf, service, () => [.. _instances[service].Select(it => Nodes[it.Node].Instances[it.Id])]);
 
     /// <summary>A service's assignments, the newest first.</summary>
-    public IReadOnlyList<PlacedInstance> InstancesOf(string service) => Recall(_instancesOf, service, () =>
-    [
-        .. RecordsOf(service).Where(record => record.Assignment is not null).Select(Place)
-            .OrderByDescending(instance => new UInt128(instance.Assignment.Epoch, instance.Assignment.Serial)),
-    ]);
+    public IReadOnlyList<PlacedInstance> InstancesOf(string service) =>
+        Recall(_instancesOf, service, () =>
+            [
+                .. RecordsOf(service)
+                    .Where(record => record.Assignment is not null)
+                    .Select(Place)
+                    .OrderByDescending(instance => new UInt128(instance.Assignment.Epoch, instance.Assignment.Serial)),
+            ]
+        );
 
     /// <summary>The volumes of a service that nodes have reported.</summary>
     public IEnumerable<(string Id, NodeId Node, string Path)> VolumesOf(string service) => _volumes[service];
 
     /// <summary>The sealed volumes of a service that connected nodes have, once for each instance.</summary>
-    public IEnumerable<(NodeId Node, int Index, ulong Seal)> SealsOf(string service) => _seals[service].Where(it => !Away.Contains(it.Node));
+    public IEnumerable<(NodeId Node, int Index, ulong Seal)> SealsOf(string service) =>
+        _seals[service].Where(it => !Away.Contains(it.Node));
 
     /// <summary>The incoming copies of a service's volumes on connected nodes.</summary>
     public IEnumerable<(NodeId Node, int Index, MoveProgress Copy)> IncomingOf(string service) =>
         from it in _incoming[service]
         where !Away.Contains(it.Node)
-        select (it.Node, it.Index, Nodes[it.Node].Report.Moves.Incoming.First(copy => copy.Id == it.Id && copy.Owner == $"{service}.{it.Index}"));
+        select (
+            it.Node,
+            it.Index,
+            Nodes[it.Node]
+                .Report.Moves.Incoming.First(copy => copy.Id == it.Id && copy.Owner == $"{service}.{it.Index}")
+        );
 
     /// <summary>The nodes that may have a client of a service.</summary>
     public IEnumerable<NodeId> CallersOf(string service) => _callers[service];
 
-    public bool Runs(NodeId node, string service) => Nodes.GetValueOrDefault(node)?.Assigned.Any(it => it.Service == service) == true;
+    public bool Runs(NodeId node, string service) =>
+        Nodes.GetValueOrDefault(node)?.Assigned.Any(it => it.Service == service) == true;
 
     /// <summary>Takes a dean's report, and adds the services about which it says something new to <paramref name="touched"/>.</summary>
     public void Take(NodeId id, DeanReport report, ISet<string> touched)
@@ -79,9 +91,16 @@ public sealed class NodeBook
                 Origin = instance.Assignment ?? known?.Origin,
             };
             // What a new node runs stays assigned to it. The next step decides about what was replaced meanwhile.
-            Put(before is null ? record with { Assignment = instance.Assignment, Traffic = instance.Traffic } : record, touched);
+            Put(
+                before is null ? record with { Assignment = instance.Assignment, Traffic = instance.Traffic } : record,
+                touched
+            );
         }
-        foreach (var gone in (before?.Instances.Values ?? []).Where(record => record.Report is not null && !reported.Contains(record.Id)))
+        foreach (
+            var gone in (before?.Instances.Values ?? []).Where(record =>
+                record.Report is not null && !reported.Contains(record.Id)
+            )
+        )
             Put(gone with { Report = null, Origin = null }, touched);
 
         if (before is null || !report.HasSameRestAs(before.Report))
@@ -110,14 +129,21 @@ public sealed class NodeBook
     }
 
     public void Assign(NodeId node, Assignment assignment, Traffic? traffic) =>
-        Put(new InstanceRecord(node, assignment.Id, assignment.Service) { Assignment = assignment, Traffic = traffic }, touched: null);
+        Put(
+            new InstanceRecord(node, assignment.Id, assignment.Service) { Assignment = assignment, Traffic = traffic },
+            touched: null
+        );
 
-    public void Unassign(NodeId node, string id) => Put(Nodes[node].Instances[id] with { Assignment = null, Traffic = null }, touched: null);
+    public void Unassign(NodeId node, string id) =>
+        Put(Nodes[node].Instances[id] with { Assignment = null, Traffic = null }, touched: null);
 
     /// <summary>Returns whether that is a change.</summary>
     public bool SetTraffic(NodeId node, string id, Traffic? traffic)
     {
-        if (Nodes[node].Instances.GetValueOrDefault(id) is not { Assignment: not null } record || Equals(record.Traffic, traffic))
+        if (
+            Nodes[node].Instances.GetValueOrDefault(id) is not { Assignment: not null } record
+            || Equals(record.Traffic, traffic)
+        )
             return false;
         Put(record with { Traffic = traffic }, touched: null);
         return true;
@@ -138,7 +164,9 @@ public sealed class NodeBook
 
     // The services that depend on whether a node is connected.
     private static IEnumerable<string> Concerns(NodeRecord node) =>
-        node.Services.Concat(node.Report.Views.Select(view => view.Service)).Concat(VolumesIn(node.Report).Select(it => it.Service))
+        node
+            .Services.Concat(node.Report.Views.Select(view => view.Service))
+            .Concat(VolumesIn(node.Report).Select(it => it.Service))
             .Concat(IncomingIn(node.Report).Select(it => it.Service));
 
     private static IEnumerable<(string Service, int Index, ulong Id)> SealsIn(DeanReport? report) =>
@@ -147,7 +175,9 @@ public sealed class NodeBook
     private static IEnumerable<(string Service, int Index, ulong Id)> IncomingIn(DeanReport? report) =>
         Parse((report?.Moves?.Incoming ?? []).Select(copy => ($"{copy.Owner}.any", copy.Id)));
 
-    private static IEnumerable<(string Service, int Index, ulong Id)> Parse(IEnumerable<(string Volume, ulong Id)> copies) =>
+    private static IEnumerable<(string Service, int Index, ulong Id)> Parse(
+        IEnumerable<(string Volume, ulong Id)> copies
+    ) =>
         from copy in copies
         let volume = VolumeId.TryParse(copy.Volume, out var id) ? id : default(VolumeId?)
         where volume is not null
@@ -172,7 +202,13 @@ public sealed class NodeBook
     {
         var isAway = Away.Contains(record.Node);
         var state = isAway ? InstanceStates.Unknown : InstanceStates.Of(record.Report);
-        return new(record.Node, record.Assignment!, state, Assignments.StageOf(record.Traffic), isAway ? null : record.Report);
+        return new(
+            record.Node,
+            record.Assignment!,
+            state,
+            Assignments.StageOf(record.Traffic),
+            isAway ? null : record.Report
+        );
     }
 
     private void Put(InstanceRecord record, ISet<string>? touched)
@@ -218,10 +254,16 @@ public sealed class NodeBook
         foreach (var service in CalledIn(after).Except(CalledIn(before)))
             _callers = _callers.Add(service, node);
 
-        IEnumerable<ReeveView> viewsBefore = before?.Views ?? [], viewsAfter = after?.Views ?? [];
-        touched.UnionWith(viewsBefore.Except(viewsAfter).Concat(viewsAfter.Except(viewsBefore)).Select(view => view.Service));
+        IEnumerable<ReeveView> viewsBefore = before?.Views ?? [],
+            viewsAfter = after?.Views ?? [];
+        touched.UnionWith(
+            viewsBefore.Except(viewsAfter).Concat(viewsAfter.Except(viewsBefore)).Select(view => view.Service)
+        );
 
-        NameIndex<(NodeId, int, ulong)> Update(NameIndex<(NodeId, int, ulong)> index, Func<DeanReport?, IEnumerable<(string, int, ulong)>> read)
+        NameIndex<(NodeId, int, ulong)> Update(
+            NameIndex<(NodeId, int, ulong)> index,
+            Func<DeanReport?, IEnumerable<(string, int, ulong)>> read
+        )
         {
             foreach (var (service, number, id) in read(before).Except(read(after)))
             {

@@ -21,13 +21,16 @@ public sealed record NodeRecord(NodeId Id, DeanReport Report)
     public IEnumerable<InstanceRecord> Assigned => Instances.Values.Where(instance => instance.Assignment is not null);
 
     /// <summary>The services of which it has an instance.</summary>
-    public IEnumerable<string> Services => Instances.Values.Select(instance => instance.Service).Where(name => name.Length > 0).Distinct();
+    public IEnumerable<string> Services =>
+        Instances.Values.Select(instance => instance.Service).Where(name => name.Length > 0).Distinct();
 
     /// <param name="assigned">An operator's attributes, which override the node's own.</param>
     public PlanNode ForPlanner(bool isDraining, IReadOnlyDictionary<string, string> assigned)
     {
         IReadOnlyDictionary<string, string> attributes =
-            assigned.Count == 0 ? Inventory.Attributes : assigned.UnionBy(Inventory.Attributes, it => it.Key).ToDictionary();
+            assigned.Count == 0
+                ? Inventory.Attributes
+                : assigned.UnionBy(Inventory.Attributes, it => it.Key).ToDictionary();
         return new(Id, Inventory.Name, Inventory.Rack, Inventory.CpuMillis, Inventory.MemoryBytes, attributes)
         {
             IsDraining = isDraining,

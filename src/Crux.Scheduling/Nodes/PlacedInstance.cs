@@ -8,23 +8,31 @@ namespace Crux.Scheduling.Nodes;
 /// <summary>An assignment, its node, and its state as one of <see cref="InstanceStates"/>.</summary>
 /// <param name="Stage">As proctor wants it; the report has the one that the node knows.</param>
 /// <param name="Report">Null before its dean has reported it, and while its node is away.</param>
-public sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State, TrafficStage Stage, InstanceReport? Report)
+public sealed record PlacedInstance(
+    NodeId Node,
+    Assignment Assignment,
+    string State,
+    TrafficStage Stage,
+    InstanceReport? Report
+)
 {
     public Slot Slot => new(Assignment.Service, Assignment.Index, Node);
 
     /// <summary>The resources that it holds.</summary>
-    public ProgramSettings Reserved => new()
-    {
-        CpuMillis = Assignment.CpuMillis,
-        MemoryBytes = Assignment.MemoryBytes,
-        DiskBytes = Assignment.DiskBytes,
-        Ports = [.. Assignment.FixedPorts.Select(port => ("", port))],
-    };
+    public ProgramSettings Reserved =>
+        new()
+        {
+            CpuMillis = Assignment.CpuMillis,
+            MemoryBytes = Assignment.MemoryBytes,
+            DiskBytes = Assignment.DiskBytes,
+            Ports = [.. Assignment.FixedPorts.Select(port => ("", port))],
+        };
 
     /// <summary>What the kernel has recently done to it; null if nothing. Throttling is what a CPU limit is for, so it does not count.</summary>
-    public KernelActionKind? KernelHarm => Report?.Status.KernelActions is { Count: > 0 } actions
-        ? actions.FirstOrDefault(action => action is { Recent: true, Kind: not KernelActionKind.Throttled })?.Kind
-        : null;
+    public KernelActionKind? KernelHarm =>
+        Report?.Status.KernelActions is { Count: > 0 } actions
+            ? actions.FirstOrDefault(action => action is { Recent: true, Kind: not KernelActionKind.Throttled })?.Kind
+            : null;
 
     public bool IsServing => State == InstanceStates.Serving;
 

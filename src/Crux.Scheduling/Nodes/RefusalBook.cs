@@ -6,7 +6,8 @@ namespace Crux.Scheduling.Nodes;
 /// <summary>Remembers which node refused which service, so that it is asked again with back-off. It holds one entry for each pair.</summary>
 public sealed class RefusalBook
 {
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(5), MaxDelay = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(5),
+        MaxDelay = TimeSpan.FromMinutes(2);
 
     /// <summary>How long <c>crux status</c> tells of a refusal that was not repeated.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
@@ -23,10 +24,14 @@ public sealed class RefusalBook
     public void Note(string service, NodeId node, Release release, string reason, Instant now)
     {
         var earlier = Of(service).GetValueOrDefault(node);
-        var delay = earlier is null || now > earlier.Until + MaxDelay
-            ? FirstDelay
-            : TimeSpan.FromTicks(Math.Min(2 * earlier.Delay.Ticks, MaxDelay.Ticks));
-        _refusals = _refusals.SetItem(service, Of(service).SetItem(node, new Refusal(release, reason, delay, now + delay)));
+        var delay =
+            earlier is null || now > earlier.Until + MaxDelay
+                ? FirstDelay
+                : TimeSpan.FromTicks(Math.Min(2 * earlier.Delay.Ticks, MaxDelay.Ticks));
+        _refusals = _refusals.SetItem(
+            service,
+            Of(service).SetItem(node, new Refusal(release, reason, delay, now + delay))
+        );
     }
 
     /// <summary>Drops a service's entries that are about another release, and those that were not repeated for long.</summary>
@@ -42,10 +47,14 @@ public sealed class RefusalBook
         [.. Of(service).Where(it => it.Value.Until > now).Select(it => (it.Key, it.Value.Reason))];
 
     /// <summary>Also those that may be asked again.</summary>
-    public List<(NodeId Node, string Reason)> Recent(string service) => [.. Of(service).Select(it => (it.Key, it.Value.Reason))];
+    public List<(NodeId Node, string Reason)> Recent(string service) =>
+        [.. Of(service).Select(it => (it.Key, it.Value.Reason))];
 
     public Instant NextExpiry(string service, Instant now) =>
-        Of(service).Values.Select(it => it.Until > now ? it.Until : it.Until + Memory).DefaultIfEmpty(Instant.Never).Min();
+        Of(service)
+            .Values.Select(it => it.Until > now ? it.Until : it.Until + Memory)
+            .DefaultIfEmpty(Instant.Never)
+            .Min();
 
     private ImmutableSortedDictionary<NodeId, Refusal> Of(string service) =>
         _refusals.GetValueOrDefault(service, ImmutableSortedDictionary<NodeId, Refusal>.Empty);

@@ -33,7 +33,9 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             if (!isActiveAlready && book.SetTraffic(instance.Node, instance.Assignment.Id, TrafficOf(stage, step.Plan)))
                 shares.MarkChanged(instance.Node);
         }
-        foreach (var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any()))
+        foreach (
+            var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any())
+        )
         {
             var main = version.Statement.Program.Beside is null ? "" : facts.Pairs?.MainAt(slot);
             if (main is not null && facts.Pairs?.Suits(main, version.Statement.Program) != false)
@@ -43,9 +45,10 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Pair(pairs, facts);
     }
 
-    private static Traffic? TrafficOf(TrafficStage stage, ServicePlan plan) => stage == TrafficStage.Active
-        ? null
-        : new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
+    private static Traffic? TrafficOf(TrafficStage stage, ServicePlan plan) =>
+        stage == TrafficStage.Active
+            ? null
+            : new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
 
     private void Start(NodeId node, Assignment assignment, Traffic? traffic)
     {
@@ -57,10 +60,19 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
     {
         foreach (var orphan in pairs.Orphans)
             Stop(orphan.Node, orphan.Assignment.Id);
-        var alone = pairs.Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
-            .Where(main => facts.Unmet is null && !facts.Refusals.ContainsKey(main.Node) && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program));
+        var alone = pairs
+            .Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
+            .Where(main =>
+                facts.Unmet is null
+                && !facts.Refusals.ContainsKey(main.Node)
+                && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program)
+            );
         foreach (var main in alone.ToList())
-            Start(main.Node, NewAssignment(facts.Service, main.Assignment.Index, main.Assignment.Id, facts), traffic: null);
+            Start(
+                main.Node,
+                NewAssignment(facts.Service, main.Assignment.Index, main.Assignment.Id, facts),
+                traffic: null
+            );
     }
 
     private Assignment NewAssignment(ListedService service, int index, string main, ServiceFacts facts)

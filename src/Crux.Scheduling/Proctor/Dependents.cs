@@ -11,7 +11,8 @@ internal sealed class Dependents
 
     public IEnumerable<string> Of(string service) => _dependents[service];
 
-    public IEnumerable<string> SidecarsOf(string service) => Of(service).Where(name => _needs[name].Statement.Program.Beside == service);
+    public IEnumerable<string> SidecarsOf(string service) =>
+        Of(service).Where(name => _needs[name].Statement.Program.Beside == service);
 
     /// <summary>Records a service's present statement, and returns the services that it depends on.</summary>
     /// <param name="statement">Null if it has none.</param>

@@ -20,15 +20,31 @@ internal static class Garbage
         // What a later version wrote may need anything.
         if (intent.Lists.Values.Any(list => list.Problem is not null))
             return [];
-        var rollouts = intent.Rollouts.Keys.Where(name => catalog.Services.GetValueOrDefault(name)?.Requested.IsJob ?? true);
-        var keys = FindUnusedReverts(catalog).Select(name => IntentKeys.Reverts + name)
-            .Concat(intent.Updates.Keys.Where(name => !catalog.Services.ContainsKey(name)).Select(name => IntentKeys.Updates + name))
-            .Concat(intent.Moves.Keys.Where(owner => MoveRecords.BindingsOf(intent, owner).Count == 0).Select(owner => IntentKeys.Moves + owner))
-            .Concat(intent.LastImages.Keys.Where(name => !KeepsLastImage(name, catalog)).Select(name => IntentKeys.LastImages + name))
+        var rollouts = intent.Rollouts.Keys.Where(name =>
+            catalog.Services.GetValueOrDefault(name)?.Requested.IsJob ?? true
+        );
+        var keys = FindUnusedReverts(catalog)
+            .Select(name => IntentKeys.Reverts + name)
+            .Concat(
+                intent
+                    .Updates.Keys.Where(name => !catalog.Services.ContainsKey(name))
+                    .Select(name => IntentKeys.Updates + name)
+            )
+            .Concat(
+                intent
+                    .Moves.Keys.Where(owner => MoveRecords.BindingsOf(intent, owner).Count == 0)
+                    .Select(owner => IntentKeys.Moves + owner)
+            )
+            .Concat(
+                intent
+                    .LastImages.Keys.Where(name => !KeepsLastImage(name, catalog))
+                    .Select(name => IntentKeys.LastImages + name)
+            )
             .Concat(FindInheritedMounts(catalog).Select(id => IntentKeys.Mounts + id))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
-        return rollouts.Select(name => RemoveRollout(name, intent))
+        return rollouts
+            .Select(name => RemoveRollout(name, intent))
             .Concat(records.Select(write => new InfoTransaction([], [write])))
             .Concat(FindDocuments(intent, nowUnixMs));
     }
@@ -36,7 +52,8 @@ internal static class Garbage
     // After a rename, the binding of the new name says where the same data is.
     private static IEnumerable<string> FindInheritedMounts(Catalog catalog)
     {
-        var byListed = catalog.Intent.Mounts.Where(it => it.Value.Created)
+        var byListed = catalog
+            .Intent.Mounts.Where(it => it.Value.Created)
             .ToLookup(it => VolumeId.TryParse(it.Key, out var id) && catalog.Services.ContainsKey(id.Service));
         var inUse = byListed[true].Select(PlaceOf).ToHashSet();
         return byListed[false].Where(it => inUse.Contains(PlaceOf(it))).Select(it => it.Key);
@@ -45,7 +62,8 @@ internal static class Garbage
             (HordeNames.HordeOf(mount.Key), VolumeBook.NodeOf(mount.Value), mount.Value.Path);
     }
 
-    private static bool KeepsLastImage(string service, Catalog catalog) => !catalog.Services.ContainsKey(service)
+    private static bool KeepsLastImage(string service, Catalog catalog) =>
+        !catalog.Services.ContainsKey(service)
         && (catalog.Intent.VolumeIds.ContainsKey(service) || MountRecords.Of(catalog.Intent, service).Any());
 
     // Its reverts stay, so that the same list does not bring a bad build back.
@@ -63,9 +81,14 @@ internal static class Garbage
         var intent = catalog.Intent;
         if (intent.Reverts.IsEmpty)
             return [];
-        var published = intent.Published.Values.Select(document => document.Published).OfType<MusterRecord>()
-            .Select(record => HordeNames.Qualify(catalog.Signatures.HordeOf(record), record.Instance)).ToHashSet();
-        return intent.Reverts.Where(it => intent.Rollouts.ContainsKey(it.Key) || !published.Overlaps(it.Value.Reverted)).Select(it => it.Key);
+        var published = intent
+            .Published.Values.Select(document => document.Published)
+            .OfType<MusterRecord>()
+            .Select(record => HordeNames.Qualify(catalog.Signatures.HordeOf(record), record.Instance))
+            .ToHashSet();
+        return intent
+            .Reverts.Where(it => intent.Rollouts.ContainsKey(it.Key) || !published.Overlaps(it.Value.Reverted))
+            .Select(it => it.Key);
     }
 
     private static IEnumerable<InfoTransaction> FindDocuments(IntentSnapshot intent, long nowUnixMs)
@@ -74,8 +97,14 @@ internal static class Garbage
             return [];
         var now = DateTimeOffset.FromUnixTimeMilliseconds(nowUnixMs);
         // A list that was the way back kept its images until now.
-        return intent.Documents.Keys.Except(intent.Rollouts.Values.SelectMany(rollout => rollout.Record!.Documents)).Select(hash =>
-            new InfoTransaction(
-                [], [new(IntentKeys.Documents + hash, null), .. intent.Documents[hash].List.ReleaseImages(intent.Services, now)]));
+        return intent
+            .Documents.Keys.Except(intent.Rollouts.Values.SelectMany(rollout => rollout.Record!.Documents))
+            .Select(hash => new InfoTransaction(
+                [],
+                [
+                    new(IntentKeys.Documents + hash, null),
+                    .. intent.Documents[hash].List.ReleaseImages(intent.Services, now),
+                ]
+            ));
     }
 }

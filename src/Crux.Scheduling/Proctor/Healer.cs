@@ -20,11 +20,17 @@ internal sealed class Healer
         : service.Statement.Program.Network.Ports.FirstOrDefault(port => port.Published > 0) is { } port
             ? $"clients know its port {port.Published} on that node"
         : service.Statement.Program.Beside is { } main ? $"it runs beside {main}"
-        : service.Statement.Program.StartAttempts > 1 ? "a move would give it more attempts than its 'restart' line allows"
+        : service.Statement.Program.StartAttempts > 1
+            ? "a move would give it more attempts than its 'restart' line allows"
         : service.Statement.On is not null ? "its statement runs one instance on each node"
         : null;
 
-    public ServiceHealth Look(string name, ServiceVersions? versions, IReadOnlyList<PlacedInstance> instances, Situation situation)
+    public ServiceHealth Look(
+        string name,
+        ServiceVersions? versions,
+        IReadOnlyList<PlacedInstance> instances,
+        Situation situation
+    )
     {
         // A job has retries of its own.
         if (versions?.Effective is not { IsJob: false } service)
@@ -39,23 +45,57 @@ internal sealed class Healer
         {
             if (!instances.Any(it => CrashCount.Of(it) > 0 || (restartsUnhealthy && UnhealthyWatch.IsSick(it))))
                 return ServiceHealth.Untroubled;
-            watch = new Watches(service.Digest, restart, new CrashWatch(), new UnhealthyWatch(_restarts), new HangWatch());
+            watch = new Watches(
+                service.Digest,
+                restart,
+                new CrashWatch(),
+                new UnhealthyWatch(_restarts),
+                new HangWatch()
+            );
         }
 
         var current = instances.Where(instance => instance.Assignment.Digest == service.Digest).ToList();
-        var delay = situation.Restraint != Restraint.None ? "proctor is on hold"
+        var delay =
+            situation.Restraint != Restraint.None ? "proctor is on hold"
             : versions.Record?.IsGuarded == true ? "an update is under way"
             : null;
-        var health = watch.Crashes.Look(name, current, FindTie(service, situation.Intent) ?? delay, situation.Book, situation.Now);
+        var health = watch.Crashes.Look(
+            name,
+            current,
+            FindTie(service, situation.Intent) ?? delay,
+            situation.Book,
+            situation.Now
+        );
         if (restartsUnhealthy)
         {
-            health = watch.Unhealthy.Look(service.Statement, current, delay is null, situation.Book, situation.Refusals, health, situation.Now);
-            health = watch.Hangs.Look(name, current, FindTie(service, situation.Intent) is null, situation.Book, health, situation.Now);
+            health = watch.Unhealthy.Look(
+                service.Statement,
+                current,
+                delay is null,
+                situation.Book,
+                situation.Refusals,
+                health,
+                situation.Now
+            );
+            health = watch.Hangs.Look(
+                name,
+                current,
+                FindTie(service, situation.Intent) is null,
+                situation.Book,
+                health,
+                situation.Now
+            );
         }
         if (!watch.Crashes.IsEmpty || (restartsUnhealthy && !(watch.Unhealthy.IsEmpty && watch.Hangs.IsEmpty)))
             _watches[name] = watch;
         return health;
     }
 
-    private sealed record Watches(string Digest, long Restart, CrashWatch Crashes, UnhealthyWatch Unhealthy, HangWatch Hangs);
+    private sealed record Watches(
+        string Digest,
+        long Restart,
+        CrashWatch Crashes,
+        UnhealthyWatch Unhealthy,
+        HangWatch Hangs
+    );
 }

@@ -22,15 +22,25 @@ internal sealed class IngressNodes
     {
         var list = situation.Intent.IngressList;
         // A list that can't be read may have the statement.
-        var isInDoubt = situation.Restraint == Restraint.StoreInDoubt
+        var isInDoubt =
+            situation.Restraint == Restraint.StoreInDoubt
             || (list is null && situation.Intent.Lists.Values.Any(it => it is { Problem: not null, Body.Horde: "" }));
-        if (ReferenceEquals(list, _source.List) && ReferenceEquals(nodes, _source.Nodes) && isInDoubt == _source.IsInDoubt)
+        if (
+            ReferenceEquals(list, _source.List)
+            && ReferenceEquals(nodes, _source.Nodes)
+            && isInDoubt == _source.IsInDoubt
+        )
             return [];
         var (before, hasDoubtChanged) = (Chosen, isInDoubt != _source.IsInDoubt);
         _source = (list, nodes, isInDoubt);
-        var matching = list?.Ingress is { } ingress ? nodes.Where(ingress.Includes).Select(node => node.Id).ToHashSet() : [];
+        var matching = list?.Ingress is { } ingress
+            ? nodes.Where(ingress.Includes).Select(node => node.Id).ToHashSet()
+            : [];
         // A mistyped set must not take the whole site off the web.
         Chosen = matching.Count == 0 && (isInDoubt || list is not null) ? null : matching;
-        return nodes.Select(node => node.Id).Where(node => hasDoubtChanged || before?.Contains(node) != Chosen?.Contains(node)).ToList();
+        return nodes
+            .Select(node => node.Id)
+            .Where(node => hasDoubtChanged || before?.Contains(node) != Chosen?.Contains(node))
+            .ToList();
     }
 }

@@ -2,7 +2,14 @@ namespace Crux.Scheduling.Proctor;
 
 /// <summary>What a summary needs to know of an instance.</summary>
 /// <param name="State">One of <see cref="InstanceStates"/>.</param>
-internal readonly record struct InstanceFacts(string Name, string Node, string State, bool IsOutdated, bool IsOutOfPlace, bool IsOfJob)
+internal readonly record struct InstanceFacts(
+    string Name,
+    string Node,
+    string State,
+    bool IsOutdated,
+    bool IsOutOfPlace,
+    bool IsOfJob
+)
 {
     /// <summary>Whether the kernel has recently enforced one of its limits.</summary>
     public bool IsLimited { get; init; }

@@ -10,18 +10,25 @@ internal readonly record struct InstanceRow(InstanceRecord Record, NodeRecord No
 {
     public string Name => Record.Service.Length > 0 ? Record.Service : ServiceNames.ApiOf(Instance);
 
-    public string Instance => Record.Report?.Status.Instance ?? Outcome?.Versions?.Effective?.Instance ?? Record.Service;
+    public string Instance =>
+        Record.Report?.Status.Instance ?? Outcome?.Versions?.Effective?.Instance ?? Record.Service;
 
     public int Index => Record.Report?.Status.Index ?? Record.Assignment!.Index;
 
-    public string List => Outcome?.Versions?.Effective?.List ?? Record.Origin?.List ?? (IsLocal ? InstanceStates.LocalList : AssignedList);
+    public string List =>
+        Outcome?.Versions?.Effective?.List
+        ?? Record.Origin?.List
+        ?? (IsLocal ? InstanceStates.LocalList : AssignedList);
 
-    public string State => Node.AwaySince is null || Record.HasExited ? InstanceStates.Of(Record.Report) : InstanceStates.Unknown;
+    public string State =>
+        Node.AwaySince is null || Record.HasExited ? InstanceStates.Of(Record.Report) : InstanceStates.Unknown;
 
-    public InstanceFacts Facts => new(Name, Node.Inventory.Name, State, IsOutdated, OutOfPlace.Length > 0, Outcome?.Job is not null)
-    {
-        IsLimited = Record.Report?.Status.KernelActions is { Count: > 0 } actions && actions.Any(action => action.Recent),
-    };
+    public InstanceFacts Facts =>
+        new(Name, Node.Inventory.Name, State, IsOutdated, OutOfPlace.Length > 0, Outcome?.Job is not null)
+        {
+            IsLimited =
+                Record.Report?.Status.KernelActions is { Count: > 0 } actions && actions.Any(action => action.Recent),
+        };
 
     private bool IsLocal => Record.Report is { Local: true };
 
@@ -38,17 +45,25 @@ internal readonly record struct InstanceRow(InstanceRecord Record, NodeRecord No
         if (order == 0)
             order = InstanceName.CompareVersions(left.Node.Inventory.Name, right.Node.Inventory.Name);
         if (order == 0)
-            order = (left.Record.Report?.Status.StartedUnixMs ?? 0).CompareTo(right.Record.Report?.Status.StartedUnixMs ?? 0);
+            order = (left.Record.Report?.Status.StartedUnixMs ?? 0).CompareTo(
+                right.Record.Report?.Status.StartedUnixMs ?? 0
+            );
         return order != 0 ? order : string.CompareOrdinal(left.Record.Id, right.Record.Id);
     }
 
     public InstanceState Describe()
     {
-        var report = Record.Report ?? new InstanceReport
-        {
-            Assignment = Record.Assignment,
-            Status = new InstanceStatus { Id = Record.Id, Index = Index, Instance = Instance },
-        };
+        var report = Record.Report
+            ?? new InstanceReport
+            {
+                Assignment = Record.Assignment,
+                Status = new InstanceStatus
+                {
+                    Id = Record.Id,
+                    Index = Index,
+                    Instance = Instance,
+                },
+            };
         var instance = InstanceStates.Describe(Node.Id, Node.Inventory, report);
         instance.State = State;
         instance.List = List;

@@ -24,12 +24,18 @@ public static class InstanceSummary
     /// <summary>Adds the tallies to <paramref name="state"/>, and returns the instances to send.</summary>
     /// <param name="instances">Those of one service are next to each other.</param>
     internal static List<T> Summarize<T>(
-        IEnumerable<T> instances, Func<T, InstanceFacts> factsOf, StateRequest request, PlacementState state)
+        IEnumerable<T> instances,
+        Func<T, InstanceFacts> factsOf,
+        StateRequest request,
+        PlacementState state
+    )
     {
         var limit = request.SummarizeAbove;
         var total = state.Total = new InstanceTally();
         var nodes = new Dictionary<string, InstanceTally>();
-        List<T> troubled = [], others = [], unsettled = [];
+        List<T> troubled = [],
+            others = [],
+            unsettled = [];
         foreach (var instance in instances)
         {
             var facts = factsOf(instance);
@@ -38,7 +44,9 @@ public static class InstanceSummary
             facts.AddTo(state.ServiceTallies[^1]);
             facts.AddTo(total);
             if (request.TallyNodes)
-                facts.AddTo(nodes.GetValueOrDefault(facts.Node) ?? (nodes[facts.Node] = new InstanceTally { Name = facts.Node }));
+                facts.AddTo(
+                    nodes.GetValueOrDefault(facts.Node) ?? (nodes[facts.Node] = new InstanceTally { Name = facts.Node })
+                );
 
             var sample = InstanceStates.IsTroubled(facts.State) ? troubled : others;
             if (sample.Count < limit)

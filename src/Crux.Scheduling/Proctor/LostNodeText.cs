@@ -14,14 +14,18 @@ internal static class LostNodeText
     {
         if (situation.Restraint != Restraint.None)
             return "";
-        var names = situation.Absent
-            .Where(it => it.Record is { ListsKnown: true, Lists.Count: > 0 } && situation.Now < it.Since + Memory)
+        var names = situation
+            .Absent.Where(it =>
+                it.Record is { ListsKnown: true, Lists.Count: > 0 } && situation.Now < it.Since + Memory
+            )
             .Where(it => list.Length == 0 || it.MayRun(list))
-            .Select(it => it.Record.Name).ToList();
+            .Select(it => it.Record.Name)
+            .ToList();
         return names switch
         {
             [] => "",
-            [var one] => $"Proctor has lost {one}, and no longer counts its instances. If it is only frozen or cut off, they still run.",
+            [var one] =>
+                $"Proctor has lost {one}, and no longer counts its instances. If it is only frozen or cut off, they still run.",
             _ => $"Proctor has lost {HoldText.Names(names)}, and no longer counts their instances. "
                 + "On a node that is only frozen or cut off, they still run.",
         };

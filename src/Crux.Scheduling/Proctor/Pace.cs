@@ -19,7 +19,8 @@ internal static class Pace
         After(now, TimeSpan.FromMicroseconds(200) * instances * Math.Min(instances, nodes));
 
     /// <summary>The same during a rollout, where every wave waits for several plans in turn.</summary>
-    public static Instant AfterPlanInRollout(Instant now, int instances) => After(now, TimeSpan.FromMicroseconds(300) * instances);
+    public static Instant AfterPlanInRollout(Instant now, int instances) =>
+        After(now, TimeSpan.FromMicroseconds(300) * instances);
 
     /// <summary>The same while proctor only waits for the nodes, and its plans are merely shown.</summary>
     /// <param name="nodes">All that it knows or expects. A plan for the few that have come would place the instances of all the others.</param>
@@ -32,5 +33,6 @@ internal static class Pace
     /// <summary>When the next shares may be sent. Each costs a node a write to its disk.</summary>
     public static Instant AfterShares(Instant now, int shares) => After(now, TimeSpan.FromMicroseconds(400) * shares);
 
-    private static Instant After(Instant now, TimeSpan wait) => wait < Shortest ? Instant.Zero : now + (wait < Longest ? wait : Longest);
+    private static Instant After(Instant now, TimeSpan wait) =>
+        wait < Shortest ? Instant.Zero : now + (wait < Longest ? wait : Longest);
 }

@@ -27,8 +27,10 @@ public sealed class ProctorMachine
     private readonly HoldBoard _holds;
     private readonly ShareComposer _shares;
     private readonly ServiceBoard _services;
-    private Instant _envoysDue = Instant.Never, _nextLoss = Instant.Never;
-    private bool _hasNews = true, _haveNodesChanged;
+    private Instant _envoysDue = Instant.Never,
+        _nextLoss = Instant.Never;
+    private bool _hasNews = true,
+        _haveNodesChanged;
 
     /// <param name="intent">With this proctor's epoch.</param>
     /// <param name="unixMsOf">The wall clock at an instant.</param>
@@ -64,9 +66,10 @@ public sealed class ProctorMachine
     public (long Plans, int Trials) Work => (_services.Steps, _services.Requests.Trials);
 
     /// <summary>When <see cref="Step"/> has something to do even if nothing changes.</summary>
-    public Instant NextStep => _hasNews
-        ? Instant.Zero
-        : new[] { _services.Due, _holds.Due, _writes.Due, _shares.Due, _arrivals.Due, _envoysDue, _nextLoss }.Min();
+    public Instant NextStep =>
+        _hasNews
+            ? Instant.Zero
+            : new[] { _services.Due, _holds.Due, _writes.Due, _shares.Due, _arrivals.Due, _envoysDue, _nextLoss }.Min();
 
     /// <summary>Takes the next change of group info.</summary>
     public void Take(InfoBatch batch, Instant now)
@@ -105,13 +108,20 @@ public sealed class ProctorMachine
             _services.ReplanAll();
         // Its agents wait for its other instances to exit.
         if (Intent.Drains.ContainsKey(from))
-            touched.UnionWith(_book.Nodes[from].Services.Where(name => _services.Outcomes.GetValueOrDefault(name)?.StopsLast == true));
+            touched.UnionWith(
+                _book.Nodes[from].Services.Where(name => _services.Outcomes.GetValueOrDefault(name)?.StopsLast == true)
+            );
         if (before is not null && before.Inventory.Name != report.Inventory.Name)
             _holds.Expected.Review();
         if (before is not { AwaySince: null } || isFirst)
             _shares.MarkConnected(from);
-        var hasSameAnswers = before?.Report is not { } earlier
-            || (earlier.Fetched.Equals(report.Fetched) && earlier.Prepared.Equals(report.Prepared) && earlier.Surveyed.Equals(report.Surveyed));
+        var hasSameAnswers =
+            before?.Report is not { } earlier
+            || (
+                earlier.Fetched.Equals(report.Fetched)
+                && earlier.Prepared.Equals(report.Prepared)
+                && earlier.Surveyed.Equals(report.Surveyed)
+            );
         if (!hasSameAnswers)
             touched.UnionWith(_shares.ServicesWithDutiesOn(from));
         // Only a rollout asks who calls a service.
@@ -171,14 +181,23 @@ public sealed class ProctorMachine
     }
 
     private static Situation Frozen(Situation situation) =>
-        situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy(), Health = situation.Health.Copy() };
+        situation with
+        {
+            Book = situation.Book.Copy(),
+            Refusals = situation.Refusals.Copy(),
+            Health = situation.Health.Copy(),
+        };
 
     // Disks fill and empty all the time, and most plans only ask whether one is low or full.
     private bool ChangesPlans(NodeRecord before, NodeRecord after) =>
         !before.Inventory.Equals(after.Inventory)
-        && (!after.Inventory.Equals(new NodeInventory(before.Inventory) { DiskFreeBytes = after.Inventory.DiskFreeBytes })
+        && (
+            !after.Inventory.Equals(
+                new NodeInventory(before.Inventory) { DiskFreeBytes = after.Inventory.DiskFreeBytes }
+            )
             || (before.Disk.IsLow, before.Disk.IsFull) != (after.Disk.IsLow, after.Disk.IsFull)
-            || Catalog.Services.Values.Any(service => service.Requested.Statement.Program.DiskBytes > 0));
+            || Catalog.Services.Values.Any(service => service.Requested.Statement.Program.DiskBytes > 0)
+        );
 
     private void Touch(IEnumerable<string> services)
     {
@@ -201,7 +220,9 @@ public sealed class ProctorMachine
         }
         if (Intent.StopOrders != before.StopOrders)
         {
-            var orders = Intent.StopOrders.Where(it => !ReferenceEquals(it.Value, before.StopOrders.GetValueOrDefault(it.Key)));
+            var orders = Intent.StopOrders.Where(it =>
+                !ReferenceEquals(it.Value, before.StopOrders.GetValueOrDefault(it.Key))
+            );
             touched.UnionWith(orders.SelectMany(it => StopOrderSweep.ServicesOf(it.Value, Intent)));
         }
         _services.TakeRequests(touched, Catalog);
@@ -212,7 +233,10 @@ public sealed class ProctorMachine
         _nextLoss = Instant.Never;
         foreach (var node in _book.Away.Select(id => _book.Nodes[id]).ToList())
         {
-            var lostAt = Instant.Max(node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost), _arrivals.NextBatch);
+            var lostAt = Instant.Max(
+                node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost),
+                _arrivals.NextBatch
+            );
             if (now < lostAt)
             {
                 _nextLoss = Instant.Min(_nextLoss, lostAt);
@@ -239,19 +263,23 @@ public sealed class ProctorMachine
         }
         else if (_holds.Expected.Absent != absent && restraint != Restraint.Starting)
         {
-            _services.Queue.Touch(_services.Outcomes.Values.Where(it => it.ReadsAbsentNodes).Select(it => it.Name), isRequested: true);
+            _services.Queue.Touch(
+                _services.Outcomes.Values.Where(it => it.ReadsAbsentNodes).Select(it => it.Name),
+                isRequested: true
+            );
             _services.Queue.Suspect(_services.Outcomes.Keys);
         }
     }
 
-    private Situation SituationAt(Instant now) => new(Catalog, _book, _refusals, now, _unixMsOf(now))
-    {
-        Absent = _holds.Expected.Absent,
-        Draining = _holds.Expected.Draining,
-        Health = _health,
-        Restraint = _holds.Restraint,
-        HeldSinceUnixMs = _holds.HeldSinceUnixMs,
-    };
+    private Situation SituationAt(Instant now) =>
+        new(Catalog, _book, _refusals, now, _unixMsOf(now))
+        {
+            Absent = _holds.Expected.Absent,
+            Draining = _holds.Expected.Draining,
+            Health = _health,
+            Restraint = _holds.Restraint,
+            HeldSinceUnixMs = _holds.HeldSinceUnixMs,
+        };
 
     private List<InfoWrite> ConcludeEnvoys(Situation situation)
     {
@@ -265,8 +293,11 @@ public sealed class ProctorMachine
     private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys)
     {
         var records = _services.WithRecords.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys);
-        var rollouts = _services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion);
-        return _holds.FindWrites(Intent)
+        var rollouts = _services
+            .Unstored.Select(outcome => outcome.RolloutChange)
+            .Append(_services.Rebalancer.Completion);
+        return _holds
+            .FindWrites(Intent)
             .Concat(records.Select(write => new InfoTransaction([], [write])))
             .Concat(_services.Unstored.SelectMany(outcome => outcome.MoveChanges))
             .Concat(rollouts.OfType<InfoTransaction>())

@@ -6,7 +6,11 @@ using Crux.Scheduling.Holds;
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>Proctor's state after a step. Immutable, so reads and leases never wait for the next one.</summary>
-public sealed record ProctorSnapshot(Situation Situation, ImmutableSortedDictionary<string, ServiceOutcome> Outcomes, PlanningTable Table)
+public sealed record ProctorSnapshot(
+    Situation Situation,
+    ImmutableSortedDictionary<string, ServiceOutcome> Outcomes,
+    PlanningTable Table
+)
 {
     /// <summary>The revision up to which every change has been planned.</summary>
     public long PlannedRevision { get; init; }

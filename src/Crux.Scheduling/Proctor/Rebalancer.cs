@@ -10,25 +10,31 @@ namespace Crux.Scheduling.Proctor;
 internal sealed class Rebalancer(ServiceQueue queue)
 {
     /// <summary>How many instances move at a time, and how many services are looked at in each period.</summary>
-    private const int MaxMoves = 4, MaxLooks = 256;
+    private const int MaxMoves = 4,
+        MaxLooks = 256;
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
     private readonly SortedSet<string> _open = new(StringComparer.Ordinal);
     private long _revision;
-    private bool _hasMoved, _isDone;
-    private int _replacing, _rolling;
+    private bool _hasMoved,
+        _isDone;
+    private int _replacing,
+        _rolling;
 
     public Instant Due { get; private set; } = Instant.Never;
 
     /// <summary>Ends the request, unless there is a newer one; null while instances are left to move.</summary>
-    public InfoTransaction? Completion => _isDone ? new([new(IntentKeys.Rebalance, _revision)], [new(IntentKeys.Rebalance, null)]) : null;
+    public InfoTransaction? Completion =>
+        _isDone ? new([new(IntentKeys.Rebalance, _revision)], [new(IntentKeys.Rebalance, null)]) : null;
 
     /// <summary>
     /// How many instances the next service may move. A rollout keeps its old instances where they are, so a rebalance waits for it.
     /// </summary>
     public int MovesIn(Situation situation) =>
-        _revision == 0 || _isDone || _rolling > 0 || situation.Restraint != Restraint.None ? 0 : Math.Max(0, MaxMoves - _replacing);
+        _revision == 0 || _isDone || _rolling > 0 || situation.Restraint != Restraint.None
+            ? 0
+            : Math.Max(0, MaxMoves - _replacing);
 
     /// <summary>Call it at the start of each step.</summary>
     public void Look(Situation situation)

@@ -18,16 +18,22 @@ internal static class RefusingNodes
             // A full disk is named as that.
             where node is { AwaySince: null, Disk.IsFull: false } && !HasRecovered(node, service)
             select (Node: node.Inventory.Name, Service: service, refusal.Reason);
-        return refusals.DistinctBy(it => it.Node).Select(it => new Trouble
-        {
-            Kind = "node-refuses",
-            Subject = it.Node,
-            Text = $"{it.Node} has refused to start {it.Service}: {it.Reason.TrimEnd('.')}.",
-            Advice = $"See 'journalctl -u fulcrum' on {it.Node}.",
-        });
+        return refusals
+            .DistinctBy(it => it.Node)
+            .Select(it => new Trouble
+            {
+                Kind = "node-refuses",
+                Subject = it.Node,
+                Text = $"{it.Node} has refused to start {it.Service}: {it.Reason.TrimEnd('.')}.",
+                Advice = $"See 'journalctl -u fulcrum' on {it.Node}.",
+            });
 
         // An instance that waits for its replacement was started before the refusal.
-        bool HasRecovered(NodeRecord node, string service) => node.Assigned.Any(it =>
-            it.Service == service && it.Report is { Started: true } && snapshot.Outcomes.GetValueOrDefault(service)?.Outdated.Contains(it.Id) != true);
+        bool HasRecovered(NodeRecord node, string service) =>
+            node.Assigned.Any(it =>
+                it.Service == service
+                && it.Report is { Started: true }
+                && snapshot.Outcomes.GetValueOrDefault(service)?.Outdated.Contains(it.Id) != true
+            );
     }
 }

@@ -12,7 +12,8 @@ namespace Crux.Scheduling.Proctor;
 internal sealed class ServiceBoard
 {
     /// <summary>A step ends after so many services or instances. Then shares go out and reports come in, and the next step goes on.</summary>
-    private const int MaxServices = 200, MaxInstances = 5_000;
+    private const int MaxServices = 200,
+        MaxInstances = 5_000;
 
     /// <summary>A longer chain of dependencies is not followed ahead of its turn. Its services are stepped again afterwards.</summary>
     private const int MaxDepth = 64;
@@ -20,8 +21,10 @@ internal sealed class ServiceBoard
     private readonly Dependents _dependents = new();
     private readonly ServiceStepper _stepper;
     private readonly ShareComposer _shares;
-    private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal), _unstored = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _withRecords = new(StringComparer.Ordinal), _countingNodes = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal),
+        _unstored = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _withRecords = new(StringComparer.Ordinal),
+        _countingNodes = new(StringComparer.Ordinal);
     private PlanningTable? _table;
     private Instant _nextTable = Instant.Zero;
     private int _instancesInStep;
@@ -41,7 +44,8 @@ internal sealed class ServiceBoard
 
     public Rebalancer Rebalancer { get; }
 
-    public ImmutableSortedDictionary<string, ServiceOutcome> Outcomes { get; private set; } = Maps.ByName<ServiceOutcome>();
+    public ImmutableSortedDictionary<string, ServiceOutcome> Outcomes { get; private set; } =
+        Maps.ByName<ServiceOutcome>();
 
     /// <summary>The table after the last step. Nobody changes this copy.</summary>
     public PlanningTable Table { get; private set; } = new([]);
@@ -58,7 +62,8 @@ internal sealed class ServiceBoard
     /// <summary>Those of them that have <see cref="ServiceOutcome.Writes"/>.</summary>
     public IEnumerable<ServiceOutcome> WithRecords => Fresh(_withRecords);
 
-    public Instant Due => _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due)
+    public Instant Due =>
+        _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due)
         : Queue.Requested.Count > 0 ? Instant.Zero
         : _nextTable;
 
@@ -91,7 +96,11 @@ internal sealed class ServiceBoard
         Rebalancer.Look(situation);
 
         _instancesInStep = 0;
-        while (Steps < stepsBefore + MaxServices && _instancesInStep < MaxInstances && Queue.Peek(situation.Now) is { } name)
+        while (
+            Steps < stepsBefore + MaxServices
+            && _instancesInStep < MaxInstances
+            && Queue.Peek(situation.Now) is { } name
+        )
             StepAfterItsNeeds(name, situation, table, depth: 0);
 
         // Only for the next step, so that two services that keep trading places can't keep this one from ending.
@@ -111,15 +120,17 @@ internal sealed class ServiceBoard
             (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, string.Join(' ', it.Program.FixedPorts));
     }
 
-    private static Instant PauseAtStart(Situation situation) => situation.Restraint == Restraint.Starting
-        ? Pace.AfterPlanAtStart(situation.Now, Math.Max(situation.Book.Nodes.Count, situation.Intent.Nodes.Count))
-        : Instant.Zero;
+    private static Instant PauseAtStart(Situation situation) =>
+        situation.Restraint == Restraint.Starting
+            ? Pace.AfterPlanAtStart(situation.Now, Math.Max(situation.Book.Nodes.Count, situation.Intent.Nodes.Count))
+            : Instant.Zero;
 
     // What 'after' reads of a service.
     private static (int, int?, bool?) ReadinessOf(ServiceOutcome? outcome) =>
         (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded);
 
-    private static void Keep(SortedSet<string> set, string name, bool isIn) => _ = isIn ? set.Add(name) : set.Remove(name);
+    private static void Keep(SortedSet<string> set, string name, bool isIn) =>
+        _ = isIn ? set.Add(name) : set.Remove(name);
 
     private IEnumerable<ServiceOutcome> Fresh(SortedSet<string> names) =>
         names.Where(name => !Queue.Contains(name)).Select(name => Outcomes[name]);
@@ -145,7 +156,10 @@ internal sealed class ServiceBoard
 
         var holds = table.ReservedBy(name);
         _hasFreedRoom |= _lackingRoom.Count > 0 && FreesRoom(held, holds);
-        if (ReadinessOf(before) != ReadinessOf(outcome) || !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node)))
+        if (
+            ReadinessOf(before) != ReadinessOf(outcome)
+            || !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node))
+        )
             Queue.Touch(_dependents.Of(name));
         // A sidecar follows each single instance, so any step may concern it.
         Queue.Touch(_dependents.SidecarsOf(name));
@@ -165,9 +179,10 @@ internal sealed class ServiceBoard
         Queue.WakeAt(name, outcome.Due);
 
         _instancesInStep += instances;
-        var pause = outcome.Versions?.Record?.MovesCallers == true
-            ? Pace.AfterPlanInRollout(situation.Now, instances)
-            : Pace.AfterPlan(situation.Now, instances, situation.Book.Nodes.Count);
+        var pause =
+            outcome.Versions?.Record?.MovesCallers == true
+                ? Pace.AfterPlanInRollout(situation.Now, instances)
+                : Pace.AfterPlan(situation.Now, instances, situation.Book.Nodes.Count);
         Queue.Pause(name, exists ? Instant.Max(pause, PauseAtStart(situation)) : pause);
     }
 }

@@ -13,8 +13,16 @@ internal static class ServiceDuties
     /// <summary>The connected nodes whose reeve or whose calls matter to a rollout.</summary>
     public static List<NodeRecord> WitnessesOf(ServicePlan plan, IEnumerable<InstanceRecord> records, NodeBook book)
     {
-        var hosts = plan.Slots.Select(slot => slot.Node).Concat(records.Where(record => !record.HasExited).Select(record => record.Node));
-        return [.. hosts.Union(book.CallersOf(plan.Service.Name)).Select(id => book.Nodes[id]).Where(node => node.AwaySince is null)];
+        var hosts = plan
+            .Slots.Select(slot => slot.Node)
+            .Concat(records.Where(record => !record.HasExited).Select(record => record.Node));
+        return
+        [
+            .. hosts
+                .Union(book.CallersOf(plan.Service.Name))
+                .Select(id => book.Nodes[id])
+                .Where(node => node.AwaySince is null),
+        ];
     }
 
     public static SortedDictionary<NodeId, Duties> Of(ServiceFacts facts, ServiceStep step)
@@ -30,8 +38,14 @@ internal static class ServiceDuties
         foreach (var node in step.Prepares)
             On(node).Prepare[ServiceFacts.PrepareKeyOf(service)] = program;
         // Root does the unpacking, so it gets no image whose signature has failed.
-        foreach (var node in step.Prepares.Where(_ => service.IsImage && facts.Signatures.CheckService(service) is null))
-            On(node).Unpack[ServiceFacts.PrepareKeyOf(service)] = new ImageFiles { Checksums = { service.Checksums }, Mounts = { MountsOf(service) } };
+        foreach (
+            var node in step.Prepares.Where(_ => service.IsImage && facts.Signatures.CheckService(service) is null)
+        )
+            On(node).Unpack[ServiceFacts.PrepareKeyOf(service)] = new ImageFiles
+            {
+                Checksums = { service.Checksums },
+                Mounts = { MountsOf(service) },
+            };
         foreach (var node in facts.Mounts.Survey is { IsNeeded: true } survey ? survey.Nodes : [])
             On(node.Id).Survey.AddRange(facts.Mounts.Survey!.Paths);
         return duties;
@@ -39,6 +53,11 @@ internal static class ServiceDuties
         Duties On(NodeId node) => duties.TryGetValue(node, out var known) ? known : duties[node] = new Duties();
     }
 
-    private static IEnumerable<MountSpec> MountsOf(ListedService service) => service.Statement.Program.Container.Mounts
-        .Select(mount => new MountSpec { Source = mount.Source, Target = mount.Target, ReadOnly = mount.IsReadOnly });
+    private static IEnumerable<MountSpec> MountsOf(ListedService service) =>
+        service.Statement.Program.Container.Mounts.Select(mount => new MountSpec
+        {
+            Source = mount.Source,
+            Target = mount.Target,
+            ReadOnly = mount.IsReadOnly,
+        });
 }

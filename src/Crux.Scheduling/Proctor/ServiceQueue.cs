@@ -6,21 +6,27 @@ namespace Crux.Scheduling.Proctor;
 /// </summary>
 internal sealed class ServiceQueue
 {
-    private readonly Line _touched = new(), _suspect = new();
+    private readonly Line _touched = new(),
+        _suspect = new();
     private readonly HashSet<string> _stale = [];
     private readonly SortedSet<string> _requested = new(StringComparer.Ordinal);
     private readonly SortedSet<(Instant Due, string Name)> _timers = [];
-    private readonly Dictionary<string, Instant> _due = [], _pausedUntil = [];
+    private readonly Dictionary<string, Instant> _due = [],
+        _pausedUntil = [];
 
     /// <summary>Those that a change of the intent has touched. While there is one, the change is not planned yet.</summary>
     public IReadOnlyCollection<string> Requested => _requested;
 
-    public Instant NextDue => !_touched.IsEmpty || !_suspect.IsEmpty ? Instant.Zero : _timers.Count == 0 ? Instant.Never : _timers.Min.Due;
+    public Instant NextDue =>
+        !_touched.IsEmpty || !_suspect.IsEmpty ? Instant.Zero
+        : _timers.Count == 0 ? Instant.Never
+        : _timers.Min.Due;
 
     public bool Contains(string name) => _stale.Contains(name);
 
     /// <summary>Whether a service must be planned before one that depends on it.</summary>
-    public bool MustPrecede(string name, Instant now) => _suspect.Contains(name) || (_stale.Contains(name) && !IsPaused(name, now));
+    public bool MustPrecede(string name, Instant now) =>
+        _suspect.Contains(name) || (_stale.Contains(name) && !IsPaused(name, now));
 
     public void Touch(IEnumerable<string> names, bool isRequested = false)
     {
@@ -91,7 +97,8 @@ internal sealed class ServiceQueue
         _suspect.Remove(name);
     }
 
-    private bool IsPaused(string name, Instant now) => now < _pausedUntil.GetValueOrDefault(name, Instant.Zero) && !_requested.Contains(name);
+    private bool IsPaused(string name, Instant now) =>
+        now < _pausedUntil.GetValueOrDefault(name, Instant.Zero) && !_requested.Contains(name);
 
     /// <summary>A queue that has each name once.</summary>
     private sealed class Line

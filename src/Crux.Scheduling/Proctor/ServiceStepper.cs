@@ -18,7 +18,12 @@ using Google.Protobuf;
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>One step of one service: it plans it, reconciles it within the limits of its rollout, and assigns the result.</summary>
-internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, EnvoyBoard envoys, Func<string, ServiceOutcome?> outcomeOf)
+internal sealed class ServiceStepper(
+    Assigner assigner,
+    RequestDesk requests,
+    EnvoyBoard envoys,
+    Func<string, ServiceOutcome?> outcomeOf
+)
 {
     private readonly Dictionary<string, (long Started, long Number, RolloutTracker Tracker)> _trackers = [];
     private readonly Healer _healer = new();
@@ -29,7 +34,9 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         var versions = situation.Catalog.Services.GetValueOrDefault(name);
         var refused = NoteRefusals(name, versions?.Effective, situation);
         // A job that a node has on its disk must not start from a store that may not know of its success.
-        foreach (var record in situation.Restraint == Restraint.StoreInDoubt ? situation.Book.RecordsOf(name).ToList() : [])
+        foreach (
+            var record in situation.Restraint == Restraint.StoreInDoubt ? situation.Book.RecordsOf(name).ToList() : []
+        )
         {
             if (record is { Assignment.Run: not 0, Report.Started: false })
                 assigner.Stop(record.Node, record.Id);
@@ -48,12 +55,20 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         outcome = StepMoves(outcome, new MoveStep(name, situation, volumes.Moves), table);
 
         var assigned = situation.Book.InstancesOf(name);
-        var isStopping = situation.Book.RecordsOf(name).Any(record => record is { Assignment: null, Report.Assignment: not null });
+        var isStopping = situation
+            .Book.RecordsOf(name)
+            .Any(record => record is { Assignment: null, Report.Assignment: not null });
         var mayBind = situation.Restraint is Restraint.None or Restraint.NodesMissing;
         return outcome with
         {
-            ReadyIndexes = assigned.Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count(),
-            ServingIndexes = assigned.Where(it => outcome.IsServer ? it.IsServing : it.IsReady).DistinctBy(it => it.Assignment.Index).Count(),
+            ReadyIndexes = assigned
+                .Where(instance => instance.IsReady)
+                .DistinctBy(instance => instance.Assignment.Index)
+                .Count(),
+            ServingIndexes = assigned
+                .Where(it => outcome.IsServer ? it.IsServing : it.IsReady)
+                .DistinctBy(it => it.Assignment.Index)
+                .Count(),
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,
@@ -63,12 +78,24 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
 
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
         {
-            var plan = table.Plan(situation.InputFor(service, instances, volumes, mounts!) with { MaxRebalanceMoves = moves });
+            var plan = table.Plan(
+                situation.InputFor(service, instances, volumes, mounts!) with
+                {
+                    MaxRebalanceMoves = moves,
+                }
+            );
             var records = situation.Book.RecordsOf(name);
             var facts = new ServiceFacts(situation.Intent, versions, plan, instances, situation.Book.Nodes)
             {
-                Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
-                Leaving = records.Where(record => record.IsLeaving).ToLookup(record => record.Report!.Status.Index, record => record.Node),
+                Live =
+                [
+                    .. records
+                        .Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin))
+                        .OfType<Assignment>(),
+                ],
+                Leaving = records
+                    .Where(record => record.IsLeaving)
+                    .ToLookup(record => record.Report!.Status.Index, record => record.Node),
                 Volumes = volumes,
                 Mounts = mounts!,
                 Pairs = pairs,
@@ -78,7 +105,10 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 Signatures = situation.Catalog.Signatures,
                 IsListed = situation.Catalog.Services.ContainsKey,
                 Restraint = situation.Restraint,
-                Witnesses = versions.Record?.MovesCallers == true ? ServiceDuties.WitnessesOf(plan, records, situation.Book) : [],
+                Witnesses =
+                    versions.Record?.MovesCallers == true
+                        ? ServiceDuties.WitnessesOf(plan, records, situation.Book)
+                        : [],
                 IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
                 Unmet = FindUnmet(plan.Service, situation),
             };
@@ -97,22 +127,38 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             duties.TryAdd(node, new Duties());
             duties[node].Moves.Add(duty);
         }
-        return outcome with { Duties = duties, MoveChanges = step.Changes, MovesWaitFor = step.WaitsFor, Due = Instant.Min(outcome.Due, step.Due) };
+        return outcome with
+        {
+            Duties = duties,
+            MoveChanges = step.Changes,
+            MovesWaitFor = step.WaitsFor,
+            Due = Instant.Min(outcome.Due, step.Due),
+        };
     }
 
-    private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service, facts.Intent) is not null
-        ? []
-        : [.. facts.Instances
-            .Where(it => it.State == InstanceStates.Backoff && facts.IsNew(it) && CrashWatch.FindTie(it) is null)
-            .Where(it => !facts.Health.Crashing.Contains(it.Assignment.Id) || !facts.Plan.Slots.Contains(it.Slot))
-            .Select(it => it.Assignment.Id)];
+    private static HashSet<string> ListMovable(ServiceFacts facts) =>
+        facts.Service.IsJob || Healer.FindTie(facts.Service, facts.Intent) is not null
+            ? []
+            :
+            [
+                .. facts
+                    .Instances.Where(it =>
+                        it.State == InstanceStates.Backoff && facts.IsNew(it) && CrashWatch.FindTie(it) is null
+                    )
+                    .Where(it =>
+                        !facts.Health.Crashing.Contains(it.Assignment.Id) || !facts.Plan.Slots.Contains(it.Slot)
+                    )
+                    .Select(it => it.Assignment.Id),
+            ];
 
     // Returns the digests that were refused.
     private HashSet<string> NoteRefusals(string name, ListedService? effective, Situation situation)
     {
         var digests = new HashSet<string>();
         var release = effective?.Sources.ToRelease();
-        var refused = situation.Book.RecordsOf(name).Where(record => record is { Assignment: not null, Report.Refusal.Length: > 0 });
+        var refused = situation
+            .Book.RecordsOf(name)
+            .Where(record => record is { Assignment: not null, Report.Refusal.Length: > 0 });
         foreach (var record in refused.ToList())
         {
             assigner.Stop(record.Node, record.Id);
@@ -124,7 +170,10 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         var key = effective is null ? "" : ServiceFacts.PrepareKeyOf(effective);
         foreach (var (node, _) in outcomeOf(name)?.Duties.Where(it => it.Value.Prepare.ContainsKey(key)) ?? [])
         {
-            if (situation.Book.Nodes.GetValueOrDefault(node)?.Report.Prepared.GetValueOrDefault(key) is { Length: > 0 } problem)
+            if (
+                situation.Book.Nodes.GetValueOrDefault(node)?.Report.Prepared.GetValueOrDefault(key) is
+                { Length: > 0 } problem
+            )
                 situation.Refusals.Note(name, node, release!, problem, situation.Now);
         }
         situation.Refusals.Forget(name, release, situation.Now);
@@ -132,23 +181,37 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
     }
 
     private ServiceOutcome StepUnplanned(
-        ServiceOutcome outcome, IReadOnlyList<PlacedInstance> instances, Situation situation, PlanningTable table)
+        ServiceOutcome outcome,
+        IReadOnlyList<PlacedInstance> instances,
+        Situation situation,
+        PlanningTable table
+    )
     {
         _trackers.Remove(outcome.Name);
         // The instances of a list or a version that this daemon can't read are left as they are.
         if (outcome.Versions is null && situation.Restraint is Restraint.None or Restraint.NodesMissing)
         {
-            foreach (var instance in instances.Where(it => situation.Intent.Lists.GetValueOrDefault(it.Assignment.List)?.Problem is null))
+            foreach (
+                var instance in instances.Where(it =>
+                    situation.Intent.Lists.GetValueOrDefault(it.Assignment.List)?.Problem is null
+                )
+            )
                 assigner.Stop(instance.Node, instance.Assignment.Id);
         }
         table.Reserve(outcome.Name, Situation.ReservedBy(situation.Book.InstancesOf(outcome.Name)));
-        if (outcome.Versions is not { } versions || situation.Restraint == Restraint.Starting
-            || !RequestDesk.Waits(versions, situation.Intent))
+        if (
+            outcome.Versions is not { } versions
+            || situation.Restraint == Restraint.Starting
+            || !RequestDesk.Waits(versions, situation.Intent)
+        )
             return outcome;
         var (record, order) = requests.Take(versions, [], situation, table);
         return record.Equals(versions.Record)
             ? outcome
-            : outcome with { RolloutChange = RequestDesk.Store(record, order, versions, situation.Catalog) };
+            : outcome with
+            {
+                RolloutChange = RequestDesk.Store(record, order, versions, situation.Catalog),
+            };
     }
 
     private ServiceOutcome StepPlanned(ServiceFacts facts, Situation situation, PlanningTable table)
@@ -161,19 +224,24 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             Plan = facts.Plan,
             Ready = step.Ready,
             WaitsFor = step.WaitsFor,
-            OverdueEnvoy = facts.Envoy is { IsOverdue: true, IsAwaited: true, HasPermitted: false } envoy ? envoy.WaitsFor : "",
+            OverdueEnvoy = facts.Envoy is { IsOverdue: true, IsAwaited: true, HasPermitted: false } envoy
+                ? envoy.WaitsFor
+                : "",
             Refusal = facts.Refusals.Values.FirstOrDefault() ?? "",
             NeedsSignature = step.Prepares.Count > 0 && facts.Signatures.CheckService(facts.Service) is not null,
             Outdated = step.Outdated,
             OutOfPlace = step.OutOfPlace,
             // An envoy, a rollout or the check of the next node may delay a stop.
-            IsStopping = facts.Instances.Any(it => !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id))
-                || UnreplacedStops.Interrupted(facts.Plan, facts.Instances).Any(),
+            IsStopping =
+                facts.Instances.Any(it =>
+                    !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id)
+                ) || UnreplacedStops.Interrupted(facts.Plan, facts.Instances).Any(),
             Duties = ServiceDuties.Of(facts, step),
             StopsLast = step.StopsLast,
-            Due = step.StopsLast || facts.Mounts.AwaitsWriter
-                ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
-                : outcome.Due,
+            Due =
+                step.StopsLast || facts.Mounts.AwaitsWriter
+                    ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
+                    : outcome.Due,
             Movable = ListMovable(facts),
         };
     }
@@ -183,12 +251,15 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         _trackers.Remove(facts.Service.Name);
         var job = new JobStep(facts, situation.Absent, situation.HeldSinceUnixMs, situation.NowUnixMs);
         var isStored = job.Change is null || situation.Restraint == Restraint.Starting;
-        return (job, new ServiceOutcome(facts.Service.Name, facts.Versions)
-        {
-            Job = job.State,
-            Writes = isStored ? [] : [new(IntentKeys.Jobs + facts.Service.Name, job.Change.ToByteArray())],
-            Due = situation.Now + job.Wait ?? Instant.Never,
-        });
+        return (
+            job,
+            new ServiceOutcome(facts.Service.Name, facts.Versions)
+            {
+                Job = job.State,
+                Writes = isStored ? [] : [new(IntentKeys.Jobs + facts.Service.Name, job.Change.ToByteArray())],
+                Due = situation.Now + job.Wait ?? Instant.Never,
+            }
+        );
     }
 
     private (ServiceStep, ServiceOutcome) StepService(ServiceFacts facts, Situation situation, PlanningTable table)
@@ -198,7 +269,15 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         var wave = tracker?.Prepare(facts, record!, situation.Now);
         var step = new Reconciler(facts, wave);
         step.Run();
-        var next = tracker?.Conclude(facts, record!, wave, step, situation.Restraint != Restraint.None, situation.Now, situation.NowUnixMs);
+        var next = tracker?.Conclude(
+            facts,
+            record!,
+            wave,
+            step,
+            situation.Restraint != Restraint.None,
+            situation.Now,
+            situation.NowUnixMs
+        );
         var outcome = new ServiceOutcome(facts.Service.Name, facts.Versions)
         {
             Rollout = tracker?.State,
@@ -217,7 +296,10 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
 
     private RolloutTracker Track(string name, RolloutSummary rollout, Instant now)
     {
-        if (!_trackers.TryGetValue(name, out var known) || (known.Started, known.Number) != (rollout.StartedUnixMs, rollout.Number))
+        if (
+            !_trackers.TryGetValue(name, out var known)
+            || (known.Started, known.Number) != (rollout.StartedUnixMs, rollout.Number)
+        )
             _trackers[name] = known = (rollout.StartedUnixMs, rollout.Number, new RolloutTracker(now));
         return known.Tracker;
     }

@@ -18,8 +18,15 @@ internal sealed class ShadowingNames
             return false;
         _lists = catalog.Intent.Lists;
         var before = All;
-        var names = catalog.Intent.Lists.Values.SelectMany(list => list.Services.TakeWhile(service => service.Horde.Length > 0));
-        All = [.. names.Select(service => service.Name).Where(name => catalog.Services.ContainsKey(HordeNames.LocalOf(name)))];
+        var names = catalog.Intent.Lists.Values.SelectMany(list =>
+            list.Services.TakeWhile(service => service.Horde.Length > 0)
+        );
+        All =
+        [
+            .. names
+                .Select(service => service.Name)
+                .Where(name => catalog.Services.ContainsKey(HordeNames.LocalOf(name))),
+        ];
         return !All.SequenceEqual(before);
     }
 }

@@ -20,7 +20,10 @@ internal sealed class ShareComposer(ulong epoch)
 
     /// <summary>What each node was last sent. A node stays here when it is lost.</summary>
     private readonly Dictionary<NodeId, Duties> _sent = [];
-    private readonly SortedSet<NodeId> _changed = [], _connected = [], _toCompare = [], _withheld = [];
+    private readonly SortedSet<NodeId> _changed = [],
+        _connected = [],
+        _toCompare = [],
+        _withheld = [];
     private readonly ShadowingNames _shadowing = new();
     private readonly ListedNames _listed = new();
     private ulong _generation;
@@ -35,7 +38,8 @@ internal sealed class ShareComposer(ulong epoch)
     public bool HasSentTo(NodeId node) => _sent.ContainsKey(node);
 
     /// <summary>The services that have asked something of a node.</summary>
-    public IEnumerable<string> ServicesWithDutiesOn(NodeId node) => _duties.GetValueOrDefault(node)?.Keys.AsEnumerable() ?? [];
+    public IEnumerable<string> ServicesWithDutiesOn(NodeId node) =>
+        _duties.GetValueOrDefault(node)?.Keys.AsEnumerable() ?? [];
 
     /// <summary>Call it when the node's assignments have changed.</summary>
     public void MarkChanged(NodeId node) => _changed.Add(node);
@@ -58,7 +62,9 @@ internal sealed class ShareComposer(ulong epoch)
             _duties[node].Remove(after.Name);
             _toCompare.Add(node);
         }
-        foreach (var (node, duties) in after.Duties.Where(it => !it.Value.Equals(before?.Duties.GetValueOrDefault(it.Key))))
+        foreach (
+            var (node, duties) in after.Duties.Where(it => !it.Value.Equals(before?.Duties.GetValueOrDefault(it.Key)))
+        )
         {
             _duties.TryAdd(node, new(StringComparer.Ordinal));
             _duties[node][after.Name] = duties;
@@ -73,7 +79,11 @@ internal sealed class ShareComposer(ulong epoch)
     public void ReviewAll(NodeBook book) => _connected.UnionWith(book.Nodes.Keys);
 
     /// <param name="isStale">Whether something has changed about a service since its last step.</param>
-    public List<(NodeId Node, Share Share)> Compose(Situation situation, IReadOnlyList<PlanNode> nodes, Func<string, bool> isStale)
+    public List<(NodeId Node, Share Share)> Compose(
+        Situation situation,
+        IReadOnlyList<PlanNode> nodes,
+        Func<string, bool> isStale
+    )
     {
         _toCompare.UnionWith(Ingress.Update(situation, nodes));
         if (_shadowing.Update(situation.Catalog) | _listed.Update(situation.Intent))
@@ -85,19 +95,32 @@ internal sealed class ShareComposer(ulong epoch)
 
         // The files and the values of a store in doubt may be older than those that a node has, so it keeps its share if it can.
         var others = _connected.Union(_toCompare);
-        var due = _changed.Union(situation.Restraint == Restraint.StoreInDoubt ? others.Where(id => MayBecomeIngress(id, situation)) : others);
+        var due = _changed.Union(
+            situation.Restraint == Restraint.StoreInDoubt ? others.Where(id => MayBecomeIngress(id, situation)) : others
+        );
         var shares = new List<(NodeId, Share)>();
         var delayed = new List<NodeId>();
-        foreach (var node in due.Select(situation.Book.Nodes.GetValueOrDefault).OfType<NodeRecord>().Where(node => node.AwaySince is null))
+        foreach (
+            var node in due.Select(situation.Book.Nodes.GetValueOrDefault)
+                .OfType<NodeRecord>()
+                .Where(node => node.AwaySince is null)
+        )
         {
             // With any share, a restarted dean starts the jobs on its disk. They may have finished elsewhere, which only their step shows.
-            if (node.Report.Restarted && node.Assigned.Any(instance => instance.Assignment!.Run != 0 && isStale(instance.Service)))
+            if (
+                node.Report.Restarted
+                && node.Assigned.Any(instance => instance.Assignment!.Run != 0 && isStale(instance.Service))
+            )
             {
                 delayed.Add(node.Id);
                 continue;
             }
             var duties = DutiesOf(node, situation);
-            if (!_changed.Contains(node.Id) && !_connected.Contains(node.Id) && duties.Equals(_sent.GetValueOrDefault(node.Id)))
+            if (
+                !_changed.Contains(node.Id)
+                && !_connected.Contains(node.Id)
+                && duties.Equals(_sent.GetValueOrDefault(node.Id))
+            )
                 continue;
             _sent[node.Id] = duties;
             shares.Add((node.Id, ShareOf(node, duties, situation.Catalog)));
@@ -110,7 +133,8 @@ internal sealed class ShareComposer(ulong epoch)
         return shares;
     }
 
-    private static IEnumerable<string> Checksums(IEnumerable<string> all) => all.Where(sum => sum.Length > 0).Distinct().Order(StringComparer.Ordinal);
+    private static IEnumerable<string> Checksums(IEnumerable<string> all) =>
+        all.Where(sum => sum.Length > 0).Distinct().Order(StringComparer.Ordinal);
 
     private static IEnumerable<ListedService> VersionsOf(string service, Catalog catalog) =>
         catalog.Services.GetValueOrDefault(service)?.Runnable ?? [];
@@ -119,16 +143,22 @@ internal sealed class ShareComposer(ulong epoch)
     private static ListedService? FindNeeded(InstanceRecord instance, Duties duties, Catalog catalog)
     {
         var digest = instance.Assignment!.Digest;
-        var hasFiles = !duties.FilesDigests.TryGetValue(digest, out var files) || files == instance.Report?.Status.FilesDigest;
+        var hasFiles =
+            !duties.FilesDigests.TryGetValue(digest, out var files) || files == instance.Report?.Status.FilesDigest;
         var isAccepted = instance.Report?.Assignment is not null;
-        return isAccepted && hasFiles ? null : VersionsOf(instance.Service, catalog).FirstOrDefault(version => version.Digest == digest);
+        return isAccepted && hasFiles
+            ? null
+            : VersionsOf(instance.Service, catalog).FirstOrDefault(version => version.Digest == digest);
     }
 
     // As in a restored site. Such a node has no newer share to lose.
-    private bool MayBecomeIngress(NodeId id, Situation situation) => Ingress.Chosen?.Contains(id) == true
-        && (_sent.TryGetValue(id, out var sent)
-            ? sent.Ingress != IngressDuty.Serve
-            : situation.Book.Nodes.GetValueOrDefault(id)?.Instances.Count == 0);
+    private bool MayBecomeIngress(NodeId id, Situation situation) =>
+        Ingress.Chosen?.Contains(id) == true
+        && (
+            _sent.TryGetValue(id, out var sent)
+                ? sent.Ingress != IngressDuty.Serve
+                : situation.Book.Nodes.GetValueOrDefault(id)?.Instances.Count == 0
+        );
 
     private Duties DutiesOf(NodeRecord node, Situation situation)
     {
@@ -137,7 +167,12 @@ internal sealed class ShareComposer(ulong epoch)
         var asked = _duties.GetValueOrDefault(node.Id)?.Values.AsEnumerable() ?? [];
         var duties = new Duties
         {
-            Traffic = { node.Assigned.Where(instance => instance.Traffic is not null).ToDictionary(it => it.Id, it => it.Traffic) },
+            Traffic =
+            {
+                node
+                    .Assigned.Where(instance => instance.Traffic is not null)
+                    .ToDictionary(it => it.Id, it => it.Traffic),
+            },
             Watch = { asked.SelectMany(it => it.Watch) },
             Fetch = { Checksums(asked.SelectMany(it => it.Fetch)) },
             Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
@@ -156,14 +191,24 @@ internal sealed class ShareComposer(ulong epoch)
             foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])
                 duties.EnvoyValues[EnvoyValues.KeyOf(service, key)] = value;
         }
-        foreach (var version in versions.Where(it => it.FilesDigest.Length > 0 && situation.Restraint != Restraint.StoreInDoubt))
+        foreach (
+            var version in versions.Where(it =>
+                it.FilesDigest.Length > 0 && situation.Restraint != Restraint.StoreInDoubt
+            )
+        )
             duties.FilesDigests.TryAdd(version.Digest, version.FilesDigest);
         return duties;
     }
 
     private Share ShareOf(NodeRecord node, Duties duties, Catalog catalog)
     {
-        var share = new Share { Epoch = epoch, Generation = ++_generation, StoreId = catalog.Intent.Proctor?.StoreId ?? 0, Duties = duties };
+        var share = new Share
+        {
+            Epoch = epoch,
+            Generation = ++_generation,
+            StoreId = catalog.Intent.Proctor?.StoreId ?? 0,
+            Duties = duties,
+        };
         var documents = new ShareDocuments(MaxDocumentBytes);
         // The oldest first, so that a later share never leaves out what an earlier one had.
         foreach (var instance in node.Assigned.OrderBy(it => (it.Assignment!.Epoch, it.Assignment.Serial)))

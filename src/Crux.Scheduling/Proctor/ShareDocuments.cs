@@ -16,7 +16,8 @@ internal sealed class ShareDocuments(int maxBytes)
         if (_versions.Contains((service.Name, service.Digest)))
             return true;
         var list = service.Sources.List;
-        var bytes = service.Sources.All.Where(document => document != list || !_lists.Contains(list.Hash))
+        var bytes = service
+            .Sources.All.Where(document => document != list || !_lists.Contains(list.Hash))
             .Sum(document => document.Raw.Length);
         if (_bytes > 0 && _bytes + bytes > maxBytes)
             return false;
@@ -29,7 +30,9 @@ internal sealed class ShareDocuments(int maxBytes)
 
     public void AddTo(Share share, HordeBook hordes, NodeId node)
     {
-        share.Lists.AddRange(_services.Select(service => service.Sources.List).DistinctBy(list => list?.Hash).Select(Document.BytesOf));
+        share.Lists.AddRange(
+            _services.Select(service => service.Sources.List).DistinctBy(list => list?.Hash).Select(Document.BytesOf)
+        );
         share.Supplements.AddRange(
             from service in _services
             where (service.Sources.Artifact ?? service.Sources.Manifest) is not null || service.Sources.Shared.Count > 0
@@ -39,7 +42,8 @@ internal sealed class ShareDocuments(int maxBytes)
                 Artifact = Document.BytesOf(service.Sources.Artifact),
                 Manifest = Document.BytesOf(service.Sources.Manifest),
                 Shared = { service.Sources.Shared.Select(Document.BytesOf) },
-            });
+            }
+        );
         share.Hordes.AddRange(hordes.ProofFor(node, _services.Select(service => service.Horde).Distinct()));
     }
 }

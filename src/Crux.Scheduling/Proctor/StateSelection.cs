@@ -18,7 +18,9 @@ internal sealed class StateSelection
         _snapshot = snapshot;
         _request = request;
         if (request.Node.Length > 0)
-            _onNode = FindNodes(request.Node).SelectMany(node => node.Instances.Values).ToLookup(record => record.Service);
+            _onNode = FindNodes(request.Node)
+                .SelectMany(node => node.Instances.Values)
+                .ToLookup(record => record.Service);
     }
 
     private NodeBook Book => _snapshot.Situation.Book;
@@ -31,7 +33,10 @@ internal sealed class StateSelection
         var isWide = _request.Service.Length == 0 && (_onNode is null || _request.List.Length > 0);
         var candidates = isWide
             ? _snapshot.Outcomes.Values
-            : Names().Order(StringComparer.Ordinal).Select(_snapshot.Outcomes.GetValueOrDefault).OfType<ServiceOutcome>();
+            : Names()
+                .Order(StringComparer.Ordinal)
+                .Select(_snapshot.Outcomes.GetValueOrDefault)
+                .OfType<ServiceOutcome>();
         return candidates.Where(outcome => Matches(outcome.Versions));
     }
 
@@ -41,8 +46,13 @@ internal sealed class StateSelection
         var services = _snapshot.Situation.Catalog.Services;
         if (_request.OnlySummary || !_snapshot.HasUnplanned)
             return 0;
-        var candidates = _request.Service.Length == 0 ? services.Values : Names().Select(services.GetValueOrDefault).OfType<ServiceVersions>();
-        return candidates.Count(it => Matches(it) && _snapshot.Outcomes.GetValueOrDefault(it.Listed.Name)?.Versions is null);
+        var candidates =
+            _request.Service.Length == 0
+                ? services.Values
+                : Names().Select(services.GetValueOrDefault).OfType<ServiceVersions>();
+        return candidates.Count(it =>
+            Matches(it) && _snapshot.Outcomes.GetValueOrDefault(it.Listed.Name)?.Versions is null
+        );
     }
 
     /// <summary>In the order of <c>crux ps</c>. Only the rows of one service are in memory at a time.</summary>
@@ -53,7 +63,10 @@ internal sealed class StateSelection
         // The records of the nodes' own lists have the empty name, and their instances may have the name of a listed service.
         var wantsLocal = _request.List is "" or InstanceStates.LocalList;
         var local = (wantsLocal ? RowsOf("") : []).ToLookup(row => row.Name);
-        var names = Names().Where(MayBeInList).Union(local.Select(rows => rows.Key)).Where(name => ServiceNames.IsIn(_request.Horde, name));
+        var names = Names()
+            .Where(MayBeInList)
+            .Union(local.Select(rows => rows.Key))
+            .Where(name => ServiceNames.IsIn(_request.Horde, name));
         foreach (var name in names.Order(StringComparer.Ordinal))
         {
             List<InstanceRow> rows = [.. RowsOf(name), .. local[name]];
@@ -69,9 +82,10 @@ internal sealed class StateSelection
             : Book.Nodes.Values.Where(node => node.Inventory.Name == nameOrId);
 
     // The request may name an instance.
-    private IEnumerable<string> Names() => _request.Service.Length > 0
-        ? new[] { _request.Service, ServiceNames.ApiOf(_request.Service) }.Distinct()
-        : _onNode?.Select(records => records.Key).Where(name => name.Length > 0) ?? Book.Services;
+    private IEnumerable<string> Names() =>
+        _request.Service.Length > 0
+            ? new[] { _request.Service, ServiceNames.ApiOf(_request.Service) }.Distinct()
+            : _onNode?.Select(records => records.Key).Where(name => name.Length > 0) ?? Book.Services;
 
     // Only the instances themselves tell the list of a service that no list runs any more.
     private bool MayBeInList(string name) =>

@@ -22,16 +22,25 @@ public static class StateView
         var head = new PlacementState
         {
             // A request that can't be stored must not keep those waiting who ask about other services.
-            Revision = outcomes.Exists(outcome => outcome.HasRequest) ? snapshot.TakenRevision : snapshot.PlannedRevision,
+            Revision = outcomes.Exists(outcome => outcome.HasRequest)
+                ? snapshot.TakenRevision
+                : snapshot.PlannedRevision,
             Holding = HoldingOf(situation, request.Horde),
             Hold = snapshot.Hold?.Clone(),
             StoreProblem = snapshot.StoreProblem,
             Nodes = (uint)situation.Book.Nodes.Count,
             Absent = { request.IncludeAbsent ? DescribeAbsent(snapshot, request.List) : [] },
             Rebalancing = situation.Intent.Rebalance != 0,
-            Drains = { request.OnlyRefusal ? [] : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
+            Drains =
+            {
+                request.OnlyRefusal
+                    ? []
+                    : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)),
+            },
             Unplanned = selection.CountUnplanned(),
-            LostNodes = request is { Service: "", Node: "", Horde: "", OnlySummary: false } ? LostNodeText.Of(situation, request.List) : "",
+            LostNodes = request is { Service: "", Node: "", Horde: "", OnlySummary: false }
+                ? LostNodeText.Of(situation, request.List)
+                : "",
             MovesVolumes = request.IncludeVolumes,
             IsOrdered = request.SummarizeAbove <= 0,
         };
@@ -49,7 +58,8 @@ public static class StateView
             head,
             planned.Select(outcome => Describe(outcome, situation, withHistory: request.Service.Length > 0)),
             rows.Select(row => row.Describe()),
-            request.IncludeVolumes ? DescribeVolumes(snapshot) : []);
+            request.IncludeVolumes ? DescribeVolumes(snapshot) : []
+        );
     }
 
     private static string HoldingOf(Situation situation, string horde)
@@ -64,14 +74,20 @@ public static class StateView
     private static IEnumerable<VolumeState> DescribeVolumes(ProctorSnapshot snapshot)
     {
         var situation = snapshot.Situation;
-        foreach (var name in situation.Names.Where(name => situation.Intent.VolumeIds.ContainsKey(name) || situation.Book.VolumesOf(name).Any()))
+        foreach (
+            var name in situation.Names.Where(name =>
+                situation.Intent.VolumeIds.ContainsKey(name) || situation.Book.VolumesOf(name).Any()
+            )
+        )
         {
             var outcome = snapshot.Outcomes.GetValueOrDefault(name);
             foreach (var volume in situation.VolumesOf(name).Describe())
             {
                 var own = outcome?.MovesWaitFor.GetValueOrDefault(volume.Id[..volume.Id.LastIndexOf('.')]) ?? "";
                 // In these phases it is the instance that waits.
-                var isOfService = own.Length == 0 && volume.Move?.Record.Phase is MovePhase.Cutover or MovePhase.Starting or MovePhase.Undoing;
+                var isOfService =
+                    own.Length == 0
+                    && volume.Move?.Record.Phase is MovePhase.Cutover or MovePhase.Starting or MovePhase.Undoing;
                 volume.Move?.WaitsFor = isOfService ? outcome?.WaitsFor ?? "" : own;
                 yield return volume;
             }
@@ -89,7 +105,12 @@ public static class StateView
     private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
 
     private static DrainState DescribeDrain(NodeId node, string name, NodeBook book) =>
-        new() { NodeId = BytesOf(node), Node = name, Connected = book.Nodes.GetValueOrDefault(node) is { AwaySince: null } };
+        new()
+        {
+            NodeId = BytesOf(node),
+            Node = name,
+            Connected = book.Nodes.GetValueOrDefault(node) is { AwaySince: null },
+        };
 
     private static AbsentNode Describe(Absence absence, bool isAwaited, string list) =>
         new()
@@ -129,7 +150,9 @@ public static class StateView
             CanSpread = plan.CanSpread,
             Healing = { withHistory ? situation.Health[service.Name].Notes : [] },
             RefusedChange = record?.Refusal ?? "",
-            Rollout = outcome.Rollout is { } rollout ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } } : null,
+            Rollout = outcome.Rollout is { } rollout
+                ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } }
+                : null,
         };
     }
 }

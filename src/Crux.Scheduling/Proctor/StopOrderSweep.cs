@@ -12,14 +12,18 @@ internal static class StopOrderSweep
 {
     /// <summary>The names of the services that an order covers.</summary>
     public static IEnumerable<string> ServicesOf(StopOrder order, IntentSnapshot intent) =>
-        (intent.Lists.GetValueOrDefault(order.List)?.Services.Select(service => service.Name) ?? []).Union(order.Services);
+        (intent.Lists.GetValueOrDefault(order.List)?.Services.Select(service => service.Name) ?? []).Union(
+            order.Services
+        );
 
     public static IEnumerable<InfoTransaction> Find(Situation situation, ServiceBoard board)
     {
         if (situation.Restraint != Restraint.None || situation.Intent.StopOrders.IsEmpty)
             yield break;
         var absent = situation.Absent.Select(it => it.Node.ToString()).ToHashSet();
-        foreach (var (key, order) in situation.Intent.StopOrders.Where(it => it.Value.Version <= StopOrderRules.Version))
+        foreach (
+            var (key, order) in situation.Intent.StopOrders.Where(it => it.Value.Version <= StopOrderRules.Version)
+        )
         {
             if (order.Nodes.Count > 0 && order.Nodes.All(absent.Contains))
                 continue;
@@ -28,12 +32,21 @@ internal static class StopOrderSweep
                 continue;
 
             // A node that is away may run an instance that the order was meant for.
-            var lists = names.Select(name => situation.Catalog.Services.GetValueOrDefault(name)?.Listed.List).OfType<string>().ToHashSet();
+            var lists = names
+                .Select(name => situation.Catalog.Services.GetValueOrDefault(name)?.Listed.List)
+                .OfType<string>()
+                .ToHashSet();
             var rest = new StopOrder(order);
             rest.Nodes.Clear();
-            rest.Nodes.AddRange(situation.Absent.Where(it => order.Covers(it.Node) && lists.Any(it.MayRun))
-                .Select(it => it.Node.ToString()));
-            yield return new([new(key, situation.Intent.RevisionOf(key))], [new(key, rest.Nodes.Count == 0 ? null : rest.ToByteArray())]);
+            rest.Nodes.AddRange(
+                situation
+                    .Absent.Where(it => order.Covers(it.Node) && lists.Any(it.MayRun))
+                    .Select(it => it.Node.ToString())
+            );
+            yield return new(
+                [new(key, situation.Intent.RevisionOf(key))],
+                [new(key, rest.Nodes.Count == 0 ? null : rest.ToByteArray())]
+            );
         }
     }
 

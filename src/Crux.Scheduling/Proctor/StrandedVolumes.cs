@@ -15,7 +15,8 @@ internal static class StrandedVolumes
     public static IEnumerable<Trouble> Find(Situation situation, string horde)
     {
         var successors = new Successors(situation.Book.Nodes, node => Successors.HadNamesake(situation.Intent, node));
-        return situation.Intent.Volumes.Concat(situation.Intent.Mounts)
+        return situation
+            .Intent.Volumes.Concat(situation.Intent.Mounts)
             .Where(it => it.Value.Created && successors.Find(VolumeBook.NodeOf(it.Value), it.Value.Node) is not null)
             .Where(it => VolumeId.TryParse(it.Key, out var id) && ServiceNames.IsIn(horde, id.Service))
             .GroupBy(it => it.Value.Node, it => it.Key)
@@ -24,7 +25,8 @@ internal static class StrandedVolumes
             {
                 Kind = "volume-lost",
                 Subject = volumes.Key,
-                Text = $"{volumes.Key} has a new identity, and these volumes are bound to its old one: {HoldText.Names(volumes)}.",
+                Text =
+                    $"{volumes.Key} has a new identity, and these volumes are bound to its old one: {HoldText.Names(volumes)}.",
                 Advice = $"See 'crux volume ls'. To give one up, run 'crux volume rm {volumes.First()} --lost'.",
             });
     }

@@ -22,50 +22,75 @@ internal static class Troubles
         if (situation.Restraint == Restraint.Starting)
             return;
         var nodes = horde.Length > 0 ? [] : situation.Book.Nodes.Values.Where(node => node.Disk.IsLow).ToList();
-        var services = snapshot.Outcomes.Values.Where(it => IsTroubled(it, situation) && ServiceNames.IsIn(horde, it.Name)).ToList();
-        var stale = snapshot.Outcomes.Values.Where(it => HasOldManifest(it) && ServiceNames.IsIn(horde, it.Name)).Select(OfManifest);
-        var deferred = snapshot.Outcomes.Values.Where(it => it.OverdueEnvoy.Length > 0 && ServiceNames.IsIn(horde, it.Name)).Select(OfEnvoy);
+        var services = snapshot
+            .Outcomes.Values.Where(it => IsTroubled(it, situation) && ServiceNames.IsIn(horde, it.Name))
+            .ToList();
+        var stale = snapshot
+            .Outcomes.Values.Where(it => HasOldManifest(it) && ServiceNames.IsIn(horde, it.Name))
+            .Select(OfManifest);
+        var deferred = snapshot
+            .Outcomes.Values.Where(it => it.OverdueEnvoy.Length > 0 && ServiceNames.IsIn(horde, it.Name))
+            .Select(OfEnvoy);
         List<Trouble> others = [.. stale, .. deferred, .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot)];
         // Those of which nothing serves first.
-        var troubles = nodes.Select(OfDisk).Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, situation)));
+        var troubles = nodes
+            .Select(OfDisk)
+            .Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, situation)));
         state.Troubles.AddRange(troubles.Concat(others).Take(MaxListed));
         state.FurtherTroubles = nodes.Count + services.Count + others.Count - state.Troubles.Count;
         if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
-            state.Troubles.Insert(0, new() { Kind = "node-lost", Text = lost, Advice = "See 'crux hold' for the absent nodes." });
+            state.Troubles.Insert(
+                0,
+                new()
+                {
+                    Kind = "node-lost",
+                    Text = lost,
+                    Advice = "See 'crux hold' for the absent nodes.",
+                }
+            );
         state.Troubles.AddRange(StrandedVolumes.Find(situation, horde));
     }
 
-    private static bool IsTroubled(ServiceOutcome outcome, Situation situation) => outcome.Job is null
-        ? IsShort(outcome, situation) || outcome.Limited is not null
-        : FailureOf(outcome.Job).Length > 0 || outcome.Plan!.Unplaced > 0 || IsBlocked(outcome);
+    private static bool IsTroubled(ServiceOutcome outcome, Situation situation) =>
+        outcome.Job is null
+            ? IsShort(outcome, situation) || outcome.Limited is not null
+            : FailureOf(outcome.Job).Length > 0 || outcome.Plan!.Unplaced > 0 || IsBlocked(outcome);
 
     private static bool IsShort(ServiceOutcome outcome, Situation situation) =>
         outcome.ServingIndexes < outcome.Plan?.Wanted || situation.Health[outcome.Name].Crashing.Count > 0;
 
     // A hold has a warning of its own, and a stop soon ends.
-    private static bool IsBlocked(ServiceOutcome job) => job.WaitsFor is not ("" or ServiceFacts.Held or JobStep.EarlierInstance);
+    private static bool IsBlocked(ServiceOutcome job) =>
+        job.WaitsFor is not ("" or ServiceFacts.Held or JobStep.EarlierInstance);
 
-    private static bool HasOldManifest(ServiceOutcome outcome) => outcome.Versions?.Record?.OldManifestCause is not null;
+    private static bool HasOldManifest(ServiceOutcome outcome) =>
+        outcome.Versions?.Record?.OldManifestCause is not null;
 
-    private static Trouble OfManifest(ServiceOutcome outcome) => new()
-    {
-        Kind = "manifest-stale",
-        Subject = outcome.Name,
-        Text = $"{outcome.Name} still runs with its earlier manifest and secrets, because the change was "
-            + $"{outcome.Versions!.Record!.OldManifestCause}.",
-        Advice = $"Keep the earlier secrets valid, and see 'crux update status {outcome.Name}'.",
-    };
+    private static Trouble OfManifest(ServiceOutcome outcome) =>
+        new()
+        {
+            Kind = "manifest-stale",
+            Subject = outcome.Name,
+            Text =
+                $"{outcome.Name} still runs with its earlier manifest and secrets, because the change was "
+                + $"{outcome.Versions!.Record!.OldManifestCause}.",
+            Advice = $"Keep the earlier secrets valid, and see 'crux update status {outcome.Name}'.",
+        };
 
-    private static Trouble OfEnvoy(ServiceOutcome outcome) => new()
-    {
-        Kind = "envoy-defers",
-        Subject = outcome.Name,
-        Text = $"For over {EnvoyDialogue.WarnAfter.TotalMinutes} minutes, every change of {outcome.Name} has waited for "
-            + $"{outcome.OverdueEnvoy.TrimEnd('.')}.",
-        Advice = $"See 'crux why {outcome.Name}' and the envoy's log. 'crux apply --force' goes on without the envoy.",
-    };
+    private static Trouble OfEnvoy(ServiceOutcome outcome) =>
+        new()
+        {
+            Kind = "envoy-defers",
+            Subject = outcome.Name,
+            Text =
+                $"For over {EnvoyDialogue.WarnAfter.TotalMinutes} minutes, every change of {outcome.Name} has waited for "
+                + $"{outcome.OverdueEnvoy.TrimEnd('.')}.",
+            Advice =
+                $"See 'crux why {outcome.Name}' and the envoy's log. 'crux apply --force' goes on without the envoy.",
+        };
 
-    private static string FailureOf(JobState job) => job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs > 0)?.Failure ?? "";
+    private static string FailureOf(JobState job) =>
+        job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs > 0)?.Failure ?? "";
 
     /// <summary>Says what an instance does that should take over from another and does not serve; null if there is none.</summary>
     /// <returns>Also whether it will not serve without an operator.</returns>
@@ -75,23 +100,34 @@ internal static class Troubles
             return null;
         var crashing = situation.Health[outcome.Name].Crashing;
         var instances = situation.Book.InstancesOf(outcome.Name);
-        var replaced = instances.Where(it => outcome.Outdated.Contains(it.Assignment.Id)).Select(it => it.Assignment.Index).ToHashSet();
-        var late = instances.Where(it => !it.IsReady && replaced.Contains(it.Assignment.Index) && !outcome.Outdated.Contains(it.Assignment.Id))
+        var replaced = instances
+            .Where(it => outcome.Outdated.Contains(it.Assignment.Id))
+            .Select(it => it.Assignment.Index)
+            .ToHashSet();
+        var late = instances
+            .Where(it =>
+                !it.IsReady && replaced.Contains(it.Assignment.Index) && !outcome.Outdated.Contains(it.Assignment.Id)
+            )
             .MaxBy(IsStuck);
         if (late is null)
             return null;
-        var text = crashing.Contains(late.Assignment.Id) ? DescribeCrashing(late, situation) : Describe(late, situation);
+        var text = crashing.Contains(late.Assignment.Id)
+            ? DescribeCrashing(late, situation)
+            : Describe(late, situation);
         return (text.TrimEnd('.'), IsStuck(late));
 
         // One that proctor can move is replaced in the same step.
-        bool IsStuck(PlacedInstance instance) => instance.State == InstanceStates.Failed || crashing.Contains(instance.Assignment.Id);
+        bool IsStuck(PlacedInstance instance) =>
+            instance.State == InstanceStates.Failed || crashing.Contains(instance.Assignment.Id);
     }
 
     private static Trouble OfDisk(NodeRecord node)
     {
         var name = node.Inventory.Name;
         var used = 100 - (100 * node.Disk.FreeBytes / node.Disk.TotalBytes);
-        var effect = node.Disk.IsFull ? "it gets no new instance" : "it gets new instances only if no other node can take them";
+        var effect = node.Disk.IsFull
+            ? "it gets no new instance"
+            : "it gets new instances only if no other node can take them";
         var users = node.Report.DiskUsers.Length > 0 ? $" The space is used by {node.Report.DiskUsers}." : "";
         return new()
         {
@@ -107,11 +143,18 @@ internal static class Troubles
         var name = outcome.Name;
         if (outcome.Job is { } job)
         {
-            var problem = outcome.Plan!.Unplaced > 0 ? $"can't run: {ShortfallOf(outcome)}"
+            var problem =
+                outcome.Plan!.Unplaced > 0 ? $"can't run: {ShortfallOf(outcome)}"
                 : IsBlocked(outcome) ? $"can't start: it waits for {outcome.WaitsFor}"
                 : $"failed in its last run: {FailureOf(job)}";
             var text = $"The job {name} {problem.TrimEnd('.')}.";
-            return new() { Kind = "job-failed", Subject = name, Text = text, Advice = $"See 'crux jobs {name}'." };
+            return new()
+            {
+                Kind = "job-failed",
+                Subject = name,
+                Text = text,
+                Advice = $"See 'crux jobs {name}'.",
+            };
         }
         if (!IsShort(outcome, situation))
             return OfKernel(outcome.Limited!, situation);
@@ -120,18 +163,21 @@ internal static class Troubles
         {
             Kind = "service-short",
             Subject = name,
-            Text = $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
+            Text =
+                $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
             Advice = $"See 'crux why {name}'.",
         };
     }
 
-    private static Trouble OfKernel(PlacedInstance instance, Situation situation) => new()
-    {
-        Kind = "kernel-limit",
-        Subject = instance.Assignment.Service,
-        Text = $"{LabelOf(instance, situation)} {KernelText.Phrase(instance.KernelHarm!.Value)} in the last ten minutes.",
-        Advice = KernelText.Advice(instance.KernelHarm.Value),
-    };
+    private static Trouble OfKernel(PlacedInstance instance, Situation situation) =>
+        new()
+        {
+            Kind = "kernel-limit",
+            Subject = instance.Assignment.Service,
+            Text =
+                $"{LabelOf(instance, situation)} {KernelText.Phrase(instance.KernelHarm!.Value)} in the last ten minutes.",
+            Advice = KernelText.Advice(instance.KernelHarm.Value),
+        };
 
     private static string ReasonOf(ServiceOutcome outcome, Situation situation)
     {
@@ -141,13 +187,18 @@ internal static class Troubles
             return DescribeCrashing(worst, situation);
         if (instances.FirstOrDefault(instance => InstanceStates.IsTroubled(instance.State)) is { } troubled)
             return Describe(troubled, situation);
-        if (outcome.IsServer && instances.FirstOrDefault(instance => instance.State == InstanceStates.Exited) is { } ended)
+        if (
+            outcome.IsServer
+            && instances.FirstOrDefault(instance => instance.State == InstanceStates.Exited) is { } ended
+        )
             return $"{LabelOf(ended, situation)} has exited with 0, and its 'restart' setting leaves it at that";
         if (outcome.Plan!.Unplaced > 0)
             return ShortfallOf(outcome);
         if (outcome.WaitsFor.Length > 0)
             return $"it waits for {outcome.WaitsFor}";
-        return instances.FirstOrDefault(instance => !instance.IsReady) is { } slow ? Describe(slow, situation) : "it is being placed";
+        return instances.FirstOrDefault(instance => !instance.IsReady) is { } slow
+            ? Describe(slow, situation)
+            : "it is being placed";
     }
 
     private static string ShortfallOf(ServiceOutcome outcome)

@@ -13,7 +13,8 @@ namespace Crux.Scheduling.Proctor;
 public sealed class WritePlanner
 {
     /// <summary>A transaction takes no further group beyond these; the next one has the rest. Both suit etcd's defaults.</summary>
-    private const int MaxWrites = 100, MaxBytes = 256 << 10;
+    private const int MaxWrites = 100,
+        MaxBytes = 256 << 10;
 
     /// <summary>Enough for some hundred results and bindings.</summary>
     private const int ReserveBytes = 64 << 10;
@@ -24,14 +25,16 @@ public sealed class WritePlanner
     /// <summary>A store with more entries is searched for garbage as much less often.</summary>
     private const int EntriesPerPeriod = 2_000;
 
-    private static readonly TimeSpan GarbagePeriod = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GarbagePeriod = TimeSpan.FromSeconds(1),
+        RetryDelay = TimeSpan.FromSeconds(5);
 
     private InfoTransaction? _garbage;
     private IntentSnapshot? _searched;
     private Instant _searchAt;
 
     /// <summary>Until when the store counts as full, and until when even the reserve is not tried.</summary>
-    private Instant _fullUntil, _blockedUntil;
+    private Instant _fullUntil,
+        _blockedUntil;
     private string _problem = "";
 
     /// <summary>Why the store refuses writes that proctor needs; empty if it doesn't.</summary>
@@ -45,7 +48,10 @@ public sealed class WritePlanner
         if (intent.Entries.GetValueOrDefault(IntentKeys.Reserve) is not { } reserve)
             return transaction;
         var left = reserve.Value.Length - Math.Max(0, transaction.Writes.Sum(write => GrowthOf(write, intent)));
-        return transaction with { Writes = [.. transaction.Writes, new(IntentKeys.Reserve, left > 0 ? new byte[left] : null)] };
+        return transaction with
+        {
+            Writes = [.. transaction.Writes, new(IntentKeys.Reserve, left > 0 ? new byte[left] : null)],
+        };
     }
 
     /// <summary>Call it when the store has refused a transaction for its size.</summary>
@@ -76,20 +82,28 @@ public sealed class WritePlanner
         if (!isFull)
             return Merge(groups, intent, MaxWrites) ?? Merge(RefillOf(intent), intent, MaxWrites);
         // One group at a time, so that the reserve covers it.
-        var essential = now < _blockedUntil ? null : Merge(groups.Where(group => !group.Writes.Any(IsDocument)), intent, maxWrites: 1);
+        var essential =
+            now < _blockedUntil
+                ? null
+                : Merge(groups.Where(group => !group.Writes.Any(IsDocument)), intent, maxWrites: 1);
         return essential is null ? null : FromReserve(essential, intent);
     }
 
-    private static bool IsDocument(InfoWrite write) => write.Key.StartsWith(IntentKeys.Documents, StringComparison.Ordinal);
+    private static bool IsDocument(InfoWrite write) =>
+        write.Key.StartsWith(IntentKeys.Documents, StringComparison.Ordinal);
 
     private static int GrowthOf(InfoWrite write, IntentSnapshot intent)
     {
         var keyBytes = KeyOverheadBytes + write.Key.Length;
-        return ((keyBytes + write.Value?.Length) ?? 0) - ((keyBytes + intent.Entries.GetValueOrDefault(write.Key)?.Value.Length) ?? 0);
+        return ((keyBytes + write.Value?.Length) ?? 0)
+            - ((keyBytes + intent.Entries.GetValueOrDefault(write.Key)?.Value.Length) ?? 0);
     }
 
     private static InfoTransaction WithoutStoredDocuments(InfoTransaction group, IntentSnapshot intent) =>
-        group with { Writes = [.. group.Writes.Where(write => !IsDocument(write) || !intent.Entries.ContainsKey(write.Key))] };
+        group with
+        {
+            Writes = [.. group.Writes.Where(write => !IsDocument(write) || !intent.Entries.ContainsKey(write.Key))],
+        };
 
     private static IEnumerable<InfoTransaction> RefillOf(IntentSnapshot intent) =>
         intent.Lists.IsEmpty || intent.Entries.GetValueOrDefault(IntentKeys.Reserve)?.Value.Length >= ReserveBytes
@@ -111,7 +125,10 @@ public sealed class WritePlanner
             if (writes.Count > 0 && writes.Count + group.Writes.Count > MaxWrites)
                 break;
             conditions.AddRange(group.Conditions);
-            bytes += group.Writes.Take(MaxWrites).Where(write => writes.TryAdd(write.Key, write)).Sum(write => write.Value?.Length ?? 0);
+            bytes += group
+                .Writes.Take(MaxWrites)
+                .Where(write => writes.TryAdd(write.Key, write))
+                .Sum(write => write.Value?.Length ?? 0);
         }
         return writes.Count == 0 ? null : new(conditions, [.. writes.Values, new(IntentKeys.RolloutsLock, [])]);
     }

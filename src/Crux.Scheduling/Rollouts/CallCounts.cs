@@ -6,8 +6,10 @@ namespace Crux.Scheduling.Rollouts;
 /// <summary>Adds up what an instance and the ingress nodes have counted of its calls.</summary>
 internal sealed class CallCounts(ServiceFacts facts)
 {
-    private readonly ILookup<ulong, CallReport> _ofIngress = facts.Witnesses
-        .SelectMany(node => node.Report.Views.Where(view => view.Service == facts.Service.Name).SelectMany(view => view.Calls))
+    private readonly ILookup<ulong, CallReport> _ofIngress = facts
+        .Witnesses.SelectMany(node =>
+            node.Report.Views.Where(view => view.Service == facts.Service.Name).SelectMany(view => view.Calls)
+        )
         .ToLookup(it => it.Key, it => it.Value);
 
     /// <summary>Null if nobody counts. Once the ingress has sent the service any request, each instance has a count.</summary>

@@ -22,7 +22,8 @@ internal sealed class Ladder
     /// <summary>Whether no known node runs another version, or is stopping one.</summary>
     public bool IsClean => _facts.Instances.All(_facts.IsNew) && _facts.Leaving.Count == 0;
 
-    public bool IsComplete => IsClean && Rungs[^1] == _facts.Plan.Slots.Count && (Rungs[^1] > 0 || _facts.Plan.Wanted == 0);
+    public bool IsComplete =>
+        IsClean && Rungs[^1] == _facts.Plan.Slots.Count && (Rungs[^1] > 0 || _facts.Plan.Wanted == 0);
 
     private int HeightOf(Slot slot)
     {

@@ -15,16 +15,21 @@ namespace Crux.Scheduling.Rollouts;
 internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
 {
     // The lease separates only instances that are both exclusive.
-    private readonly bool _changesExclusive = facts.Live.Any(assignment => assignment.Exclusive != facts.Plan.Service.Program.IsExclusive);
+    private readonly bool _changesExclusive = facts.Live.Any(assignment =>
+        assignment.Exclusive != facts.Plan.Service.Program.IsExclusive
+    );
 
     // Two processes must never write to one mount, unless its line says 'shared'.
-    private readonly bool _stopsFirst = facts.Plan.Service.Program.IsStopFirst || facts.Plan.Service.Program.StorageMounts.Any();
+    private readonly bool _stopsFirst =
+        facts.Plan.Service.Program.IsStopFirst || facts.Plan.Service.Program.StorageMounts.Any();
 
     // An instance that was refused and has no other node is as unavailable as one that is starting.
     private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
 
     /// <summary>Indexes that a hold leaves empty. As many instances beyond a lowered count keep serving for them.</summary>
-    private int _gaps = facts.IsHeld ? facts.Plan.Slots.Count(slot => !facts.At(slot.Index).Any(instance => instance.IsUp)) : 0;
+    private int _gaps = facts.IsHeld
+        ? facts.Plan.Slots.Count(slot => !facts.At(slot.Index).Any(instance => instance.IsUp))
+        : 0;
 
     protected override ServiceFacts Facts => facts;
 
@@ -43,7 +48,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         foreach (var slot in missing.OrderBy(slot => facts.At(slot.Index).Any(instance => instance.IsServing)))
             Fill(slot);
         var misplaced = Plan.Misplaced.ToDictionary(it => it.Slot.Index);
-        foreach (var index in facts.Instances.Select(instance => instance.Assignment.Index).Except(Plan.Slots.Select(slot => slot.Index)).Order())
+        foreach (
+            var index in facts
+                .Instances.Select(instance => instance.Assignment.Index)
+                .Except(Plan.Slots.Select(slot => slot.Index))
+                .Order()
+        )
             RetireUnplanned(index, misplaced.GetValueOrDefault(index));
         Stops.AddRange(facts.Instances.Where(facts.Volumes.IsOnOrphan).Except(Stops).ToList());
         FollowMoves();
@@ -56,8 +66,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         // Until its bindings name the new node, an instance would start there with an empty volume.
         Starts.RemoveAll(start => facts.Volumes.Moves.FindCutover(start.Slot.Index) is not null);
         // A draining node has no slot, and gets its instance back all the same.
-        var unplanned = facts.Volumes.Interrupted.Where(it => it.Index < Plan.Wanted && Plan.Slots.All(slot => slot.Index != it.Index));
-        foreach (var slot in unplanned.Where(it => facts.At(it.Index).Count == 0 && facts.Volumes.Moves.IsConnected(it.Node)))
+        var unplanned = facts.Volumes.Interrupted.Where(it =>
+            it.Index < Plan.Wanted && Plan.Slots.All(slot => slot.Index != it.Index)
+        );
+        foreach (
+            var slot in unplanned.Where(it => facts.At(it.Index).Count == 0 && facts.Volumes.Moves.IsConnected(it.Node))
+        )
         {
             if (facts.FindObstacle(slot) is { } obstacle)
                 WaitsFor = obstacle;
@@ -76,8 +90,10 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             Retire(facts.At(index), instance => instance == best);
             return;
         }
-        var kept = misplacement is not null && best is not null && !StopRules.Permits(facts, misplacement, best) ? best : null;
-        var user = kept is null && best is { IsUp: true } && facts.IsDraining(best.Node) ? facts.FindUser(best.Node) : null;
+        var kept =
+            misplacement is not null && best is not null && !StopRules.Permits(facts, misplacement, best) ? best : null;
+        var user =
+            kept is null && best is { IsUp: true } && facts.IsDraining(best.Node) ? facts.FindUser(best.Node) : null;
         if (user is not null)
         {
             StopsLast = true;
@@ -102,7 +118,14 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         else if (wave is null || current.Stage != TrafficStage.Active)
             _unavailable++;
         var stage = wave?.OnTrial.Contains(slot.Index) == true ? TrafficStage.Trial : TrafficStage.Active;
-        Stages.Add((current, current.IsReady || wave is null ? stage : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged : current.Stage));
+        Stages.Add(
+            (
+                current,
+                current.IsReady || wave is null ? stage
+                : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged
+                : current.Stage
+            )
+        );
         if (facts.At(slot.Index).Count > 1)
             RetireOthers(slot, current);
     }
@@ -110,7 +133,9 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private void RetireOthers(Slot slot, PlacedInstance current)
     {
         var hasTakenOver = current.IsReady && (wave is null || wave.Reeves.Allow(current, TrafficStage.Active));
-        Retire(facts.At(slot.Index).Where(instance => instance != current), instance => !hasTakenOver && CanOverlap(instance, slot));
+        Retire(facts.At(slot.Index).Where(instance => instance != current), instance =>
+            !hasTakenOver && CanOverlap(instance, slot)
+        );
     }
 
     private void Fill(Slot slot)
@@ -118,7 +143,11 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         var old = facts.At(slot.Index).ToList();
         var inTheWay = old.FindAll(instance => Conflicts(instance, slot));
         var obstacle = facts.IsHeld ? ServiceFacts.Held : facts.FindObstacle(slot);
-        if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
+        if (
+            !_changesExclusive
+            && old.Exists(instance => instance.IsServing)
+            && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted))
+        )
             obstacle ??= "its other instances to serve, before more are replaced";
         // Never stop what can't start again. The node is asked last, so that its answer is fresh.
         if (obstacle is null && old.Exists(instance => MustStopFirst(instance, slot)))
@@ -145,24 +174,38 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
 
     // On one node the dean starts the new instance as soon as the old one has exited. It knows nothing of other nodes.
     private bool AwaitsOtherNode(Slot slot) =>
-        _stopsFirst && facts.At(slot.Index).Select(it => it.Node).Concat(facts.Leaving[slot.Index]).Any(node => node != slot.Node);
+        _stopsFirst
+        && facts.At(slot.Index).Select(it => it.Node).Concat(facts.Leaving[slot.Index]).Any(node => node != slot.Node);
 
     // For an index that the rollout has not reached. It still survives the loss or the drain of its node.
     private void KeepOld(Slot slot, ListedService? fallback)
     {
         var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
-        var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
+        var kept = old.Where(instance => !facts.IsDraining(instance.Node))
+            .MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
         if (kept is null && (facts.IsHeld || facts.Envoy?.Permits(slot.Index) == false))
             return;
-        Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
-        if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
-            && !AwaitsOtherNode(slot) && facts.ClaimStorage(slot, fallback) is null)
+        Retire(facts.At(slot.Index), instance =>
+            instance == kept || (kept is not { IsReady: true } && old.Contains(instance))
+        );
+        if (
+            kept is null
+            && fallback is { Statement.Program.IsExclusive: false }
+            && !Plan.Service.Program.IsExclusive
+            && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
+            && !AwaitsOtherNode(slot)
+            && facts.ClaimStorage(slot, fallback) is null
+        )
             Starts.Add((slot, fallback, TrafficStage.Active));
     }
 
     // An instance that never passed its trial, or has been replaced, and that no caller depends on.
-    private bool IsSpare(PlacedInstance old) => old.Stage != TrafficStage.Active
-        && (facts.At(old.Assignment.Index).Any(other => other is { Stage: TrafficStage.Active, IsServing: true }) || (!old.IsServing && old.Stage != TrafficStage.Retiring));
+    private bool IsSpare(PlacedInstance old) =>
+        old.Stage != TrafficStage.Active
+        && (
+            facts.At(old.Assignment.Index).Any(other => other is { Stage: TrafficStage.Active, IsServing: true })
+            || (!old.IsServing && old.Stage != TrafficStage.Retiring)
+        );
 
     // One that has not started, or has ended for good, loses nothing by stopping.
     private bool MustStopFirst(PlacedInstance old, Slot replacement) =>
@@ -179,13 +222,16 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         || (old.IsUp && !facts.NeedsRestart(old) && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
 
     private bool Conflicts(PlacedInstance old, Slot replacement) =>
-        _stopsFirst || old.Assignment.Exclusive || Plan.Service.Program.IsExclusive
+        _stopsFirst
+        || old.Assignment.Exclusive
+        || Plan.Service.Program.IsExclusive
         || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
         || (old.Assignment.Beside.Length > 0 && old.Assignment.Beside == facts.Pairs?.MainAt(replacement))
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
 
     // In a rollout, callers are moved away first.
-    private bool CanStop(PlacedInstance old) => wave is null || !old.IsServing || wave.Reeves.Allow(old, TrafficStage.Retiring);
+    private bool CanStop(PlacedInstance old) =>
+        wave is null || !old.IsServing || wave.Reeves.Allow(old, TrafficStage.Retiring);
 
     private void Retire(IEnumerable<PlacedInstance> instances, Func<PlacedInstance, bool> stays)
     {
@@ -197,7 +243,14 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
                 continue;
             }
             Outdated.Add(instance.Assignment.Id);
-            Stages.Add((instance, !stays(instance) ? TrafficStage.Retiring : instance.Stage == TrafficStage.Retiring ? TrafficStage.Active : instance.Stage));
+            Stages.Add(
+                (
+                    instance,
+                    !stays(instance) ? TrafficStage.Retiring
+                    : instance.Stage == TrafficStage.Retiring ? TrafficStage.Active
+                    : instance.Stage
+                )
+            );
         }
     }
 }

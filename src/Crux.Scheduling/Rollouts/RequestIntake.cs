@@ -19,11 +19,19 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         if (versions.Record is not { } before)
             return First(next, release);
         var record = before.Clone();
-        var cause = release.List != before.Requested.List ? "apply" : release.Artifact == before.Requested.Artifact ? "manifest" : next.Sources.Artifact?.Update is null ? "follow" : "update";
+        var cause =
+            release.List != before.Requested.List ? "apply"
+            : release.Artifact == before.Requested.Artifact ? "manifest"
+            : next.Sources.Artifact?.Update is null ? "follow"
+            : "update";
         (record.Requested, record.Overruled) = (release, before.Overruled && cause == "manifest");
         // A manifest also applies to the version that stayed when the requested one was reverted or refused.
-        if (cause == "manifest" && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
-            && WithManifests(before.Effective, release, versions) is { } stayed && catalog.Resolve(versions, stayed) is { } changed)
+        if (
+            cause == "manifest"
+            && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
+            && WithManifests(before.Effective, release, versions) is { } stayed
+            && catalog.Resolve(versions, stayed) is { } changed
+        )
         {
             (next, release, record.Overruled) = (changed, stayed, true);
         }
@@ -48,42 +56,74 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
     }
 
     // The manifest of an owner whose secrets only the stayed version reads remains as it was.
-    private Release? WithManifests(Release? stayed, Release requested, ServiceVersions versions) => stayed is null ? null : new()
-    {
-        List = stayed.List,
-        Artifact = stayed.Artifact,
-        Manifest = requested.Manifest,
-        Shared = { requested.Shared.Concat(stayed.Shared).DistinctBy(hash => catalog.Find(versions, hash)?.Manifest?.App) },
-        Placement = WithManifests(stayed.Placement, requested, versions),
-    };
+    private Release? WithManifests(Release? stayed, Release requested, ServiceVersions versions) =>
+        stayed is null
+            ? null
+            : new()
+            {
+                List = stayed.List,
+                Artifact = stayed.Artifact,
+                Manifest = requested.Manifest,
+                Shared =
+                {
+                    requested
+                        .Shared.Concat(stayed.Shared)
+                        .DistinctBy(hash => catalog.Find(versions, hash)?.Manifest?.App),
+                },
+                Placement = WithManifests(stayed.Placement, requested, versions),
+            };
 
-    private RolloutRecord First(ListedService next, Release release) => new()
-    {
-        Version = StoredRollout.Version,
-        Requested = release,
-        Target = release,
-        Current = Summary(1, "apply", "", next),
-        Reverted = { catalog.Intent.RevertsOf(next.Name).Reverted.Where(instance => instance != next.Instance) },
-    };
+    private RolloutRecord First(ListedService next, Release release) =>
+        new()
+        {
+            Version = StoredRollout.Version,
+            Requested = release,
+            Target = release,
+            Current = Summary(1, "apply", "", next),
+            Reverted = { catalog.Intent.RevertsOf(next.Name).Reverted.Where(instance => instance != next.Instance) },
+        };
 
     private string? FindProblem(ServiceVersions versions, ListedService next) => next.Problem ?? findMisfit(next);
 
-    private void Begin(RolloutRecord record, ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Release release, ListedService next, string cause)
+    private void Begin(
+        RolloutRecord record,
+        ServiceVersions versions,
+        IReadOnlyList<PlacedInstance> instances,
+        Release release,
+        ListedService next,
+        string cause
+    )
     {
         var hasWorked = HasWayBack(record, instances, next.Statement);
         // A version that was still on its way is no way back.
-        var (back, stable) = !hasWorked ? (null, null) : record.IsGuarded ? (record.Previous, versions.Previous) : (record.Effective, versions.Effective);
+        var (back, stable) =
+            !hasWorked ? (null, null)
+            : record.IsGuarded ? (record.Previous, versions.Previous)
+            : (record.Effective, versions.Effective);
         var isReturn = stable?.Digest == next.Digest;
         record.CarryRevertedOver(next.Instance);
         if (!record.IsUnderWay)
             record.Hosts.Clear();
         else
-            (record.Current.Phase, record.Current.EndedUnixMs) = (record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Superseded, nowUnixMs);
+            (record.Current.Phase, record.Current.EndedUnixMs) = (
+                record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Superseded,
+                nowUnixMs
+            );
         record.History.Insert(0, record.Current);
         while (record.History.Count > MaxHistory)
             record.History.RemoveAt(MaxHistory);
-        (record.Target, record.Previous, record.Wave, record.Paused) = (release, stable is null || isReturn ? null : back, 0, false);
-        record.Current = Summary(record.Current.Number + 1, cause, (isReturn ? versions.Effective : stable)?.Instance ?? "", next);
+        (record.Target, record.Previous, record.Wave, record.Paused) = (
+            release,
+            stable is null || isReturn ? null : back,
+            0,
+            false
+        );
+        record.Current = Summary(
+            record.Current.Number + 1,
+            cause,
+            (isReturn ? versions.Effective : stable)?.Instance ?? "",
+            next
+        );
     }
 
     private static bool HasWayBack(RolloutRecord record, IReadOnlyList<PlacedInstance> instances, Service next)
@@ -99,5 +139,12 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
     }
 
     private RolloutSummary Summary(long number, string cause, string from, ListedService next) =>
-        new() { Number = number, Cause = cause, From = from, To = next.Instance, StartedUnixMs = nowUnixMs };
+        new()
+        {
+            Number = number,
+            Cause = cause,
+            From = from,
+            To = next.Instance,
+            StartedUnixMs = nowUnixMs,
+        };
 }

@@ -25,7 +25,9 @@ internal static class RolloutHosts
     {
         var successors = new Successors(facts.Nodes, node => Successors.HadNamesake(facts.Intent, node));
         return record.Hosts.Where(host =>
-            facts.Nodes.GetValueOrDefault(IdOf(host)) is not { AwaySince: null } && successors.Find(IdOf(host), host.Name) is null);
+            facts.Nodes.GetValueOrDefault(IdOf(host)) is not { AwaySince: null }
+            && successors.Find(IdOf(host), host.Name) is null
+        );
     }
 
     /// <summary>Adds the nodes that run the service, or after the rollout removes those that run only the right version.</summary>
@@ -34,13 +36,27 @@ internal static class RolloutHosts
         var leaving = facts.Leaving.SelectMany(nodes => nodes);
         if (record.MovesCallers)
         {
-            var added = facts.Instances.Where(it => it.State != InstanceStates.Pending || !facts.IsNew(it)).Select(it => it.Node).Concat(leaving).Except(record.Hosts.Select(IdOf)).Order().ToList();
+            var added = facts
+                .Instances.Where(it => it.State != InstanceStates.Pending || !facts.IsNew(it))
+                .Select(it => it.Node)
+                .Concat(leaving)
+                .Except(record.Hosts.Select(IdOf))
+                .Order()
+                .ToList();
             var room = MaxBytes - (added.Count == 0 ? 0 : record.Hosts.Sum(SizeOf));
-            var hosts = added.Select(id => new RolloutHost { Id = ByteString.CopyFrom(id.ToArray()), Name = facts.Nodes[id].Inventory.Name });
+            var hosts = added.Select(id => new RolloutHost
+            {
+                Id = ByteString.CopyFrom(id.ToArray()),
+                Name = facts.Nodes[id].Inventory.Name,
+            });
             record.Hosts.AddRange(hosts.TakeWhile(host => (room -= SizeOf(host)) >= 0));
             return;
         }
-        var open = Unreachable(record, facts).Select(IdOf).Concat(facts.Instances.Where(it => !facts.IsNew(it)).Select(it => it.Node)).Concat(leaving).ToHashSet();
+        var open = Unreachable(record, facts)
+            .Select(IdOf)
+            .Concat(facts.Instances.Where(it => !facts.IsNew(it)).Select(it => it.Node))
+            .Concat(leaving)
+            .ToHashSet();
         var kept = record.Hosts.Where(host => open.Contains(IdOf(host))).ToList();
         record.Hosts.Clear();
         record.Hosts.AddRange(kept);

@@ -25,7 +25,8 @@ internal sealed class RolloutTracker
     private (int Wave, int Height) _best;
     private Instant _progressAt;
     private TimeSpan _longestGap;
-    private bool _isFallbackRefused, _isBackwards;
+    private bool _isFallbackRefused,
+        _isBackwards;
 
     public RolloutTracker(Instant began) => (_judge, _progressAt) = (new TrialJudge(_reeves), began);
 
@@ -45,15 +46,31 @@ internal sealed class RolloutTracker
         if (!record.IsGuarded)
             return Wave.Unguarded(facts, _reeves);
         // A node that never ran the service may refuse every version of it.
-        _failure ??= _judge.Observe(facts, now) ?? record.Hosts.Where(host => facts.Refusals.ContainsKey(RolloutHosts.IdOf(host)))
-            .Select(host => new RolloutFailure($"{host.Name} refused it: {facts.Refusals[RolloutHosts.IdOf(host)].TrimEnd('.')}")).FirstOrDefault();
+        _failure ??= _judge.Observe(facts, now)
+            ?? record
+                .Hosts.Where(host => facts.Refusals.ContainsKey(RolloutHosts.IdOf(host)))
+                .Select(host => new RolloutFailure(
+                    $"{host.Name} refused it: {facts.Refusals[RolloutHosts.IdOf(host)].TrimEnd('.')}"
+                ))
+                .FirstOrDefault();
         _isFallbackRefused |= facts.IsPreviousRefused;
-        return Wave.Guarded(facts, record, _failure is not null, _reeves) with { Fallback = _isFallbackRefused ? null : facts.Versions.Previous };
+        return Wave.Guarded(facts, record, _failure is not null, _reeves) with
+        {
+            Fallback = _isFallbackRefused ? null : facts.Versions.Previous,
+        };
     }
 
     /// <summary>Looks at the step's result, and returns the record as it should be now.</summary>
     /// <param name="isHolding">Whether proctor holds back, so that no time counts.</param>
-    public RolloutRecord Conclude(ServiceFacts facts, RolloutRecord record, Wave? wave, Reconciler step, bool isHolding, Instant now, long nowUnixMs)
+    public RolloutRecord Conclude(
+        ServiceFacts facts,
+        RolloutRecord record,
+        Wave? wave,
+        Reconciler step,
+        bool isHolding,
+        Instant now,
+        long nowUnixMs
+    )
     {
         var next = record.Clone();
         State = new RolloutState { Summary = record.Current, State = RolloutStates.Of(record.Current.Phase) };
@@ -64,24 +81,42 @@ internal sealed class RolloutTracker
             return next;
         }
         var ladder = new Ladder(facts, _reeves);
-        var passesAt = wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count ? PassesAt(facts, record, wave, now) : Instant.Never;
+        var passesAt =
+            wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count
+                ? PassesAt(facts, record, wave, now)
+                : Instant.Never;
         var needsPromotion = facts.Policy.StepOf(record.Wave).NeedsPromotion && wave?.OnTrial.Count > 0;
         var fault = FindFault(facts, step);
         // With no instance, nothing has tried the new version. To end now would promote it for the next count.
         var isStopped = record.IsGuarded && facts.Plan.Wanted == 0;
         var isComplete = ladder.IsComplete && !isStopped;
         var doneAt = _watch.EndsAt(facts, record.IsGuarded, isComplete, now);
-        var isExcused = isHolding || record.Paused || isStopped || facts.Envoy?.HasPermitted == true || Instant.Min(passesAt, doneAt) != Instant.Never;
+        var isExcused =
+            isHolding
+            || record.Paused
+            || isStopped
+            || facts.Envoy?.HasPermitted == true
+            || Instant.Min(passesAt, doneAt) != Instant.Never;
         var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
         if (isOverdue && fault is not null && record.IsGuarded)
-            _failure ??= fault with { Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}" };
+            _failure ??= fault with
+            {
+                Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}",
+            };
         MeasureGaps(facts, step, now);
 
         if (_failure is not null)
             next.Revert(_failure);
         // A revert does not wait for the old version to recover from troubles of its own.
-        else if (doneAt <= now || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing)))
-            (next.Current.Phase, next.Current.EndedUnixMs, next.Current.Instances) = (record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Done, nowUnixMs, ladder.Rungs[^1]);
+        else if (
+            doneAt <= now
+            || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing))
+        )
+            (next.Current.Phase, next.Current.EndedUnixMs, next.Current.Instances) = (
+                record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Done,
+                nowUnixMs,
+                ladder.Rungs[^1]
+            );
         else if (isComplete)
             Due = doneAt;
         else if (!needsPromotion && passesAt <= now)
@@ -90,42 +125,64 @@ internal sealed class RolloutTracker
             Due = Instant.Min(Due, passesAt);
         next.Current.GapMs = Math.Max(next.Current.GapMs, (long)_longestGap.TotalMilliseconds);
 
-        State.State = record.Paused ? RolloutStates.Paused : isOverdue && _failure is null ? RolloutStates.Stalled : State.State;
+        State.State =
+            record.Paused ? RolloutStates.Paused
+            : isOverdue && _failure is null ? RolloutStates.Stalled
+            : State.State;
         if (State.State == RolloutStates.Stalled && fault is { Id.Length: > 0 })
             State.Summary = new RolloutSummary(record.Current) { FailedId = fault.Id, FailedNode = fault.Node };
         State.Instances = facts.Plan.Slots.Count;
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));
-        State.WaitsFor = record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
+        State.WaitsFor =
+            record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
             : isStopped ? RolloutStates.WaitsForCount
-            : isComplete && _failure is null ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
+            : isComplete && _failure is null
+                ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
             : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts, step)
             : needsPromotion ? $"the canary serves until 'crux update promote {facts.Service.Name}'"
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
         return next;
     }
 
-    private static bool IsComing(PlacedInstance instance) => instance.IsServing
-        ? instance.Stage != TrafficStage.Active
-        : instance.State == InstanceStates.Pending || instance.Report?.Status is { Phase: InstancePhase.Starting or InstancePhase.NoLease, Restarts: 0 };
+    private static bool IsComing(PlacedInstance instance) =>
+        instance.IsServing
+            ? instance.Stage != TrafficStage.Active
+            : instance.State == InstanceStates.Pending
+                || instance.Report?.Status is { Phase: InstancePhase.Starting or InstancePhase.NoLease, Restarts: 0 };
 
     // What the new version may be to blame for.
     private RolloutFailure? FindFault(ServiceFacts facts, Reconciler step)
     {
-        if (facts.Instances.LastOrDefault(it => facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || _judge.Hangs(it))) is { } slow)
-            return facts.Blame(slow, slow.IsReady ? "has not answered all of its first calls" : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}");
+        if (
+            facts.Instances.LastOrDefault(it =>
+                facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || _judge.Hangs(it))
+            ) is
+            { } slow
+        )
+            return facts.Blame(
+                slow,
+                slow.IsReady
+                    ? "has not answered all of its first calls"
+                    : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}"
+            );
         if (facts.Envoy is { IsAwaited: true })
             return null;
         if (step.WaitsFor.Length > 0)
             return new RolloutFailure($"it waits for {step.WaitsFor.TrimEnd('.')}");
-        return facts.Plan.Unplaced > 0 ? new RolloutFailure($"no node can take {facts.Plan.Unplaced} of its instances") : null;
+        return facts.Plan.Unplaced > 0
+            ? new RolloutFailure($"no node can take {facts.Plan.Unplaced} of its instances")
+            : null;
     }
 
     private string FindDelay(ServiceFacts facts, Reconciler step)
     {
         if (facts.Restraint is Restraint.NodesMissing or Restraint.StoreInDoubt)
             return $"it waits for {ServiceFacts.Held}";
-        if (facts.Instances.FirstOrDefault(it => !facts.IsNew(it) && step.OutOfPlace.ContainsKey(it.Assignment.Id)) is { } stray)
+        if (
+            facts.Instances.FirstOrDefault(it => !facts.IsNew(it) && step.OutOfPlace.ContainsKey(it.Assignment.Id)) is
+            { } stray
+        )
             return facts.Blame(stray, "is out of place, and stays until the list is applied with --allow-stop").Reason;
         if (facts.Envoy is { IsAwaited: true } envoy)
             return $"it waits for {envoy.WaitsFor.TrimEnd('.')}";
@@ -133,31 +190,53 @@ internal sealed class RolloutTracker
             return $"{facts.Nodes[away.Node].Inventory.Name} is away";
         if (facts.Leaving.Count > 0)
             return $"an old instance on {facts.Nodes[facts.Leaving.First().First()].Inventory.Name} is stopping";
-        return facts.Instances.FirstOrDefault(it => facts.IsNew(it) && it.Stage == TrafficStage.Active && !_reeves.Confirm(it, it.Stage)) is { } unseen && _reeves.FindLaggard(unseen) is { } node
+        return
+            facts.Instances.FirstOrDefault(it =>
+                facts.IsNew(it) && it.Stage == TrafficStage.Active && !_reeves.Confirm(it, it.Stage)
+            )
+                is { } unseen
+            && _reeves.FindLaggard(unseen) is { } node
             ? $"{node} does not offer a new instance to its clients yet"
             : "";
     }
 
-    private Instant PassesAt(ServiceFacts facts, RolloutRecord record, Wave wave, Instant now) => facts.Plan.Slots.Where(slot => wave.OnTrial.Contains(slot.Index))
-        .Select(slot => _judge.PassesAt(facts.Newcomer(slot), facts.Policy.StepOf(record.Wave))).DefaultIfEmpty(now).Max();
+    private Instant PassesAt(ServiceFacts facts, RolloutRecord record, Wave wave, Instant now) =>
+        facts
+            .Plan.Slots.Where(slot => wave.OnTrial.Contains(slot.Index))
+            .Select(slot => _judge.PassesAt(facts.Newcomer(slot), facts.Policy.StepOf(record.Wave)))
+            .DefaultIfEmpty(now)
+            .Max();
 
     private bool IsOverdue(ServiceFacts facts, (int, int) progress, bool isExcused, Instant now)
     {
         // The instances of a node that is away are soon placed elsewhere, and those of a new wave start low.
         if (isExcused || progress.CompareTo(_best) > 0 || facts.Instances.Any(it => it.State == InstanceStates.Unknown))
             (_best, _progressAt) = (progress, now);
-        var stopping = facts.Leaving.Count > 0 ? facts.Versions.Runnable.Max(it => TimeSpan.FromMilliseconds(it.SpecFor("", 0).StopWithinMs)) : TimeSpan.Zero;
+        var stopping =
+            facts.Leaving.Count > 0
+                ? facts.Versions.Runnable.Max(it => TimeSpan.FromMilliseconds(it.SpecFor("", 0).StopWithinMs))
+                : TimeSpan.Zero;
         return now >= _progressAt + facts.Policy.Deadline + stopping;
     }
 
     private void MeasureGaps(ServiceFacts facts, Reconciler step, Instant now)
     {
-        foreach (var (index, since) in _gaps.Where(gap => facts.At(gap.Key).Any(it => it.IsReady) || facts.Plan.Slots.All(slot => slot.Index != gap.Key)).ToList())
+        foreach (
+            var (index, since) in _gaps
+                .Where(gap =>
+                    facts.At(gap.Key).Any(it => it.IsReady) || facts.Plan.Slots.All(slot => slot.Index != gap.Key)
+                )
+                .ToList()
+        )
         {
             _longestGap = now - since > _longestGap ? now - since : _longestGap;
             _gaps.Remove(index);
         }
-        foreach (var stop in step.Stops.Where(stop => stop.IsServing && !facts.At(stop.Assignment.Index).Except(step.Stops).Any(it => it.IsServing)))
+        foreach (
+            var stop in step.Stops.Where(stop =>
+                stop.IsServing && !facts.At(stop.Assignment.Index).Except(step.Stops).Any(it => it.IsServing)
+            )
+        )
         {
             if (facts.Plan.Slots.Any(slot => slot.Index == stop.Assignment.Index))
                 _gaps.TryAdd(stop.Assignment.Index, now);

@@ -40,12 +40,15 @@ internal sealed class RolloutWatch
         var end = since + facts.Policy.Watch + TimeToNextCheck(facts.Plan.Service.Program.Check);
         if (now < end)
             return end;
-        var suspects = facts.Instances.Where(it => it.Report is { Status.Suspect: true }).Select(it => it.Assignment.Id);
+        var suspects = facts
+            .Instances.Where(it => it.Report is { Status.Suspect: true })
+            .Select(it => it.Assignment.Id);
         _suspects = [.. suspects.Where(id => _suspects?.Contains(id) != false)];
         return _suspects.Count == 0 ? end : end + MaxSuspicion;
     }
 
     private static TimeSpan TimeToNextCheck(HealthCheck? check) =>
-        check is null || check.Period > MaxCheckPeriod ? TimeSpan.Zero
-        : (check.Period > TimeSpan.Zero ? check.Period : DefaultCheckPeriod) + ReportTime;
+        check is null || check.Period > MaxCheckPeriod
+            ? TimeSpan.Zero
+            : (check.Period > TimeSpan.Zero ? check.Period : DefaultCheckPeriod) + ReportTime;
 }

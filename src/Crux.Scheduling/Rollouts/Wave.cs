@@ -11,7 +11,17 @@ namespace Crux.Scheduling.Rollouts;
 /// <param name="Size">How many may be replaced at a time.</param>
 internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Size, Acknowledgements Reeves)
 {
-    private enum Rank { Active, Started, Permitted, Exclusive, NotServing, Superseded, Other, Moving }
+    private enum Rank
+    {
+        Active,
+        Started,
+        Permitted,
+        Exclusive,
+        NotServing,
+        Superseded,
+        Other,
+        Moving,
+    }
 
     /// <summary>What replaces a lost instance outside the wave; null if nothing does.</summary>
     public ListedService? Fallback { get; init; }
@@ -21,20 +31,48 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
 
     /// <summary>The way back to a version that has worked: no trials.</summary>
     public static Wave Unguarded(ServiceFacts facts, Acknowledgements reeves) =>
-        new([.. facts.Plan.Slots.Select(slot => slot.Index)], [], facts.Policy.Steps[^1].SizeOf(facts.Plan.Wanted), reeves);
+        new(
+            [.. facts.Plan.Slots.Select(slot => slot.Index)],
+            [],
+            facts.Policy.Steps[^1].SizeOf(facts.Plan.Wanted),
+            reeves
+        );
 
     /// <param name="hasFailed">Ends the trials at once, before the revert is stored.</param>
     public static Wave Guarded(ServiceFacts facts, RolloutRecord record, bool hasFailed, Acknowledgements reeves)
     {
-        var ranked = facts.Plan.Slots.Select(slot => (slot.Index, Rank: RankOf(facts, slot.Index), Newcomer: facts.Newcomer(slot)))
-            .OrderBy(it => (it.Rank, it.Newcomer?.Assignment.Epoch, it.Newcomer?.Assignment.Serial, it.Index)).ToList();
-        var (passed, limit) = (facts.Policy.UpdatedAfter(record.Wave, ranked.Count), facts.Policy.UpdatedAfter(record.Wave + 1, ranked.Count));
-        var approved = ranked.Take(Math.Max(hasFailed ? 0 : passed, ranked.Count(it => it.Rank == Rank.Active))).ToList();
-        var isFull = !hasFailed && !record.Paused && approved.TrueForAll(it => it.Newcomer is { IsReady: true } && facts.At(it.Index).All(facts.IsNew));
+        var ranked = facts
+            .Plan.Slots.Select(slot => (slot.Index, Rank: RankOf(facts, slot.Index), Newcomer: facts.Newcomer(slot)))
+            .OrderBy(it => (it.Rank, it.Newcomer?.Assignment.Epoch, it.Newcomer?.Assignment.Serial, it.Index))
+            .ToList();
+        var (passed, limit) = (
+            facts.Policy.UpdatedAfter(record.Wave, ranked.Count),
+            facts.Policy.UpdatedAfter(record.Wave + 1, ranked.Count)
+        );
+        var approved = ranked
+            .Take(Math.Max(hasFailed ? 0 : passed, ranked.Count(it => it.Rank == Rank.Active)))
+            .ToList();
+        var isFull =
+            !hasFailed
+            && !record.Paused
+            && approved.TrueForAll(it => it.Newcomer is { IsReady: true } && facts.At(it.Index).All(facts.IsNew));
         // No fallback can take the place of an exclusive instance.
-        var needsNew = facts.Versions.Runnable.Any(it => it.Statement.Program.IsExclusive) && facts.Instances.All(it => facts.IsNew(it) || facts.IsDraining(it.Node));
-        var onTrial = ranked.Take(hasFailed ? 0 : limit).Skip(approved.Count).Where(it => isFull || needsNew || it.Rank == Rank.Started);
-        return new([.. approved.Select(it => it.Index)], [.. onTrial.Select(it => it.Index)], Math.Max(1, limit - passed), reeves) { IsFull = isFull };
+        var needsNew =
+            facts.Versions.Runnable.Any(it => it.Statement.Program.IsExclusive)
+            && facts.Instances.All(it => facts.IsNew(it) || facts.IsDraining(it.Node));
+        var onTrial = ranked
+            .Take(hasFailed ? 0 : limit)
+            .Skip(approved.Count)
+            .Where(it => isFull || needsNew || it.Rank == Rank.Started);
+        return new(
+            [.. approved.Select(it => it.Index)],
+            [.. onTrial.Select(it => it.Index)],
+            Math.Max(1, limit - passed),
+            reeves
+        )
+        {
+            IsFull = isFull,
+        };
     }
 
     public bool Includes(int index) => Approved.Contains(index) || OnTrial.Contains(index);

@@ -11,7 +11,13 @@ namespace Crux.Scheduling.Services;
 
 /// <summary>What proctor knows of one service at one step.</summary>
 /// <param name="Instances">Its assignments, the newest first.</param>
-public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versions, ServicePlan Plan, IReadOnlyList<PlacedInstance> Instances, IReadOnlyDictionary<NodeId, NodeRecord> Nodes)
+public sealed record ServiceFacts(
+    IntentSnapshot Intent,
+    ServiceVersions Versions,
+    ServicePlan Plan,
+    IReadOnlyList<PlacedInstance> Instances,
+    IReadOnlyDictionary<NodeId, NodeRecord> Nodes
+)
 {
     /// <summary>What a change waits for during a hold.</summary>
     public const string Held = "the hold to end (see 'crux hold')";
@@ -75,7 +81,8 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
 
     /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
     public PlacedInstance? Newcomer(Slot slot) =>
-        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && !NeedsRestart(instance));
+        At(slot.Index)
+            .FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && !NeedsRestart(instance));
 
     /// <summary>Whether its files have changed, or it has been unhealthy for too long.</summary>
     public bool NeedsRestart(PlacedInstance instance) =>
@@ -86,9 +93,14 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
         IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's storage.</summary>
-    public string? FindObstacle(Slot slot) => Unmet ?? FindMissingMain(slot) ?? (Refusals.TryGetValue(slot.Node, out var reason)
-        ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
-        : ClaimStorage(slot, Service));
+    public string? FindObstacle(Slot slot) =>
+        Unmet
+        ?? FindMissingMain(slot)
+        ?? (
+            Refusals.TryGetValue(slot.Node, out var reason)
+                ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
+                : ClaimStorage(slot, Service)
+        );
 
     /// <summary>Claims volumes and mounts together, so that one write stores all their bindings.</summary>
     public string? ClaimStorage(Slot slot, ListedService version)
@@ -98,7 +110,8 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
     }
 
     /// <summary>Whether an instance may have data on its node.</summary>
-    public bool HasStorage(PlacedInstance instance) => instance.Assignment.Volumes.Count > 0 || Plan.Service.Program.StorageMounts.Any();
+    public bool HasStorage(PlacedInstance instance) =>
+        instance.Assignment.Volumes.Count > 0 || Plan.Service.Program.StorageMounts.Any();
 
     /// <summary>Why a new instance might not start on a node after an old one has stopped; null if the node is ready.</summary>
     public string? FindUnready(NodeId node)
@@ -111,7 +124,9 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
         if (!Holds(node))
             return $"{name} to fetch its files. {FetchResult(node)}".TrimEnd();
         var isPrepared = Nodes[node].Report.Prepared.GetValueOrDefault(PrepareKeyOf(Service)) == "";
-        return isPrepared ? null : Service.IsImage ? $"{name} to unpack its image" : $"{name} to confirm that it can start it";
+        return isPrepared ? null
+            : Service.IsImage ? $"{name} to unpack its image"
+            : $"{name} to confirm that it can start it";
     }
 
     /// <summary>The key of a version in <see cref="Duties.Prepare"/>.</summary>
@@ -121,10 +136,17 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
     public bool Holds(NodeId node) => Nodes[node].AwaySince is null && FetchResult(node) == "";
 
     /// <summary>See <see cref="DeanReport.Fetched"/>; null while the node is fetching.</summary>
-    public string? FetchResult(NodeId node) => Service.Checksums.Select(sum => Nodes[node].Report.Fetched.GetValueOrDefault(sum)).FirstOrDefault(result => result != "", "");
+    public string? FetchResult(NodeId node) =>
+        Service
+            .Checksums.Select(sum => Nodes[node].Report.Fetched.GetValueOrDefault(sum))
+            .FirstOrDefault(result => result != "", "");
 
     public RolloutFailure Blame(PlacedInstance instance, string problem) =>
-        new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);
+        new(
+            $"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}",
+            instance.Assignment.Id,
+            Nodes[instance.Node].Inventory.Name
+        );
 
     private string? FindMissingMain(Slot slot) =>
         Pairs is null ? null
@@ -136,7 +158,11 @@ public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Version
     {
         var byIndex = new Dictionary<int, PlacedInstance[]>(instances.Count);
         foreach (var instance in instances)
-            byIndex[instance.Assignment.Index] = [.. byIndex.GetValueOrDefault(instance.Assignment.Index, []), instance];
+            byIndex[instance.Assignment.Index] =
+            [
+                .. byIndex.GetValueOrDefault(instance.Assignment.Index, []),
+                instance,
+            ];
         return byIndex;
     }
 }

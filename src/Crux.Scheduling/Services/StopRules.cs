@@ -17,7 +17,9 @@ internal static class StopRules
         if (facts.Restraint != Restraint.None)
             return false;
         var isSurplus = misplacement.Kind != MisplacementKind.NoOtherNode;
-        var orders = facts.Intent.StopOrders.Values.Where(order => order.Covers(facts.Service) && order.Covers(instance.Node));
+        var orders = facts.Intent.StopOrders.Values.Where(order =>
+            order.Covers(facts.Service) && order.Covers(instance.Node)
+        );
         // Without the operator's flag, an order covers no instance that is up and whose node a rule has removed.
         var isUnwanted = misplacement.Kind == MisplacementKind.BeyondCount || (isSurplus && !instance.IsUp);
         if (orders.Any(order => isUnwanted || !order.SurplusOnly))
@@ -26,16 +28,23 @@ internal static class StopRules
             return false;
 
         // The other service's instance has stopped under these same rules, unless its name is mistyped.
-        var follows = misplacement.Kind == MisplacementKind.LeftBehind
-            && facts.Plan.Service.PlacedAfter().All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
+        var follows =
+            misplacement.Kind == MisplacementKind.LeftBehind
+            && facts
+                .Plan.Service.PlacedAfter()
+                .All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
         var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
         // A drain leaves an instance with storage running, also when a percentage has no index for it.
-        var isDrained = facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || !facts.HasStorage(instance));
+        var isDrained =
+            facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || !facts.HasStorage(instance));
         return follows || isDrained || isReverted || IsReplaced(facts, misplacement, instance);
     }
 
     // An update or a restart has asked for new instances, and all that the count asks for serve.
     private static bool IsReplaced(ServiceFacts facts, Misplacement misplacement, PlacedInstance instance) =>
-        misplacement.Kind == MisplacementKind.BeyondCount && !facts.HasStorage(instance) && !facts.IsCurrent(instance)
-        && facts.Plan.Slots.Count > 0 && facts.Plan.Slots.All(slot => facts.Newcomer(slot) is { IsReady: true });
+        misplacement.Kind == MisplacementKind.BeyondCount
+        && !facts.HasStorage(instance)
+        && !facts.IsCurrent(instance)
+        && facts.Plan.Slots.Count > 0
+        && facts.Plan.Slots.All(slot => facts.Newcomer(slot) is { IsReady: true });
 }

@@ -19,18 +19,25 @@ internal static class StopSequence
     {
         if (service.Statement.On is null)
             return null;
-        var running = node.Instances.Values.Where(it => it.Service.Length > 0 && it.Service != service.Name && MayRun(it));
-        return running.Select(it => it.Service).FirstOrDefault(other => StopsFirst(StatementOf(other), service.Statement, StatementOf));
+        var running = node.Instances.Values.Where(it =>
+            it.Service.Length > 0 && it.Service != service.Name && MayRun(it)
+        );
+        return running
+            .Select(it => it.Service)
+            .FirstOrDefault(other => StopsFirst(StatementOf(other), service.Statement, StatementOf));
 
         Service? StatementOf(string name) => catalog.Services.GetValueOrDefault(name)?.Effective?.Statement;
     }
 
-    private static bool MayRun(InstanceRecord record) => (record.Assignment is not null || record.IsLeaving)
+    private static bool MayRun(InstanceRecord record) =>
+        (record.Assignment is not null || record.IsLeaving)
         && InstanceStates.Of(record.Report) is not (InstanceStates.Exited or InstanceStates.Failed);
 
     // Lists are checked for cycles one by one, so two services of two lists may each name the other. Then neither waits.
     private static bool StopsFirst(Service? other, Service agent, Func<string, Service?> statementOf) =>
-        other?.On is null || other.Program.IsJob || (Needs(other, agent.Name, statementOf) && !Needs(agent, other.Name, statementOf));
+        other?.On is null
+        || other.Program.IsJob
+        || (Needs(other, agent.Name, statementOf) && !Needs(agent, other.Name, statementOf));
 
     private static bool Needs(Service service, string name, Func<string, Service?> statementOf)
     {
@@ -38,7 +45,9 @@ internal static class StopSequence
         var open = new Stack<Service>([service]);
         while (open.TryPop(out var next))
         {
-            foreach (var need in next.After.Select(it => it.Service).Where(seen.Add).Select(statementOf).OfType<Service>())
+            foreach (
+                var need in next.After.Select(it => it.Service).Where(seen.Add).Select(statementOf).OfType<Service>()
+            )
                 open.Push(need);
         }
         return seen.Contains(name);

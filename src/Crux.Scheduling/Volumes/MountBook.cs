@@ -48,7 +48,11 @@ public sealed class MountBook
         }
 
         // An instance that ran before it had a binding has its data where it runs.
-        foreach (var index in book.InstancesOf(service.Name).Select(it => it.Assignment.Index).Where(it => !_homes.ContainsKey(it)))
+        foreach (
+            var index in book.InstancesOf(service.Name)
+                .Select(it => it.Assignment.Index)
+                .Where(it => !_homes.ContainsKey(it))
+        )
         {
             if (FindRunning(index) is { } node)
                 _homes[index] = (node, $"the mount {IdOf(index, _mounts[0])} binds it to {NameOf(node)}");
@@ -85,12 +89,18 @@ public sealed class MountBook
             return null;
 
         _claims[slot.Index] = slot.Node;
-        if (_mounts.Select(mount => IdOf(slot.Index, mount)).FirstOrDefault(id => !IsBound(id, slot.Node)) is { Name: not null } unbound)
+        if (
+            _mounts.Select(mount => IdOf(slot.Index, mount)).FirstOrDefault(id => !IsBound(id, slot.Node)) is
+            { Name: not null } unbound
+        )
             return $"group info to record the mount {unbound}";
 
         // Such an instance is about to stop, except during a hold.
-        var unlisted = _book.Nodes[slot.Node].Instances.Values
-            .Where(it => it is { Report.Local: false, HasExited: false } && !_catalog.Services.ContainsKey(it.Service));
+        var unlisted = _book
+            .Nodes[slot.Node]
+            .Instances.Values.Where(it =>
+                it is { Report.Local: false, HasExited: false } && !_catalog.Services.ContainsKey(it.Service)
+            );
         var writer = unlisted.FirstOrDefault(it => it.Report!.Status.WrittenPaths.Any(IsMounted));
         AwaitsWriter |= writer is not null;
         return writer is null ? null : $"{writer.Service} to stop, which writes to the same path";
@@ -99,7 +109,8 @@ public sealed class MountBook
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
     public IEnumerable<InfoWrite> Writes()
     {
-        var homes = _homes.Select(it => (Index: it.Key, it.Value.Node))
+        var homes = _homes
+            .Select(it => (Index: it.Key, it.Value.Node))
             .UnionBy(_claims.Select(it => (Index: it.Key, Node: it.Value)), it => it.Index);
         foreach (var (index, node) in homes.Where(it => IsConnected(it.Node)))
         {
@@ -123,41 +134,55 @@ public sealed class MountBook
     // A stopped instance does not count: it may be from before the operator has released the mount.
     private static bool HasRun(InstanceRecord record) => record.Report is { Started: true } && !record.HasExited;
 
-    private List<MountLine> ListShared() => [.. Intent.MountsOf(_service).Where(it => it.IsStorage || Intent.UsersOf(_service, it).Any())];
+    private List<MountLine> ListShared() =>
+        [.. Intent.MountsOf(_service).Where(it => it.IsStorage || Intent.UsersOf(_service, it).Any())];
 
     // Any service's binding counts, so that the data is found again after a rename, or from another list.
-    private IEnumerable<(NodeId Node, string Rule)> FindHomes(List<MountLine> mounts) => Intent.Mounts
-        .Where(it => it.Value.Created && mounts.Exists(mount => MountLine.Overlap(mount.Source, it.Value.Path)))
-        .Where(it => VolumeId.TryParse(it.Key, out var id) && HordeNames.HordeOf(id.Service) == _service.Horde)
-        .Select(it => (VolumeBook.NodeOf(it.Value), $"the mount {it.Key} has its data on {it.Value.Node}"));
+    private IEnumerable<(NodeId Node, string Rule)> FindHomes(List<MountLine> mounts) =>
+        Intent
+            .Mounts.Where(it =>
+                it.Value.Created && mounts.Exists(mount => MountLine.Overlap(mount.Source, it.Value.Path))
+            )
+            .Where(it => VolumeId.TryParse(it.Key, out var id) && HordeNames.HordeOf(id.Service) == _service.Horde)
+            .Select(it => (VolumeBook.NodeOf(it.Value), $"the mount {it.Key} has its data on {it.Value.Node}"));
 
     private MountSurvey? PlanSurvey()
     {
         var mounts = ListShared();
-        var isFree = mounts.Count > 0 && _homes.Count == 0 && _service.Statement is { On: null, Apart.Count: 0, Program.Beside: null };
+        var isFree =
+            mounts.Count > 0
+            && _homes.Count == 0
+            && _service.Statement is { On: null, Apart.Count: 0, Program.Beside: null };
         return isFree && _book.InstancesOf(_service.Name).Count == 0 && !FindHomes(mounts).Any()
             ? MountSurvey.Of([.. mounts.Select(mount => mount.Source).Distinct()], _book)
             : null;
     }
 
-    private VolumeBinding NewBinding(MountLine mount, NodeId node, bool hasRun) => new()
-    {
-        Version = VolumeBook.Version,
-        NodeId = MoveRecords.BytesOf(node),
-        Node = NameOf(node),
-        Created = hasRun,
-        Path = mount.Source,
-    };
+    private VolumeBinding NewBinding(MountLine mount, NodeId node, bool hasRun) =>
+        new()
+        {
+            Version = VolumeBook.Version,
+            NodeId = MoveRecords.BytesOf(node),
+            Node = NameOf(node),
+            Created = hasRun,
+            Path = mount.Source,
+        };
 
-    private NodeId? FindRunning(int index) => _book.InstancesOf(_service.Name)
-        .FirstOrDefault(it => it.Assignment.Index == index && it.Report is { Started: true })?.Node;
+    private NodeId? FindRunning(int index) =>
+        _book
+            .InstancesOf(_service.Name)
+            .FirstOrDefault(it => it.Assignment.Index == index && it.Report is { Started: true })
+            ?.Node;
 
-    private IEnumerable<InstanceRecord> RecordsAt(int index, NodeId node) => _book.RecordsOf(_service.Name)
-        .Where(it => it.Node == node && (it.Assignment?.Index ?? it.Report?.Status.Index) == index);
+    private IEnumerable<InstanceRecord> RecordsAt(int index, NodeId node) =>
+        _book
+            .RecordsOf(_service.Name)
+            .Where(it => it.Node == node && (it.Assignment?.Index ?? it.Report?.Status.Index) == index);
 
     private VolumeId IdOf(int index, MountLine mount) => new(_service.Name, index, mount.Name);
 
-    private bool IsBound(VolumeId id, NodeId node) => _bindings.TryGetValue(id, out var binding) && VolumeBook.NodeOf(binding) == node;
+    private bool IsBound(VolumeId id, NodeId node) =>
+        _bindings.TryGetValue(id, out var binding) && VolumeBook.NodeOf(binding) == node;
 
     private bool IsMounted(string path) => _mounts.Exists(mount => MountLine.Overlap(mount.Source, path));
 

@@ -25,20 +25,25 @@ internal static class MountRecords
             : null;
 
     /// <summary>All of them, for <c>crux volume ls</c>.</summary>
-    public static IEnumerable<VolumeState> Describe(IntentSnapshot intent, NodeBook book) => intent.Mounts.Select(it => new VolumeState
-    {
-        Id = it.Key,
-        NodeId = it.Value.NodeId,
-        Node = it.Value.Node,
-        State = StateOf(it.Value, book),
-        Mount = it.Value.Path,
-    });
+    public static IEnumerable<VolumeState> Describe(IntentSnapshot intent, NodeBook book) =>
+        intent.Mounts.Select(it => new VolumeState
+        {
+            Id = it.Key,
+            NodeId = it.Value.NodeId,
+            Node = it.Value.Node,
+            State = StateOf(it.Value, book),
+            Mount = it.Value.Path,
+        });
 
     private static string StateOf(VolumeBinding binding, NodeBook book)
     {
         if (book.Nodes.GetValueOrDefault(VolumeBook.NodeOf(binding)) is not { AwaySince: null } node)
             return VolumeStates.Unknown;
-        if (node.Instances.Values.Any(it => !it.HasExited && it.Report?.Status.WrittenPaths.Contains(binding.Path) == true))
+        if (
+            node.Instances.Values.Any(it =>
+                !it.HasExited && it.Report?.Status.WrittenPaths.Contains(binding.Path) == true
+            )
+        )
             return VolumeStates.InUse;
         return binding.Created ? VolumeStates.Unused : VolumeStates.Pending;
     }

@@ -26,7 +26,8 @@ public sealed class MountSurvey
         get
         {
             var most = Nodes.Max(node => FilledOn(node).Count);
-            return Nodes.Where(node => most > 0 && FilledOn(node).Count == most)
+            return Nodes
+                .Where(node => most > 0 && FilledOn(node).Count == most)
                 .Select(node => (node.Id, $"{FilledOn(node)[0]} has its files on {node.Inventory.Name}"));
         }
     }
@@ -34,8 +35,11 @@ public sealed class MountSurvey
     /// <summary>Null if there is no choice between nodes.</summary>
     public static MountSurvey? Of(List<string> paths, NodeBook book)
     {
-        var nodes = book.Nodes.Values
-            .Where(node => node.AwaySince is null && paths.TrueForAll(path => NodeNeeds.CanInspect(node.Inventory.Attributes, path)))
+        var nodes = book
+            .Nodes.Values.Where(node =>
+                node.AwaySince is null
+                && paths.TrueForAll(path => NodeNeeds.CanInspect(node.Inventory.Attributes, path))
+            )
             .ToList();
         return paths.Count > 0 && nodes.Count > 1 ? new(paths, nodes) : null;
     }
@@ -48,5 +52,6 @@ public sealed class MountSurvey
         return silent is null ? null : $"{silent.Inventory.Name} to say whether it has files in {Paths[0]}";
     }
 
-    private List<string> FilledOn(NodeRecord node) => [.. Paths.Where(path => node.Report.Surveyed.GetValueOrDefault(path))];
+    private List<string> FilledOn(NodeRecord node) =>
+        [.. Paths.Where(path => node.Report.Surveyed.GetValueOrDefault(path))];
 }

@@ -9,8 +9,13 @@ namespace Crux.Scheduling.Volumes;
 public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook book, IEnumerable<VolumeId> bound)
 {
     /// <summary>The last move of each index that has a binding.</summary>
-    public SortedDictionary<int, VolumeMove> Records { get; } = new(bound
-        .Where(id => intent.Moves.ContainsKey(id.Owner)).DistinctBy(id => id.Index).ToDictionary(id => id.Index, id => intent.Moves[id.Owner]));
+    public SortedDictionary<int, VolumeMove> Records { get; } =
+        new(
+            bound
+                .Where(id => intent.Moves.ContainsKey(id.Owner))
+                .DistinctBy(id => id.Index)
+                .ToDictionary(id => id.Index, id => intent.Moves[id.Owner])
+        );
 
     public string OwnerOf(int index) => $"{service}.{index}";
 
@@ -19,7 +24,10 @@ public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook boo
 
     /// <summary>The move for which an index's instance stops, or has stopped; null if there is none. Nothing may start meanwhile.</summary>
     public VolumeMove? FindCutover(int index) =>
-        Records.GetValueOrDefault(index) is { Version: MoveRecords.Version, Phase: MovePhase.Cutover } move && !IsRestored(index) ? move : null;
+        Records.GetValueOrDefault(index) is { Version: MoveRecords.Version, Phase: MovePhase.Cutover } move
+        && !IsRestored(index)
+            ? move
+            : null;
 
     /// <summary>Whether an instance is assigned that has the index's volumes.</summary>
     public bool IsAssigned(int index) => InstancesAt(index).Any();
@@ -29,10 +37,11 @@ public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook boo
 
     /// <summary>The volumes of an index that a node has reported last.</summary>
     public List<VolumeStatus> CopiesOn(NodeId node, int index) =>
-    [
-        .. (book.Nodes.GetValueOrDefault(node)?.Report.Volumes ?? [])
-            .Where(it => VolumeId.TryParse(it.Id, out var id) && id.Index == index && id.Service == service),
-    ];
+        [
+            .. (book.Nodes.GetValueOrDefault(node)?.Report.Volumes ?? []).Where(it =>
+                VolumeId.TryParse(it.Id, out var id) && id.Index == index && id.Service == service
+            ),
+        ];
 
     /// <summary>Whether a connected node has an index's volumes, and lets an instance start with them.</summary>
     public bool IsUsableOn(NodeId node, int index) => IsConnected(node) && CopiesOn(node, index) is [{ Seal: 0 }, ..];
@@ -41,8 +50,9 @@ public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook boo
 
     /// <summary>What the new node says of a move; null if nothing.</summary>
     public MoveProgress? ProgressOf(int index, VolumeMove move) =>
-        book.Nodes.GetValueOrDefault(MoveRecords.NodeOf(move.ToId))?.Report.Moves?.Incoming
-            .FirstOrDefault(it => it.Id == move.Id && it.Owner == OwnerOf(index));
+        book
+            .Nodes.GetValueOrDefault(MoveRecords.NodeOf(move.ToId))
+            ?.Report.Moves?.Incoming.FirstOrDefault(it => it.Id == move.Id && it.Owner == OwnerOf(index));
 
     /// <summary>What an instance waits for because of a move; null if nothing.</summary>
     /// <remarks>In a cutover, null lets the reconciler stop the old instance by its usual rules.</remarks>
@@ -50,11 +60,16 @@ public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook boo
     {
         if (FindCutover(index) is { } cutover)
         {
-            var isReady = IsConnected(MoveRecords.NodeOf(cutover.FromId)) && ProgressOf(index, cutover)?.Stage == CopyStage.CaughtUp;
+            var isReady =
+                IsConnected(MoveRecords.NodeOf(cutover.FromId))
+                && ProgressOf(index, cutover)?.Stage == CopyStage.CaughtUp;
             return isReady && IsAssigned(index) ? null : $"its volumes to reach {cutover.To}";
         }
-        if (Records.GetValueOrDefault(index) is { Phase: MovePhase.Starting } move && !IsUsableOn(node, index)
-            && ProgressOf(index, move) is not null)
+        if (
+            Records.GetValueOrDefault(index) is { Phase: MovePhase.Starting } move
+            && !IsUsableOn(node, index)
+            && ProgressOf(index, move) is not null
+        )
             return $"{move.To} to put its volumes in place";
         return IsConnected(node) && CopiesOn(node, index) is [{ Seal: not 0 }, ..]
             ? $"{book.Nodes[node].Inventory.Name} to open its volumes again after a move (see 'crux volume ls')"

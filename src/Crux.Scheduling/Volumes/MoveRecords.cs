@@ -12,7 +12,8 @@ public static class MoveRecords
     internal const uint Version = 1;
 
     /// <summary>Whether it is neither done nor undone.</summary>
-    public static bool IsUnderWay(this VolumeMove move) => move is { Version: Version, Phase: not (MovePhase.Done or MovePhase.Undone) };
+    public static bool IsUnderWay(this VolumeMove move) =>
+        move is { Version: Version, Phase: not (MovePhase.Done or MovePhase.Undone) };
 
     /// <summary>Whether it is under way, and the old node still has the only copy that counts.</summary>
     public static bool CanUndo(this VolumeMove move) =>
@@ -28,21 +29,32 @@ public static class MoveRecords
 
     /// <summary>The bindings of one instance's volumes, by name.</summary>
     internal static List<(string Name, VolumeBinding Binding)> BindingsOf(IntentSnapshot intent, string owner) =>
-    [
-        .. from text in intent.VolumeIds.GetValueOrDefault(ParseOwner(owner)?.Service ?? "", [])
-           where text.StartsWith($"{owner}.", StringComparison.Ordinal) && VolumeId.TryParse(text, out var id) && id.Owner == owner
-           select (text[(owner.Length + 1)..], intent.Volumes[text]),
-    ];
+        [
+            .. from text in intent.VolumeIds.GetValueOrDefault(ParseOwner(owner)?.Service ?? "", [])
+            where
+                text.StartsWith($"{owner}.", StringComparison.Ordinal)
+                && VolumeId.TryParse(text, out var id)
+                && id.Owner == owner
+            select (text[(owner.Length + 1)..], intent.Volumes[text]),
+        ];
 
     /// <summary>A new move; null with the reason if there can be none now.</summary>
     /// <param name="to">A node's name or id; empty to let proctor choose.</param>
-    public static VolumeMove? TryRequest(IntentSnapshot intent, string owner, string to, long nowUnixMs, out string problem)
+    public static VolumeMove? TryRequest(
+        IntentSnapshot intent,
+        string owner,
+        string to,
+        long nowUnixMs,
+        out string problem
+    )
     {
         var bindings = BindingsOf(intent, owner);
         var last = intent.Moves.GetValueOrDefault(owner);
         var home = bindings.FirstOrDefault().Binding;
-        problem = home is null ? $"{owner} has no volume. 'crux volume ls' lists them."
-            : last is { Version: not Version } ? $"A later release has moved the volumes of {owner}. Use its crux and its fulcrum."
+        problem =
+            home is null ? $"{owner} has no volume. 'crux volume ls' lists them."
+            : last is { Version: not Version }
+                ? $"A later release has moved the volumes of {owner}. Use its crux and its fulcrum."
             // An instance that does not serve on its new node must be able to leave again.
             : last is not null && last.IsUnderWay() && last.Phase != MovePhase.Starting
                 ? $"The volumes of {owner} are moving already. Wait for that, or add --cancel."
@@ -50,27 +62,37 @@ public static class MoveRecords
                 ? $"{owner} also writes to {path} of {home.Node}, which would stay behind. Make that mount a volume, 'read-only' or 'shared'."
             : home.Node == to ? $"The volumes of {owner} are on {to} already."
             : "";
-        return problem.Length > 0 ? null : new VolumeMove
-        {
-            Version = Version,
-            Id = last?.Id ?? 0,
-            Phase = MovePhase.Requested,
-            FromId = home!.NodeId,
-            From = home.Node,
-            To = to,
-            RequestedUnixMs = nowUnixMs,
-            WasRunning = last is { Phase: MovePhase.Starting, WasRunning: true },
-            OldCopies = { last?.OldCopies ?? [] },
-        };
+        return problem.Length > 0
+            ? null
+            : new VolumeMove
+            {
+                Version = Version,
+                Id = last?.Id ?? 0,
+                Phase = MovePhase.Requested,
+                FromId = home!.NodeId,
+                From = home.Node,
+                To = to,
+                RequestedUnixMs = nowUnixMs,
+                WasRunning = last is { Phase: MovePhase.Starting, WasRunning: true },
+                OldCopies = { last?.OldCopies ?? [] },
+            };
     }
 
     /// <param name="problem">In whole sentences.</param>
-    public static VolumeMove Undo(this VolumeMove move, string problem) => new(move) { Phase = MovePhase.Undoing, Problem = problem };
+    public static VolumeMove Undo(this VolumeMove move, string problem) =>
+        new(move) { Phase = MovePhase.Undoing, Problem = problem };
 
     /// <summary>
     /// Replaces a record, unless another writer has been first. So a move is either undone or switched to its new node, and never both.
     /// </summary>
-    public static InfoTransaction Store(IntentSnapshot intent, string owner, VolumeMove move, params IEnumerable<InfoWrite> bindings) => new(
-        [new(IntentKeys.Moves + owner, intent.RevisionOf(IntentKeys.Moves + owner))],
-        [new(IntentKeys.Moves + owner, move.ToByteArray()), .. bindings]);
+    public static InfoTransaction Store(
+        IntentSnapshot intent,
+        string owner,
+        VolumeMove move,
+        params IEnumerable<InfoWrite> bindings
+    ) =>
+        new(
+            [new(IntentKeys.Moves + owner, intent.RevisionOf(IntentKeys.Moves + owner))],
+            [new(IntentKeys.Moves + owner, move.ToByteArray()), .. bindings]
+        );
 }

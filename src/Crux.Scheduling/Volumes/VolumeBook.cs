@@ -56,30 +56,40 @@ public sealed class VolumeBook
 
         static VolumeId Parse(string text) => VolumeId.TryParse(text, out var id) ? id : default;
 
-        void AddHome(VolumeId id, NodeId node, string name) => _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
+        void AddHome(VolumeId id, NodeId node, string name) =>
+            _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
     }
 
     public MoveBook Moves { get; }
 
     /// <summary>In a cutover the plan has the index on its new node already, so that it holds its room there.</summary>
     public IReadOnlyList<(Slot Slot, string Rule)> Bound =>
-    [
-        .. _homes.Select(it => Moves.FindCutover(it.Key) is { } move
-            ? (new Slot(_service, it.Key, MoveRecords.NodeOf(move.ToId)), $"the volumes of {_service}.{it.Key} are moving to {move.To}")
-            : (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule)),
-    ];
+        [
+            .. _homes.Select(it =>
+                Moves.FindCutover(it.Key) is { } move
+                    ? (
+                        new Slot(_service, it.Key, MoveRecords.NodeOf(move.ToId)),
+                        $"the volumes of {_service}.{it.Key} are moving to {move.To}"
+                    )
+                    : (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule)
+            ),
+        ];
 
     /// <summary>Where the instances that a move has stopped must start again, whether or not the plan has a place for them.</summary>
     public IEnumerable<Slot> Interrupted =>
         from it in Moves.Records
-        where it.Value is { Version: MoveRecords.Version, WasRunning: true, Phase: MovePhase.Starting or MovePhase.Undoing }
+        where
+            it.Value
+                is { Version: MoveRecords.Version, WasRunning: true, Phase: MovePhase.Starting or MovePhase.Undoing }
         select new Slot(_service, it.Key, _homes[it.Key].Node);
 
     /// <summary>The service's assignments that may have a process, by index. Those that are being stopped are included.</summary>
-    private ILookup<int, (NodeId Node, Assignment Assignment)> Live => field ??= _book.RecordsOf(_service)
-        .Select(record => (record.Node, Assignment: record.Assignment ?? (record.HasExited ? null : record.Origin)))
-        .Where(it => it.Assignment is not null)
-        .ToLookup(it => it.Assignment!.Index, it => (it.Node, it.Assignment!));
+    private ILookup<int, (NodeId Node, Assignment Assignment)> Live =>
+        field ??= _book
+            .RecordsOf(_service)
+            .Select(record => (record.Node, Assignment: record.Assignment ?? (record.HasExited ? null : record.Origin)))
+            .Where(it => it.Assignment is not null)
+            .ToLookup(it => it.Assignment!.Index, it => (it.Node, it.Assignment!));
 
     /// <summary>A binding that can't be read is on no known node, so its instance does not start.</summary>
     public static NodeId NodeOf(VolumeBinding binding) =>
@@ -92,25 +102,35 @@ public sealed class VolumeBook
     /// <summary>Asks for the volumes of an instance. Returns what it waits for; null if it may start.</summary>
     public string? Claim(Slot slot, ListedService service)
     {
-        var ids = service.Statement.Program.Volumes.Select(volume => new VolumeId(slot.Service, slot.Index, volume.Name)).ToList();
+        var ids = service
+            .Statement.Program.Volumes.Select(volume => new VolumeId(slot.Service, slot.Index, volume.Name))
+            .ToList();
         var moving = ids.Count > 0 ? Moves.FindObstacle(slot.Index, slot.Node) : null;
         if (Moves.FindCutover(slot.Index) is not null)
             return moving;
         _wanted.UnionWith(ids.Select(id => (id, slot.Node)));
-        return ids.Select(id => FindDoubt(id) ?? moving ?? FindObstacle(id, slot.Node)).FirstOrDefault(obstacle => obstacle is not null);
+        return ids.Select(id => FindDoubt(id) ?? moving ?? FindObstacle(id, slot.Node))
+            .FirstOrDefault(obstacle => obstacle is not null);
     }
 
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
     public IEnumerable<InfoWrite> Writes()
     {
-        var atHome = _paths.Keys.Concat(_wanted)
+        var atHome = _paths
+            .Keys.Concat(_wanted)
             .Where(it => IsHome(it.Id.Index, it.Node) && IsConnected(it.Node) && FindDoubt(it.Id) is null);
         foreach (var (id, node) in atHome.DistinctBy(it => it.Id))
         {
             var isCreated = _paths.ContainsKey((id, node));
             if (_bindings.TryGetValue(id, out var stored) && !(isCreated && (!stored.Created || !IsConfirmed(id))))
                 continue;
-            var binding = new VolumeBinding { Version = Version, NodeId = BytesOf(node), Node = NameOf(node), Created = isCreated };
+            var binding = new VolumeBinding
+            {
+                Version = Version,
+                NodeId = BytesOf(node),
+                Node = NameOf(node),
+                Created = isCreated,
+            };
             binding.MoveId = stored is not null && NodeOf(stored) == node ? stored.MoveId : 0;
             binding.EmptiedAt = stored?.EmptiedAt ?? (isCreated ? 0 : _intent.Revision);
             yield return new(IntentKeys.Volumes + id, binding.ToByteArray());
@@ -118,13 +138,20 @@ public sealed class VolumeBook
         // Its node refused the instance, or the list has changed, before there was any data.
         foreach (var (id, node) in _bindings.Where(it => !it.Value.Created).Select(it => (it.Key, NodeOf(it.Value))))
         {
-            if (StateOf(id, node) == VolumeStates.Pending && IsHome(id.Index, node) && !_wanted.Contains((id, node)) && !IsUsed(id, node))
+            if (
+                StateOf(id, node) == VolumeStates.Pending
+                && IsHome(id.Index, node)
+                && !_wanted.Contains((id, node))
+                && !IsUsed(id, node)
+            )
                 yield return new(IntentKeys.Volumes + id, null);
         }
     }
 
     public IEnumerable<VolumeState> Describe() =>
-        from it in _paths.Keys.Where(it => IsConnected(it.Node)).Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
+        from it in _paths
+            .Keys.Where(it => IsConnected(it.Node))
+            .Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
         let state = new VolumeState
         {
             Id = it.Id.ToString(),
@@ -141,7 +168,8 @@ public sealed class VolumeBook
 
     // A plain name would point the operator to the new node, which is up and lacks the data.
     private string NameOf(VolumeBinding binding) =>
-        !IsConnected(NodeOf(binding)) && _book.Nodes.Values.Any(node => node.AwaySince is null && node.Inventory.Name == binding.Node)
+        !IsConnected(NodeOf(binding))
+        && _book.Nodes.Values.Any(node => node.AwaySince is null && node.Inventory.Name == binding.Node)
             ? $"an earlier node called {binding.Node} (see 'crux volume ls')"
             : binding.Node;
 
@@ -152,14 +180,16 @@ public sealed class VolumeBook
 
     private bool IsHome(int index, NodeId node) => !_homes.TryGetValue(index, out var home) || home.Node == node;
 
-    private bool IsUsed(VolumeId id, NodeId node) => Live[id.Index].Any(it => it.Node == node && it.Assignment.Volumes.Contains(id.Name));
+    private bool IsUsed(VolumeId id, NodeId node) =>
+        Live[id.Index].Any(it => it.Node == node && it.Assignment.Volumes.Contains(id.Name));
 
     /// <summary>The node of the newest instance that uses a copy; null if none does.</summary>
-    private NodeId? FindUser(VolumeId id) => Live[id.Index]
-        .Where(it => it.Assignment.Volumes.Contains(id.Name) && _paths.ContainsKey((id, it.Node)))
-        .OrderByDescending(it => (it.Assignment.Epoch, it.Assignment.Serial))
-        .Select(it => (NodeId?)it.Node)
-        .FirstOrDefault();
+    private NodeId? FindUser(VolumeId id) =>
+        Live[id.Index]
+            .Where(it => it.Assignment.Volumes.Contains(id.Name) && _paths.ContainsKey((id, it.Node)))
+            .OrderByDescending(it => (it.Assignment.Epoch, it.Assignment.Serial))
+            .Select(it => (NodeId?)it.Node)
+            .FirstOrDefault();
 
     // Why it is unknown which copy has the newest data; null if it is known.
     private string? FindDoubt(VolumeId id)
@@ -177,17 +207,19 @@ public sealed class VolumeBook
             : null;
     }
 
-    private string? FindObstacle(VolumeId id, NodeId node) => _bindings.GetValueOrDefault(id) switch
-    {
-        null => $"group info to record the volume {id}",
-        // Once its instance has stopped, nothing else would say which copy is the right one.
-        _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null =>
-            $"group info to record the volume {id}",
-        var binding when NodeOf(binding) != node || !IsConnected(node) => $"{binding.Node}, which has the volume {id}",
-        { Created: true } binding when !_paths.ContainsKey((id, node)) =>
-            $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
-        _ => null,
-    };
+    private string? FindObstacle(VolumeId id, NodeId node) =>
+        _bindings.GetValueOrDefault(id) switch
+        {
+            null => $"group info to record the volume {id}",
+            // Once its instance has stopped, nothing else would say which copy is the right one.
+            _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null =>
+                $"group info to record the volume {id}",
+            var binding when NodeOf(binding) != node || !IsConnected(node) =>
+                $"{binding.Node}, which has the volume {id}",
+            { Created: true } binding when !_paths.ContainsKey((id, node)) =>
+                $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
+            _ => null,
+        };
 
     private string StateOf(VolumeId id, NodeId node)
     {
@@ -195,6 +227,8 @@ public sealed class VolumeBook
             return VolumeStates.Unknown;
         if (!_paths.ContainsKey((id, node)))
             return _bindings[id].Created ? VolumeStates.Missing : VolumeStates.Pending;
-        return !IsHome(id.Index, node) ? VolumeStates.Orphaned : IsUsed(id, node) ? VolumeStates.InUse : VolumeStates.Unused;
+        return !IsHome(id.Index, node) ? VolumeStates.Orphaned
+            : IsUsed(id, node) ? VolumeStates.InUse
+            : VolumeStates.Unused;
     }
 }

@@ -4,7 +4,8 @@ namespace Crux.Scheduling.Volumes;
 public static class VolumeStates
 {
     /// <summary>Whether an instance has it.</summary>
-    public const string InUse = "in-use", Unused = "unused";
+    public const string InUse = "in-use",
+        Unused = "unused";
 
     /// <summary>It has a node, which has not created it yet.</summary>
     public const string Pending = "pending";

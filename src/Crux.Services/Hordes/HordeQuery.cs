@@ -32,12 +32,18 @@ public sealed record HordeQuery(string Flock, string Horde, Selector Selector, s
     public static void Localize(Protos.Entry entry)
     {
         if (HordeNames.HordeOf(entry.Api) is { Length: > 0 } horde)
-            (entry.Group, entry.Api, entry.Instance) = (horde, HordeNames.LocalOf(entry.Api), HordeNames.LocalOf(entry.Instance));
+            (entry.Group, entry.Api, entry.Instance) = (
+                horde,
+                HordeNames.LocalOf(entry.Api),
+                HordeNames.LocalOf(entry.Instance)
+            );
     }
 
     /// <summary>The registry's selector for this name in a horde. One that would be too long matches nothing.</summary>
     public Selector In(string horde) =>
-        Selector.TryCreate("", HordeNames.Qualify(horde, Selector.Api), Selector.Version, out var full, out _) ? full : Selector.Parse($"crux://{horde}/{Selector.Name}");
+        Selector.TryCreate("", HordeNames.Qualify(horde, Selector.Api), Selector.Version, out var full, out _)
+            ? full
+            : Selector.Parse($"crux://{horde}/{Selector.Name}");
 
     /// <summary>The answer within this flock. The flock's own group is used only once the horde is known to have no such service.</summary>
     /// <exception cref="InvalidOperationException">Too many selectors are followed.</exception>
@@ -47,6 +53,8 @@ public sealed record HordeQuery(string Flock, string Horde, Selector Selector, s
         var answer = await reeve.FindAsync(candidates[0], cancellationToken);
         if (reeve.Shadowing.Contains(candidates[0].Api))
             return answer;
-        return candidates is [_, var next] && answer is { IsComplete: true, Ranked: { Offered: [], LeftOut: [] } } ? await reeve.FindAsync(next, cancellationToken) : answer;
+        return candidates is [_, var next] && answer is { IsComplete: true, Ranked: { Offered: [], LeftOut: [] } }
+            ? await reeve.FindAsync(next, cancellationToken)
+            : answer;
     }
 }

@@ -23,14 +23,27 @@ public sealed class CallProbe(Func<Member, (CallInvoker Invoker, IDisposable Con
         var (invoker, connection) = open(member);
         using (connection)
         {
-            var (client, call) = (new PathTest.PathTestClient(invoker), new CallOptions(deadline: DateTime.UtcNow + Limit, cancellationToken: cancellationToken));
+            var (client, call) = (
+                new PathTest.PathTestClient(invoker),
+                new CallOptions(deadline: DateTime.UtcNow + Limit, cancellationToken: cancellationToken)
+            );
             if (await EchoAsync(client, 0, call) is { } status)
             {
-                return new("no-calls", true, $"{member.Name} at {member.Address} is an alive member, but a call to it fails ({status}).",
-                    $"A proxy or firewall on the path may block TLS, or that machine is overloaded. {CheckMtu(member)}");
+                return new(
+                    "no-calls",
+                    true,
+                    $"{member.Name} at {member.Address} is an alive member, but a call to it fails ({status}).",
+                    $"A proxy or firewall on the path may block TLS, or that machine is overloaded. {CheckMtu(member)}"
+                );
             }
-            return await EchoAsync(client, PaddingBytes, call) != StatusCode.DeadlineExceeded ? null
-                : new("large-packets", true, $"Small calls to {member.Name} at {member.Address} pass, but one of {PaddingBytes >> 10} KiB does not: the path drops large packets.", CheckMtu(member));
+            return await EchoAsync(client, PaddingBytes, call) != StatusCode.DeadlineExceeded
+                ? null
+                : new(
+                    "large-packets",
+                    true,
+                    $"Small calls to {member.Name} at {member.Address} pass, but one of {PaddingBytes >> 10} KiB does not: the path drops large packets.",
+                    CheckMtu(member)
+                );
         }
     }
 
@@ -40,8 +53,12 @@ public sealed class CallProbe(Func<Member, (CallInvoker Invoker, IDisposable Con
         var alive = view.Members.Where(member => member.Status == MemberStatus.Alive).ToList();
         var self = alive.FindIndex(member => member.Id == view.Self);
         var others = alive.Skip(self + 1).Concat(alive.Take(self)).ToList();
-        var sample = others.Where(member => member.Id == view.Leader).Concat(others.Where(member => member.Id != view.Leader).Take(SampleSize));
-        return (await Task.WhenAll(sample.Select(member => TestAsync(member, cancellationToken)))).Where(finding => finding?.Code == "large-packets");
+        var sample = others
+            .Where(member => member.Id == view.Leader)
+            .Concat(others.Where(member => member.Id != view.Leader).Take(SampleSize));
+        return (await Task.WhenAll(sample.Select(member => TestAsync(member, cancellationToken)))).Where(finding =>
+            finding?.Code == "large-packets"
+        );
     }
 
     private static string CheckMtu(Member member) =>
@@ -51,7 +68,10 @@ public sealed class CallProbe(Func<Member, (CallInvoker Invoker, IDisposable Con
     {
         try
         {
-            await client.EchoAsync(new PathPadding { Padding = UnsafeByteOperations.UnsafeWrap(new byte[bytes]) }, call);
+            await client.EchoAsync(
+                new PathPadding { Padding = UnsafeByteOperations.UnsafeWrap(new byte[bytes]) },
+                call
+            );
             return null;
         }
         catch (RpcException failure)

@@ -12,13 +12,24 @@ internal static class FlockInquiry
     private static readonly TimeSpan AnswerMargin = TimeSpan.FromMilliseconds(500);
 
     public static async Task<IEnumerable<Finding>> RunAsync(
-        FlockStanding standing, GroupSnapshot view, IOrderDesk orders, IStatusWarnings? systems, ServerCallContext call)
+        FlockStanding standing,
+        GroupSnapshot view,
+        IOrderDesk orders,
+        IStatusWarnings? systems,
+        ServerCallContext call
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromTicks(Math.Clamp((call.Deadline - DateTime.UtcNow - AnswerMargin).Ticks, 0, Limit.Ticks)));
+        limit.CancelAfter(
+            TimeSpan.FromTicks(Math.Clamp((call.Deadline - DateTime.UtcNow - AnswerMargin).Ticks, 0, Limit.Ticks))
+        );
         var findings = await Task.WhenAll(
             GuardAsync("voters", PingVotersAsync(standing, view, orders, limit.Token)),
-            GuardAsync("keepers and files", systems?.AskOthersAsync(limit.Token) ?? Task.FromResult<IEnumerable<Finding>>([])));
+            GuardAsync(
+                "keepers and files",
+                systems?.AskOthersAsync(limit.Token) ?? Task.FromResult<IEnumerable<Finding>>([])
+            )
+        );
         return findings.SelectMany(some => some);
     }
 
@@ -30,20 +41,39 @@ internal static class FlockInquiry
         }
         catch (Exception problem) when (problem is OperationCanceledException or InvalidOperationException)
         {
-            return [new("not-tested", false, $"There was no time to check the flock's {subject}.", "Try again, with a longer --timeout.")];
+            return
+            [
+                new(
+                    "not-tested",
+                    false,
+                    $"There was no time to check the flock's {subject}.",
+                    "Try again, with a longer --timeout."
+                ),
+            ];
         }
     }
 
     private static async Task<IEnumerable<Finding>> PingVotersAsync(
-        FlockStanding standing, GroupSnapshot view, IOrderDesk orders, CancellationToken cancellationToken)
+        FlockStanding standing,
+        GroupSnapshot view,
+        IOrderDesk orders,
+        CancellationToken cancellationToken
+    )
     {
         if (standing.Election is not { IsBorn: true } election)
             return [];
         // Between two leaders no other finding names a lost voter.
         var namesGone = election.UnledSince is not null && VoterShortage.Of(standing) is null;
-        var answers = await Task.WhenAll(election.Voters.Select(async voter => voter.Presence == VoterPresence.Here
-            ? voter.Id == view.Self || await orders.PingAsync(view.Find(voter.Id)?.Address ?? voter.Address, cancellationToken)
-            : !namesGone));
-        return election.Voters.Where((_, index) => !answers[index]).ToList() is [_, ..] silent ? [VoterShortage.OfSilent(silent, election)] : [];
+        var answers = await Task.WhenAll(
+            election.Voters.Select(async voter =>
+                voter.Presence == VoterPresence.Here
+                    ? voter.Id == view.Self
+                        || await orders.PingAsync(view.Find(voter.Id)?.Address ?? voter.Address, cancellationToken)
+                    : !namesGone
+            )
+        );
+        return election.Voters.Where((_, index) => !answers[index]).ToList() is [_, ..] silent
+            ? [VoterShortage.OfSilent(silent, election)]
+            : [];
     }
 }

@@ -6,7 +6,13 @@ namespace Crux.Services.Operator;
 /// <param name="Range">The network.</param>
 /// <param name="IsWanted">Whether a contact or a range of this node lies in it.</param>
 /// <param name="IsAvoided">Whether the node never sends there first. An ARP request from a foreign address can break this machine's other traffic there.</param>
-public sealed record OtherNetwork(string Interface, NetAddress Address, AddressRange Range, bool IsWanted, bool IsAvoided)
+public sealed record OtherNetwork(
+    string Interface,
+    NetAddress Address,
+    AddressRange Range,
+    bool IsWanted,
+    bool IsAvoided
+)
 {
     /// <summary>Whether one of <paramref name="networks"/> forbids the first datagram to an address.</summary>
     public static bool Forbid(IReadOnlyList<OtherNetwork> networks, NetAddress to)
@@ -20,7 +26,11 @@ public sealed record OtherNetwork(string Interface, NetAddress Address, AddressR
         return false;
     }
 
-    internal Finding Explain(NetAddress own, bool isTrouble) => new("wrong-interface", isTrouble,
-        $"This node uses {own.ToIPAddress()}, but this machine reaches {Range} through {Interface}, where its address is {Address.ToIPAddress()}.",
-        $"If the flock is in that network, start fulcrum with --address {Address.ToIPAddress()}, or with no --address and a --contact there.");
+    internal Finding Explain(NetAddress own, bool isTrouble) =>
+        new(
+            "wrong-interface",
+            isTrouble,
+            $"This node uses {own.ToIPAddress()}, but this machine reaches {Range} through {Interface}, where its address is {Address.ToIPAddress()}.",
+            $"If the flock is in that network, start fulcrum with --address {Address.ToIPAddress()}, or with no --address and a --contact there."
+        );
 }

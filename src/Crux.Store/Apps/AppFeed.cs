@@ -17,12 +17,26 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
-    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously), _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously),
+        _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<Channel<Batch>, string> _watchers = new();
 
     /// <summary>A reply's keys, relative to <paramref name="root"/>.</summary>
     public static Pairs SnapshotOf(Reply reply, string root) =>
-        new() { Snapshot = true, Revision = reply.Revision, Entries = { reply.Items.Select(item => new Pair { Key = item.Key[root.Length..], Value = item.Value, Revision = item.Revision }) } };
+        new()
+        {
+            Snapshot = true,
+            Revision = reply.Revision,
+            Entries =
+            {
+                reply.Items.Select(item => new Pair
+                {
+                    Key = item.Key[root.Length..],
+                    Value = item.Value,
+                    Revision = item.Revision,
+                }),
+            },
+        };
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -46,7 +60,11 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
         }
     }
 
-    public async IAsyncEnumerable<Pairs> WatchAsync(string root, string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Pairs> WatchAsync(
+        string root,
+        string prefix,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         _needed.TrySetResult();
         await _started.Task.WaitAsync(cancellationToken);
@@ -59,13 +77,28 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
                 var listing = await system.AskAsync(new Request { List = root + prefix }, cancellationToken);
                 var listedAt = listing.Revision;
                 yield return SnapshotOf(listing, root);
-                await foreach (var batch in queue.Reader.ReadAllAsync(cancellationToken).Where(batch => batch.Revision > listedAt))
+                await foreach (
+                    var batch in queue.Reader.ReadAllAsync(cancellationToken).Where(batch => batch.Revision > listedAt)
+                )
                 {
                     yield return new Pairs
                     {
                         Revision = batch.Revision,
-                        Entries = { batch.Writes.Where(write => write.HasValue).Select(write => new Pair { Key = write.Key[root.Length..], Value = write.Value, Revision = batch.Revision }) },
-                        Deleted = { batch.Writes.Where(write => !write.HasValue).Select(write => write.Key[root.Length..]) },
+                        Entries =
+                        {
+                            batch
+                                .Writes.Where(write => write.HasValue)
+                                .Select(write => new Pair
+                                {
+                                    Key = write.Key[root.Length..],
+                                    Value = write.Value,
+                                    Revision = batch.Revision,
+                                }),
+                        },
+                        Deleted =
+                        {
+                            batch.Writes.Where(write => !write.HasValue).Select(write => write.Key[root.Length..]),
+                        },
                     };
                 }
             }
@@ -80,7 +113,11 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
     {
         foreach (var (queue, prefix) in _watchers)
         {
-            var own = new Batch { Revision = batch.Revision, Writes = { batch.Writes.Where(write => write.Key.StartsWith(prefix, StringComparison.Ordinal)) } };
+            var own = new Batch
+            {
+                Revision = batch.Revision,
+                Writes = { batch.Writes.Where(write => write.Key.StartsWith(prefix, StringComparison.Ordinal)) },
+            };
             if (own.Writes.Count > 0 && !queue.Writer.TryWrite(own))
                 queue.Writer.TryComplete();
         }

@@ -9,9 +9,15 @@ using Grpc.Core;
 namespace Crux.Store.Calls;
 
 /// <summary>Takes a request to the store's leader, and retries through elections.</summary>
-internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, MonotonicClock clock, ChangeSignal changed)
+internal sealed class InfoClient(
+    InfoSession session,
+    GroupInfoOptions options,
+    MonotonicClock clock,
+    ChangeSignal changed
+)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromMilliseconds(320);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10),
+        LongestPause = TimeSpan.FromMilliseconds(320);
 
     /// <summary>With less time left no attempt starts, since one that is cut short would make a write's outcome unknown.</summary>
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(200);
@@ -26,7 +32,7 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
         lock (_gate)
             request.Commit?.AfterIndex = _applied;
         var (isUncertain, problem) = (false, "No majority of group info's keepers answered. See 'crux info status'.");
-        for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested;)
+        for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested; )
         {
             var change = changed.Next;
             if (session.Locator.Leader is null)
@@ -50,7 +56,8 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
                     request.Commit.AfterIndex = reply.Index;
                     continue;
                 case ReplyCode.NoSpace:
-                    problem = $"The disk of group info's leader {reply.Leader?.Name} has no room: {reply.Problem.TrimEnd('.')}. Free space there.";
+                    problem =
+                        $"The disk of group info's leader {reply.Leader?.Name} has no room: {reply.Problem.TrimEnd('.')}. Free space there.";
                     break;
                 case not ReplyCode.NotLeader:
                     isUncertain |= request.Commit is not null;
@@ -60,21 +67,37 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
             // Every node may have a watch, and they all break together. Their handshakes must not hold up the keepers' election.
             if (request.Changes is not null && session.Keeper.View.Replica == 0)
                 await Task.Delay(Stagger.RetryDelayOf(session.Peers.View), clock.Time, cancellationToken);
-            await ChangeSignal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
+            await ChangeSignal.WaitAsync(
+                change,
+                pause < Until(deadline) ? pause : Until(deadline),
+                clock,
+                cancellationToken
+            );
             pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
         }
         throw GroupInfoException.Unanswered(request.Commit is not null, isUncertain, problem);
     }
 
     /// <summary>Polls for changes until the session ends.</summary>
-    public async IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Batch> FollowAsync(
+        string prefix,
+        long after,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         while (!session.Ended.IsCancellationRequested)
         {
             Reply reply;
             try
             {
-                reply = await AskAsync(new Request { Changes = new WatchRequest { Prefix = prefix, AfterRevision = after } }, clock.Now() + options.CallTimeout, cancellationToken);
+                reply = await AskAsync(
+                    new Request
+                    {
+                        Changes = new WatchRequest { Prefix = prefix, AfterRevision = after },
+                    },
+                    clock.Now() + options.CallTimeout,
+                    cancellationToken
+                );
             }
             catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
             {
@@ -98,15 +121,25 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
     private async Task<Reply> AttemptAsync(Request request, Instant deadline, CancellationToken cancellationToken)
     {
         var left = Until(deadline);
-        if (left < ShortestAttempt || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
+        if (
+            left < ShortestAttempt
+            || session.Locator.Leader is not { } leader
+            || session.Peers.Find(leader) is not { } member
+        )
             return new Reply { Code = ReplyCode.NotLeader };
         // A write leaves time for a retry at another leader. A large listing may need all the time.
-        var limit = request.Changes is not null ? Replica.PollTime + InfoPeers.CallLimit : request.HasList || left < options.CallTimeout / 2 ? left : options.CallTimeout / 2;
+        var limit =
+            request.Changes is not null ? Replica.PollTime + InfoPeers.CallLimit
+            : request.HasList || left < options.CallTimeout / 2 ? left
+            : options.CallTimeout / 2;
         using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, session.Ended);
         attempt.CancelAfter(limit);
         try
         {
-            var call = member.Id == session.Peers.View.Self ? session.AskAsync(request, attempt.Token) : session.Peers.AskAsync(member, request, limit, attempt.Token);
+            var call =
+                member.Id == session.Peers.View.Self
+                    ? session.AskAsync(request, attempt.Token)
+                    : session.Peers.AskAsync(member, request, limit, attempt.Token);
             // A leader that froze never answers, so the call ends soon after this node learns of another.
             for (var change = changed.Next; !call.IsCompleted; change = changed.Next)
             {

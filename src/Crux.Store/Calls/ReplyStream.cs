@@ -8,7 +8,11 @@ internal static class ReplyStream
 {
     private const int PartBytes = 256 << 10;
 
-    public static async Task WriteAsync(Reply reply, IServerStreamWriter<Reply> stream, CancellationToken cancellationToken)
+    public static async Task WriteAsync(
+        Reply reply,
+        IServerStreamWriter<Reply> stream,
+        CancellationToken cancellationToken
+    )
     {
         var items = reply.Items.ToList();
         // A reply without items may be shared among watchers.

@@ -35,12 +35,24 @@ internal sealed class BirthDriver(NodeContext context, InfoSession session, Info
         }
         _firstTry ??= context.Clock.Now();
         var alive = view.Members.Where(member => member.Status == MemberStatus.Alive).ToList();
-        var asked = alive.Where(member => member.Id == view.Self || view.Voters.Contains(member.Id)).Concat(KeeperChoice.Spread([], alive)).Distinct().Take(MaxAsked).ToList();
+        var asked = alive
+            .Where(member => member.Id == view.Self || view.Voters.Contains(member.Id))
+            .Concat(KeeperChoice.Spread([], alive))
+            .Distinct()
+            .Take(MaxAsked)
+            .ToList();
         // A random proposer id keeps ballots unique when this node restarts and counts rounds from the start.
-        var proposal = new Proposal { Flock = session.Peers.Flock, Ballot = new Ballot { Round = ++_round, Proposer = (ulong)Random.Shared.NextInt64() } };
+        var proposal = new Proposal
+        {
+            Flock = session.Peers.Flock,
+            Ballot = new Ballot { Round = ++_round, Proposer = (ulong)Random.Shared.NextInt64() },
+        };
         var (promises, silent) = await AskAllAsync(asked, proposal, cancellationToken);
         VetoedBy = asked.Find(member => promises.GetValueOrDefault(member.Id)?.Veto == true)?.Name;
-        if (!BirthRules.IsGranted(promises, view.Voters) || (silent > 0 && context.Clock.Now() - _firstTry.Value < UnanimityTime))
+        if (
+            !BirthRules.IsGranted(promises, view.Voters)
+            || (silent > 0 && context.Clock.Now() - _firstTry.Value < UnanimityTime)
+        )
             return;
         var willing = asked.FindAll(member => promises.GetValueOrDefault(member.Id)?.Granted == true);
         var birth = BirthRules.Inherited(promises.Values) ?? await DraftAsync(willing, cancellationToken);
@@ -52,27 +64,48 @@ internal sealed class BirthDriver(NodeContext context, InfoSession session, Info
         session.Learn(new Location { Birth = birth });
         var names = string.Join(", ", birth.Roster.Keepers.Select(keeper => keeper.Name));
         reporter.Created(names);
-        await Task.WhenAll(willing.Where(member => member.Id != view.Self).Select(member => session.Locator.ExchangeAsync(member, cancellationToken)));
+        await Task.WhenAll(
+            willing
+                .Where(member => member.Id != view.Self)
+                .Select(member => session.Locator.ExchangeAsync(member, cancellationToken))
+        );
     }
 
-    private bool Leads(GroupSnapshot view) => view.Leader == view.Self && context.View.FencedUntil > context.Clock.Now();
+    private bool Leads(GroupSnapshot view) =>
+        view.Leader == view.Self && context.View.FencedUntil > context.Clock.Now();
 
-    private async Task<(Dictionary<NodeId, Agreement> Answers, int Silent)> AskAllAsync(List<Member> members, Proposal proposal, CancellationToken cancellationToken)
+    private async Task<(Dictionary<NodeId, Agreement> Answers, int Silent)> AskAllAsync(
+        List<Member> members,
+        Proposal proposal,
+        CancellationToken cancellationToken
+    )
     {
-        var replies = await Task.WhenAll(members.Select(async member =>
-        {
-            try
+        var replies = await Task.WhenAll(
+            members.Select(async member =>
             {
-                return (member.Id, Answer: member.Id == context.Facts.Id
-                    ? await session.AgreeAsync(proposal, cancellationToken)
-                    : await session.Peers.CallAsync(member, (client, call) => client.AgreeAsync(proposal, call), InfoPeers.CallLimit, cancellationToken));
-            }
-            catch (RpcException)
-            {
-                return (member.Id, Answer: default(Agreement));
-            }
-        }));
-        var answers = replies.Where(reply => reply.Answer is not null).ToDictionary(reply => reply.Id, reply => reply.Answer!);
+                try
+                {
+                    return (
+                        member.Id,
+                        Answer: member.Id == context.Facts.Id
+                            ? await session.AgreeAsync(proposal, cancellationToken)
+                            : await session.Peers.CallAsync(
+                                member,
+                                (client, call) => client.AgreeAsync(proposal, call),
+                                InfoPeers.CallLimit,
+                                cancellationToken
+                            )
+                    );
+                }
+                catch (RpcException)
+                {
+                    return (member.Id, Answer: default(Agreement));
+                }
+            })
+        );
+        var answers = replies
+            .Where(reply => reply.Answer is not null)
+            .ToDictionary(reply => reply.Id, reply => reply.Answer!);
         foreach (var state in answers.Values.Select(answer => answer.State).OfType<BirthState>())
         {
             _round = Math.Max(_round, state.Promised?.Round ?? 0);
@@ -85,9 +118,21 @@ internal sealed class BirthDriver(NodeContext context, InfoSession session, Info
     {
         try
         {
-            var keepers = await Task.WhenAll(KeeperChoice.Spread([], willing).Take(KeeperChoice.CountFor(willing.Count)).Select(member =>
-                member.Id == context.Facts.Id ? session.EnlistAsync(cancellationToken) : session.Peers.EnlistAsync(member, cancellationToken)));
-            return new Birth { Store = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(Id128.SizeBytes)), Roster = new Roster { Keepers = { keepers } } };
+            var keepers = await Task.WhenAll(
+                KeeperChoice
+                    .Spread([], willing)
+                    .Take(KeeperChoice.CountFor(willing.Count))
+                    .Select(member =>
+                        member.Id == context.Facts.Id
+                            ? session.EnlistAsync(cancellationToken)
+                            : session.Peers.EnlistAsync(member, cancellationToken)
+                    )
+            );
+            return new Birth
+            {
+                Store = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(Id128.SizeBytes)),
+                Roster = new Roster { Keepers = { keepers } },
+            };
         }
         catch (RpcException)
         {

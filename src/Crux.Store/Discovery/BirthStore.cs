@@ -22,7 +22,10 @@ internal sealed class BirthStore
         {
             if (DurableFile.IsThere(path) && File.ReadAllBytes(path) is var bytes)
             {
-                if (bytes.AsSpan().StartsWith(Magic) && RecordCodec.TryRead(bytes.AsSpan(Magic.Length), 0, out var payload))
+                if (
+                    bytes.AsSpan().StartsWith(Magic)
+                    && RecordCodec.TryRead(bytes.AsSpan(Magic.Length), 0, out var payload)
+                )
                     _state = BirthState.Parser.ParseFrom(payload);
                 else
                     IsDamaged = true;
@@ -65,8 +68,13 @@ internal sealed class BirthStore
     private static ReadOnlySpan<byte> Magic => "CRUXBIRTH1\n"u8;
 
     /// <summary>Whether a store replaces the one that this node knows. Of two restores in the same second, the higher id wins.</summary>
-    public bool IsOlderThan(Birth birth) => birth.Generation > Generation
-        || (Birth is { Generation: > 0 } own && birth.Generation == own.Generation && birth.Store.Span.SequenceCompareTo(own.Store.Span) > 0);
+    public bool IsOlderThan(Birth birth) =>
+        birth.Generation > Generation
+        || (
+            Birth is { Generation: > 0 } own
+            && birth.Generation == own.Generation
+            && birth.Store.Span.SequenceCompareTo(own.Store.Span) > 0
+        );
 
     public void GiveWay(Birth successor)
     {

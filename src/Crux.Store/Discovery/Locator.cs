@@ -11,7 +11,8 @@ internal sealed class Locator(InfoSession session)
     private const int TurnsPerRound = 4;
 
     private volatile Keeper? _hint;
-    private int _turn, _probes;
+    private int _turn,
+        _probes;
 
     /// <summary>So that the nodes don't all ask the same keeper first.</summary>
     private readonly int _offset = Random.Shared.Next(ushort.MaxValue);
@@ -31,10 +32,17 @@ internal sealed class Locator(InfoSession session)
 
         var keeper = Pick((session.Births.Roster?.Keepers ?? []).Select(session.Peers.Find));
         // The flock's voters keep their roster fresh. Any member may be the last one that has the birth record.
-        var other = turn % 2 == 1 ? Pick([view.Leader is { } leader ? view.Find(leader) : null]) ?? Pick(view.Voters.Select(view.Find)) : Pick(view.Members);
+        var other =
+            turn % 2 == 1
+                ? Pick([view.Leader is { } leader ? view.Find(leader) : null]) ?? Pick(view.Voters.Select(view.Find))
+                : Pick(view.Members);
         // In a large flock thousands may search at once. The flock's leader knows, and asking it costs no handshake.
-        var isCrowd = view.IsPartial && !Stagger.IsCentral(view) && session.Keeper.View.Replica == 0 && turn % TurnsPerRound != 0;
-        Member?[] order = isCrowd && view.Leader is { } id && view.Find(id) is var known && IsOther(known) ? [known] : [keeper, other];
+        var isCrowd =
+            view.IsPartial && !Stagger.IsCentral(view) && session.Keeper.View.Replica == 0 && turn % TurnsPerRound != 0;
+        Member?[] order =
+            isCrowd && view.Leader is { } id && view.Find(id) is var known && IsOther(known)
+                ? [known]
+                : [keeper, other];
         foreach (var member in order.OfType<Member>().Distinct())
         {
             if (await ExchangeAsync(member, cancellationToken))
@@ -45,8 +53,12 @@ internal sealed class Locator(InfoSession session)
     /// <summary>Starts an election early if this keeper's leader takes no connections, as after a crash of its process.</summary>
     public async Task ProbeLeaderAsync()
     {
-        if (session.Keeper.View.Leader is not { } leader || session.Peers.Find(leader) is not { } member || member.Id == session.Peers.View.Self
-            || Interlocked.Exchange(ref _probes, 1) == 1)
+        if (
+            session.Keeper.View.Leader is not { } leader
+            || session.Peers.Find(leader) is not { } member
+            || member.Id == session.Peers.View.Self
+            || Interlocked.Exchange(ref _probes, 1) == 1
+        )
             return;
         try
         {
@@ -54,11 +66,13 @@ internal sealed class Locator(InfoSession session)
         }
         catch (RpcException problem)
         {
-            session.Keeper.Post((replica, now) =>
-            {
-                if (InfoPeers.IsUnconnected(problem) && replica.Raft.Leader == leader.Replica)
-                    replica.Raft.SuspectLeader(now);
-            });
+            session.Keeper.Post(
+                (replica, now) =>
+                {
+                    if (InfoPeers.IsUnconnected(problem) && replica.Raft.Leader == leader.Replica)
+                        replica.Raft.SuspectLeader(now);
+                }
+            );
         }
         finally
         {

@@ -19,7 +19,8 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
     /// <summary>A listing that is larger fails.</summary>
     private const int MaxReplyBytes = 4 * InfoLimits.MaxStoreBytes;
 
-    private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(4), PingPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(4),
+        PingPeriod = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly string[] _endpoints = options.SplitEndpoints();
@@ -29,7 +30,11 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
 
     /// <summary>Whether etcd has answered, and would give the same answer again.</summary>
     public static bool IsRefusal(RpcException problem) =>
-        problem.StatusCode is StatusCode.InvalidArgument or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Unauthenticated
+        problem.StatusCode
+            is StatusCode.InvalidArgument
+                or StatusCode.ResourceExhausted
+                or StatusCode.PermissionDenied
+                or StatusCode.Unauthenticated
         && !IsBusy(problem);
 
     /// <summary>Whether the request has certainly had no effect.</summary>
@@ -38,7 +43,8 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
 
     public string Describe(RpcException problem)
     {
-        var reason = problem.Status.DebugException?.GetBaseException().Message ?? (problem.Status.Detail.Length > 0 ? problem.Status.Detail : $"{problem.StatusCode}");
+        var reason = problem.Status.DebugException?.GetBaseException().Message
+            ?? (problem.Status.Detail.Length > 0 ? problem.Status.Detail : $"{problem.StatusCode}");
         if (IsBusy(problem))
             return $"etcd at {options.Endpoints} is overloaded: {reason}. Check the load and the disks of its members.";
         return IsRefusal(problem)
@@ -47,11 +53,27 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
     }
 
     public Task<EtcdTxnReply> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken) =>
-        UseAsync(channel => new KV.KVClient(channel).TxnAsync(txn, NeedsLeader, DateTime.UtcNow + AttemptLimit, cancellationToken).ResponseAsync, cancellationToken);
+        UseAsync(
+            channel =>
+                new KV.KVClient(channel)
+                    .TxnAsync(txn, NeedsLeader, DateTime.UtcNow + AttemptLimit, cancellationToken)
+                    .ResponseAsync,
+            cancellationToken
+        );
 
-    public Task<EtcdLeaseReply> GrantAsync(TimeSpan time, CancellationToken cancellationToken) => UseAsync(
-        channel => new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TtlSeconds = (long)time.TotalSeconds }, NeedsLeader, DateTime.UtcNow + AttemptLimit, cancellationToken).ResponseAsync,
-        cancellationToken);
+    public Task<EtcdLeaseReply> GrantAsync(TimeSpan time, CancellationToken cancellationToken) =>
+        UseAsync(
+            channel =>
+                new Lease.LeaseClient(channel)
+                    .LeaseGrantAsync(
+                        new() { TtlSeconds = (long)time.TotalSeconds },
+                        NeedsLeader,
+                        DateTime.UtcNow + AttemptLimit,
+                        cancellationToken
+                    )
+                    .ResponseAsync,
+            cancellationToken
+        );
 
     /// <summary>One attempt. Every failure other than the caller's cancellation is an <see cref="RpcException"/>.</summary>
     public async Task<T> UseAsync<T>(Func<GrpcChannel, Task<T>> call, CancellationToken cancellationToken)
@@ -63,9 +85,17 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
                 channel = _channel ??= Open(_endpoints[_turn = (_turn + 1) % _endpoints.Length]);
             return await call(channel);
         }
-        catch (Exception problem) when (problem is RpcException failure
-            ? !IsRefusal(failure) && !IsBusy(failure) && failure is not GroupInfoException
-            : problem is InvalidOperationException or OperationCanceledException or IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception problem)
+            when (problem is RpcException failure
+                    ? !IsRefusal(failure) && !IsBusy(failure) && failure is not GroupInfoException
+                    : problem
+                        is InvalidOperationException
+                            or OperationCanceledException
+                            or IOException
+                            or UnauthorizedAccessException
+                            or CryptographicException
+                            or ArgumentException
+            )
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (Interlocked.CompareExchange(ref _channel, null, channel) == channel)
@@ -89,7 +119,9 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
     {
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPemFile(path);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException($"{path} holds no certificate in PEM.");
+        return certificates.Count > 0
+            ? certificates
+            : throw new CryptographicException($"{path} holds no certificate in PEM.");
     }
 
     private GrpcChannel Open(string endpoint)
@@ -98,13 +130,25 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
         var tls = new SslClientAuthenticationOptions();
         if (options.CaFile is { Length: > 0 } roots)
         {
-            tls.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+            tls.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            };
             tls.CertificateChainPolicy.CustomTrustStore.AddRange(ReadCertificates(roots));
         }
         if (options.CertFile is { Length: > 0 } own)
         {
-            var certificate = X509Certificate2.CreateFromPemFile(own, string.IsNullOrEmpty(options.KeyFile) ? null : options.KeyFile);
-            tls.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, ReadCertificates(own), offline: true);
+            var certificate = X509Certificate2.CreateFromPemFile(
+                own,
+                string.IsNullOrEmpty(options.KeyFile) ? null : options.KeyFile
+            );
+            tls.ClientCertificateContext = SslStreamCertificateContext.Create(
+                certificate,
+                ReadCertificates(own),
+                offline: true
+            );
         }
         var handler = new SocketsHttpHandler
         {
@@ -114,6 +158,14 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
             KeepAlivePingTimeout = PingPeriod,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         };
-        return GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MaxReplyBytes });
+        return GrpcChannel.ForAddress(
+            endpoint,
+            new GrpcChannelOptions
+            {
+                HttpHandler = handler,
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = MaxReplyBytes,
+            }
+        );
     }
 }

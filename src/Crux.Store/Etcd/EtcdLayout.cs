@@ -25,27 +25,47 @@ internal sealed record EtcdLayout(string Root, Birth Birth, long HeadRevision)
 
     public static ByteString HeadOf(string root) => ByteString.CopyFromUtf8($"{root}head");
 
-    public static EtcdCompare IsAt(ByteString key, long revision) => new() { Target = EtcdCompare.Types.Field.Mod, Key = key, ModRevision = revision };
+    public static EtcdCompare IsAt(ByteString key, long revision) =>
+        new()
+        {
+            Target = EtcdCompare.Types.Field.Mod,
+            Key = key,
+            ModRevision = revision,
+        };
 
     public static EtcdStep Get(ByteString key) => new() { Range = new() { Key = key } };
 
     public ByteString KeyOf(string key) => ByteString.CopyFromUtf8(Data + key);
 
-    public ByteString ReceiptOf(Command command) => ByteString.CopyFromUtf8($"{Root}receipts/{Convert.ToHexStringLower(command.Id.Span)}");
+    public ByteString ReceiptOf(Command command) =>
+        ByteString.CopyFromUtf8($"{Root}receipts/{Convert.ToHexStringLower(command.Id.Span)}");
 
     // UTF-8 has no byte 0xFF.
-    public EtcdRange RangeOf(string prefix) => new() { Key = KeyOf(prefix), RangeEnd = ByteString.CopyFrom([.. KeyOf(prefix), 0xFF]) };
+    public EtcdRange RangeOf(string prefix) =>
+        new() { Key = KeyOf(prefix), RangeEnd = ByteString.CopyFrom([.. KeyOf(prefix), 0xFF]) };
 
     public long FromEtcd(long revision) => revision - HeadRevision + FirstRevision;
 
     public long ToEtcd(long revision) => revision - FirstRevision + HeadRevision;
 
     public EtcdStep Put(string key, ByteString value, long restoredRevision = 0) =>
-        new() { Put = new() { Key = KeyOf(key), Value = new Item { Value = value, Revision = restoredRevision }.ToByteString() } };
+        new()
+        {
+            Put = new()
+            {
+                Key = KeyOf(key),
+                Value = new Item { Value = value, Revision = restoredRevision }.ToByteString(),
+            },
+        };
 
     public Item Read(EtcdPair pair)
     {
         var stored = Item.Parser.TryParse(pair.Value.Span) ?? new Item { Value = pair.Value };
-        return new Item { Key = pair.Key.ToStringUtf8()[Data.Length..], Value = stored.Value, Revision = stored.Revision > 0 ? stored.Revision : FromEtcd(pair.ModRevision) };
+        return new Item
+        {
+            Key = pair.Key.ToStringUtf8()[Data.Length..],
+            Value = stored.Value,
+            Revision = stored.Revision > 0 ? stored.Revision : FromEtcd(pair.ModRevision),
+        };
     }
 }

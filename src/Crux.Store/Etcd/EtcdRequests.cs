@@ -17,36 +17,86 @@ internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
 
     public async Task<Reply?> ReadAsync(EtcdLayout layout, Request request, CancellationToken cancellationToken)
     {
-        var step = request.HasGet ? EtcdLayout.Get(layout.KeyOf(request.Get)) : new EtcdStep { Range = layout.RangeOf(request.List) };
-        var answer = await etcd.TxnAsync(new() { Compare = { layout.IsCurrent }, Success = { step } }, cancellationToken);
+        var step = request.HasGet
+            ? EtcdLayout.Get(layout.KeyOf(request.Get))
+            : new EtcdStep { Range = layout.RangeOf(request.List) };
+        var answer = await etcd.TxnAsync(
+            new() { Compare = { layout.IsCurrent }, Success = { step } },
+            cancellationToken
+        );
         if (!answer.Succeeded)
             return null;
-        var items = answer.Steps[0].Range.Pairs.Select(layout.Read).OrderBy(item => item.Key, StringComparer.Ordinal).ToList();
+        var items = answer
+            .Steps[0]
+            .Range.Pairs.Select(layout.Read)
+            .OrderBy(item => item.Key, StringComparer.Ordinal)
+            .ToList();
         var reply = new Reply { Code = ReplyCode.Ok, Revision = layout.FromEtcd(answer.Header.Revision) };
         if (request.Status is null)
             reply.Items.AddRange(items);
         else
-            reply.Status = new StoreStatus { Revision = reply.Revision, Keys = items.Count, SizeBytes = items.Sum(item => InfoState.SizeOf(item.Key, item.Value)) };
+            reply.Status = new StoreStatus
+            {
+                Revision = reply.Revision,
+                Keys = items.Count,
+                SizeBytes = items.Sum(item => InfoState.SizeOf(item.Key, item.Value)),
+            };
         return reply;
     }
 
     /// <summary>Makes the transaction for a command. This writes no key.</summary>
     /// <param name="isRetry">Whether an earlier attempt may still arrive. A failed condition then leaves a receipt too.</param>
-    public async Task<EtcdTxn> PrepareAsync(EtcdLayout layout, Command command, bool isRetry, CancellationToken cancellationToken)
+    public async Task<EtcdTxn> PrepareAsync(
+        EtcdLayout layout,
+        Command command,
+        bool isRetry,
+        CancellationToken cancellationToken
+    )
     {
         var (inner, receipt) = (new EtcdTxn(), layout.ReceiptOf(command));
         foreach (var condition in command.Conditions)
-            inner.Compare.Add(EtcdLayout.IsAt(layout.KeyOf(condition.Key), await TranslateAsync(layout, condition, cancellationToken)));
+            inner.Compare.Add(
+                EtcdLayout.IsAt(layout.KeyOf(condition.Key), await TranslateAsync(layout, condition, cancellationToken))
+            );
         if (command.Writes.Count > 0)
         {
             if (_lease is not { } lease || clock.Now() - lease.Item2 > ReceiptTime)
-                _lease = lease = Tuple.Create((await etcd.GrantAsync(2 * ReceiptTime, cancellationToken)).Id, clock.Now());
-            inner.Success.AddRange(command.Writes.Select(write => write.HasValue ? layout.Put(write.Key, write.Value) : new EtcdStep { Delete = new() { Key = layout.KeyOf(write.Key) } }));
-            inner.Success.Add(new EtcdStep { Put = new() { Key = receipt, Value = Succeeded, Lease = lease.Item1 } });
+                _lease = lease = Tuple.Create(
+                    (await etcd.GrantAsync(2 * ReceiptTime, cancellationToken)).Id,
+                    clock.Now()
+                );
+            inner.Success.AddRange(
+                command.Writes.Select(write =>
+                    write.HasValue
+                        ? layout.Put(write.Key, write.Value)
+                        : new EtcdStep { Delete = new() { Key = layout.KeyOf(write.Key) } }
+                )
+            );
+            inner.Success.Add(
+                new EtcdStep
+                {
+                    Put = new()
+                    {
+                        Key = receipt,
+                        Value = Succeeded,
+                        Lease = lease.Item1,
+                    },
+                }
+            );
             if (isRetry)
-                inner.Failure.Add(new EtcdStep { Put = new() { Key = receipt, Lease = lease.Item1 } });
+                inner.Failure.Add(
+                    new EtcdStep
+                    {
+                        Put = new() { Key = receipt, Lease = lease.Item1 },
+                    }
+                );
         }
-        return new EtcdTxn { Compare = { layout.IsCurrent, EtcdLayout.IsAt(receipt, 0) }, Success = { new EtcdStep { Txn = inner } }, Failure = { EtcdLayout.Get(receipt) } };
+        return new EtcdTxn
+        {
+            Compare = { layout.IsCurrent, EtcdLayout.IsAt(receipt, 0) },
+            Success = { new EtcdStep { Txn = inner } },
+            Failure = { EtcdLayout.Get(receipt) },
+        };
     }
 
     public async Task<Reply?> CommitAsync(EtcdLayout layout, EtcdTxn prepared, CancellationToken cancellationToken)
@@ -55,8 +105,20 @@ internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
         {
             var answer = await etcd.TxnAsync(prepared, cancellationToken);
             if (answer.Succeeded)
-                return new Reply { Code = ReplyCode.Ok, Succeeded = answer.Steps[0].Txn.Succeeded, Revision = layout.FromEtcd(answer.Header.Revision) };
-            return answer.Steps[0].Range.Pairs is [var receipt] ? new Reply { Code = ReplyCode.Ok, Succeeded = receipt.Value == Succeeded, Revision = layout.FromEtcd(receipt.ModRevision) } : null;
+                return new Reply
+                {
+                    Code = ReplyCode.Ok,
+                    Succeeded = answer.Steps[0].Txn.Succeeded,
+                    Revision = layout.FromEtcd(answer.Header.Revision),
+                };
+            return answer.Steps[0].Range.Pairs is [var receipt]
+                ? new Reply
+                {
+                    Code = ReplyCode.Ok,
+                    Succeeded = receipt.Value == Succeeded,
+                    Revision = layout.FromEtcd(receipt.ModRevision),
+                }
+                : null;
         }
         catch (RpcException problem) when (problem.StatusCode == StatusCode.NotFound)
         {
@@ -70,7 +132,12 @@ internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
     {
         if (condition.Revision == 0 || condition.Revision > layout.FirstRevision)
             return condition.Revision == 0 ? 0 : layout.ToEtcd(condition.Revision);
-        var answer = await etcd.TxnAsync(new() { Success = { EtcdLayout.Get(layout.KeyOf(condition.Key)) } }, cancellationToken);
-        return answer.Steps[0].Range.Pairs is [var restored] && layout.Read(restored).Revision == condition.Revision ? restored.ModRevision : -1;
+        var answer = await etcd.TxnAsync(
+            new() { Success = { EtcdLayout.Get(layout.KeyOf(condition.Key)) } },
+            cancellationToken
+        );
+        return answer.Steps[0].Range.Pairs is [var restored] && layout.Read(restored).Revision == condition.Revision
+            ? restored.ModRevision
+            : -1;
     }
 }

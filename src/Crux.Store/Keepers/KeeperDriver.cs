@@ -7,7 +7,14 @@ namespace Crux.Store.Keepers;
 
 /// <summary>Owns this node's replica and its log file. It runs on its own thread, because it waits for the disk; a node that never had a log starts none.</summary>
 internal sealed class KeeperDriver(
-    DiskLogFile file, BirthStore births, RaftTransport transport, GroupInfoOptions options, MonotonicClock clock, InfoReporter reporter, ChangeSignal changed) : IDisposable
+    DiskLogFile file,
+    BirthStore births,
+    RaftTransport transport,
+    GroupInfoOptions options,
+    MonotonicClock clock,
+    InfoReporter reporter,
+    ChangeSignal changed
+) : IDisposable
 {
     /// <summary>With this many inputs waiting, messages are dropped and requests are told to ask again.</summary>
     private const int MaxInputs = 4096;
@@ -17,7 +24,9 @@ internal sealed class KeeperDriver(
     /// <summary>After a disk failure the replica stays down until this much can be written: more than one Raft message.</summary>
     private const int RecoveryBytes = 4 << 20;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1), CompactionPause = TimeSpan.FromMinutes(1), RepairWarningTime = TimeSpan.FromDays(1);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1),
+        CompactionPause = TimeSpan.FromMinutes(1),
+        RepairWarningTime = TimeSpan.FromDays(1);
 
     private static readonly TimeSpan SpaceCheckPeriod = TimeSpan.FromSeconds(1);
 
@@ -33,7 +42,9 @@ internal sealed class KeeperDriver(
     private string? _lowSpace;
     private Instant _spaceCheckAt;
     private bool _writeFailed;
-    private Instant _retryAt, _compactAt, _ledAt;
+    private Instant _retryAt,
+        _compactAt,
+        _ledAt;
     private Instant _verifiedAt = clock.Now();
     private (string? Warning, Instant Until) _repair;
 
@@ -43,7 +54,12 @@ internal sealed class KeeperDriver(
     {
         if (_view.Replica == 0)
             await _needed.Task.WaitAsync(stopping);
-        await Task.Factory.StartNew(() => Run(stopping), stopping, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.Factory.StartNew(
+            () => Run(stopping),
+            stopping,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Runs an action on the replica's thread, if the replica runs.</summary>
@@ -60,12 +76,18 @@ internal sealed class KeeperDriver(
     }
 
     /// <summary>As <see cref="Post"/>, and returns the append replies for <paramref name="leader"/> of the next flush in place of sending them.</summary>
-    public async Task<List<RaftMessage>> ExchangeAsync(ulong leader, Action<Replica, Instant> action, CancellationToken cancellationToken)
+    public async Task<List<RaftMessage>> ExchangeAsync(
+        ulong leader,
+        Action<Replica, Instant> action,
+        CancellationToken cancellationToken
+    )
     {
         var replies = new TaskCompletionSource<List<RaftMessage>>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (_view.Replica == 0 || !_inbox.TryAdd(Exchange))
             return [];
-        await ((Task)replies.Task).WaitAsync(options.HeartbeatPeriod, clock.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)replies.Task)
+            .WaitAsync(options.HeartbeatPeriod, clock.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // After a slower flush the replies are sent as usual.
         replies.TrySetResult([]);
         return await replies.Task;
@@ -98,34 +120,44 @@ internal sealed class KeeperDriver(
     }
 
     /// <summary>Creates an empty log unless there is one. Returns its replica id, or 0 if the disk refuses.</summary>
-    public Task<ulong> EnlistAsync(CancellationToken cancellationToken) => CallAsync(
-        () =>
-        {
-            if (_id == 0)
+    public Task<ulong> EnlistAsync(CancellationToken cancellationToken) =>
+        CallAsync(
+            () =>
             {
-                _id = null;
-                LogStore.Create(file, (ulong)Random.Shared.NextInt64(1, long.MaxValue));
-                Open();
-            }
-            _ledAt = clock.Now();
-            return _id ?? 0;
-        },
-        cancellationToken);
+                if (_id == 0)
+                {
+                    _id = null;
+                    LogStore.Create(file, (ulong)Random.Shared.NextInt64(1, long.MaxValue));
+                    Open();
+                }
+                _ledAt = clock.Now();
+                return _id ?? 0;
+            },
+            cancellationToken
+        );
 
     /// <summary>Whether this node has a log that a store has used, or one that it can't read.</summary>
-    public async Task<bool> MayHaveDataAsync(CancellationToken cancellationToken) => File.Exists($"{file.Path}.damaged")
+    public async Task<bool> MayHaveDataAsync(CancellationToken cancellationToken) =>
+        File.Exists($"{file.Path}.damaged")
         || (_view.Replica != 0 && !await CallAsync(() => _id == 0 || _unstarted?.Saved.Term == 0, cancellationToken));
 
     /// <summary>Deletes the log if a committed roster has dropped this replica and no leader has used it since.</summary>
-    public void Retire(Roster committed) => Post((replica, now) =>
-    {
-        if (committed.Keepers.Any(keeper => keeper.Replica == _id) || replica.Raft.Log.Roster.Index > committed.Index || now - _ledAt < 4 * options.ElectionTimeout)
-            return;
-        File.Delete(file.Path);
-        replica.Close();
-        (_replica, _id, _problem) = (null, 0, null);
-        reporter.Retired();
-    });
+    public void Retire(Roster committed) =>
+        Post(
+            (replica, now) =>
+            {
+                if (
+                    committed.Keepers.Any(keeper => keeper.Replica == _id)
+                    || replica.Raft.Log.Roster.Index > committed.Index
+                    || now - _ledAt < 4 * options.ElectionTimeout
+                )
+                    return;
+                File.Delete(file.Path);
+                replica.Close();
+                (_replica, _id, _problem) = (null, 0, null);
+                reporter.Retired();
+            }
+        );
 
     /// <summary>Makes the thread look again for the birth record.</summary>
     public void Wake() => Post((_, _) => { });
@@ -188,7 +220,9 @@ internal sealed class KeeperDriver(
     private int WaitMilliseconds()
     {
         var due = _replica?.Raft.NextDeadline ?? (_id is null ? _retryAt : Instant.Never);
-        return due == Instant.Never ? Timeout.Infinite : (int)Math.Max(0, Math.Ceiling((due - clock.Now()).TotalMilliseconds));
+        return due == Instant.Never
+            ? Timeout.Infinite
+            : (int)Math.Max(0, Math.Ceiling((due - clock.Now()).TotalMilliseconds));
     }
 
     // A failed write is handled like a crash: all that is in memory is dropped, and the file is read again.
@@ -202,7 +236,8 @@ internal sealed class KeeperDriver(
         {
             if (_problem is null)
                 reporter.DiskFailed(file.Path, problem.Message);
-            _problem = $"Group info can't use {file.Path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
+            _problem =
+                $"Group info can't use {file.Path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
             _diskFailure = problem.Message;
             _writeFailed |= _replica is { Raft.Log.Roster.Keepers.Count: > 1 };
             _replica?.Close();
@@ -225,13 +260,18 @@ internal sealed class KeeperDriver(
             {
                 var kept = file.SetAside();
                 reporter.LogDamaged(kept, damage.Message);
-                _problem = $"This node's log of group info is unusable, because {damage.Message}. It was moved to {kept}. See 'crux info status'.";
+                _problem =
+                    $"This node's log of group info is unusable, because {damage.Message}. It was moved to {kept}. See 'crux info status'.";
             }
             _diskFailure = null;
             (_id, _ledAt) = (_unstarted?.Store.Replica ?? 0, clock.Now());
         }
         if (_unstarted is var (store, saved) && births.Birth is { } birth)
-            (_replica, _unstarted, _ledAt) = (new Replica(store, saved, birth.Roster, options, (ulong)Random.Shared.NextInt64(), clock.Now()), null, clock.Now());
+            (_replica, _unstarted, _ledAt) = (
+                new Replica(store, saved, birth.Roster, options, (ulong)Random.Shared.NextInt64(), clock.Now()),
+                null,
+                clock.Now()
+            );
     }
 
     private void Flush()
@@ -269,7 +309,10 @@ internal sealed class KeeperDriver(
         if (replica.Repair() is not { } damage)
             return null;
         reporter.LogRepaired(file.Path, damage);
-        _repair = ($"This node's log of group info was repaired, because {damage}. Check the disk, or move the keeper with 'crux info keepers'.", _verifiedAt + RepairWarningTime);
+        _repair = (
+            $"This node's log of group info was repaired, because {damage}. Check the disk, or move the keeper with 'crux info keepers'.",
+            _verifiedAt + RepairWarningTime
+        );
         return damage;
     }
 
@@ -293,7 +336,8 @@ internal sealed class KeeperDriver(
             _ledAt = now;
         var status = _replica is { Raft.IsEstablished: true } ? _replica.Describe(now) : null;
         var space = FindSpaceProblem(now);
-        var full = space is null ? null
+        var full = space is null
+            ? null
             : $"Group info has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'.";
         var problem = _problem ?? full ?? (now < _repair.Until ? _repair.Warning : null);
         _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, problem)

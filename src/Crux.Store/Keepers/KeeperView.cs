@@ -7,7 +7,13 @@ namespace Crux.Store.Keepers;
 /// <param name="Roster">The newest roster in its log; null unless the replica runs.</param>
 /// <param name="Status">Null unless it leads.</param>
 /// <param name="Problem">What is wrong with its disk, as a warning; null if nothing is.</param>
-internal sealed record KeeperView(ulong? Replica, Roster? Roster = null, Keeper? Leader = null, StoreStatus? Status = null, string? Problem = null)
+internal sealed record KeeperView(
+    ulong? Replica,
+    Roster? Roster = null,
+    Keeper? Leader = null,
+    StoreStatus? Status = null,
+    string? Problem = null
+)
 {
     /// <summary>When a leader was last heard, or the log was opened or offered to one.</summary>
     public Instant LedAt { get; init; }

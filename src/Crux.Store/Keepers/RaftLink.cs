@@ -5,8 +5,11 @@ namespace Crux.Store.Keepers;
 
 /// <summary>Delivers batches to one node, one at a time. A leader's batches share one stream, which costs far less than a call for each.</summary>
 /// <param name="callOnce">Delivers a batch in a call of its own, within <see cref="DeliveryLimit"/>.</param>
-internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, RaftBatch, Task<Delivered>> callOnce, CancellationToken stopping)
-    : IDisposable
+internal sealed class RaftLink(
+    Func<Member, CallInvoker> connect,
+    Func<Member, RaftBatch, Task<Delivered>> callOnce,
+    CancellationToken stopping
+) : IDisposable
 {
     public static readonly TimeSpan DeliveryLimit = TimeSpan.FromSeconds(5);
 
@@ -51,7 +54,9 @@ internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, R
         var isLate = _stream?.End.IsCancellationRequested == true;
         Dispose();
         stopping.ThrowIfCancellationRequested();
-        return isLate ? throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The keeper did not answer.")) : null;
+        return isLate
+            ? throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The keeper did not answer."))
+            : null;
     }
 
     private void Open(CallInvoker channel)
@@ -69,5 +74,9 @@ internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, R
         }
     }
 
-    private sealed record OpenStream(CallInvoker Channel, AsyncDuplexStreamingCall<RaftBatch, Delivered> Call, CancellationTokenSource End);
+    private sealed record OpenStream(
+        CallInvoker Channel,
+        AsyncDuplexStreamingCall<RaftBatch, Delivered> Call,
+        CancellationTokenSource End
+    );
 }

@@ -9,7 +9,13 @@ using Grpc.Core;
 namespace Crux.Store.Keepers;
 
 /// <summary>Sends Raft messages to other nodes, in order and in batches. Messages that can't be sent are dropped, and Raft repeats them.</summary>
-internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<NodeId, IEnumerable<RaftMessage>> receive, ChangeSignal changed, CancellationToken stopping)
+internal sealed class RaftTransport(
+    InfoPeers peers,
+    BirthStore births,
+    Action<NodeId, IEnumerable<RaftMessage>> receive,
+    ChangeSignal changed,
+    CancellationToken stopping
+)
 {
     /// <summary>With this many messages waiting for one node, the oldest is dropped.</summary>
     private const int MaxQueued = 64;
@@ -39,7 +45,14 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
         foreach (var message in messages)
         {
             var keeper = roster.Keepers.FirstOrDefault(keeper => keeper.Replica == message.To);
-            if ((keeper is null ? (_senders.TryGetValue(message.To, out var sender) ? sender : null) : peers.Find(keeper)?.Id) is { } node)
+            if (
+                (
+                    keeper is null
+                        ? (_senders.TryGetValue(message.To, out var sender) ? sender : null)
+                        : peers.Find(keeper)?.Id
+                ) is
+                { } node
+            )
                 QueueOf(node).TryWrite(message);
         }
     }
@@ -71,7 +84,9 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
             _queues[gone].Complete();
             _queues.Remove(gone);
         }
-        var queue = Channel.CreateBounded<RaftMessage>(new BoundedChannelOptions(MaxQueued) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
+        var queue = Channel.CreateBounded<RaftMessage>(
+            new BoundedChannelOptions(MaxQueued) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }
+        );
         _ = DeliverAsync(node, queue.Reader);
         return _queues[node] = queue.Writer;
     }
@@ -84,7 +99,12 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
         using var link = new RaftLink(peers.Connect, CallOnceAsync, stopping);
         while (await queue.WaitToReadAsync(stopping))
         {
-            var batch = new RaftBatch { Flock = peers.Flock, Store = births.Birth!.Store, TakesReplies = true };
+            var batch = new RaftBatch
+            {
+                Flock = peers.Flock,
+                Store = births.Birth!.Store,
+                TakesReplies = true,
+            };
             for (var bytes = 0; bytes < BatchBytes && queue.TryRead(out var message); bytes += message.CalculateSize())
                 batch.Messages.Add(message);
             if (peers.View.Find(node) is not { } member)
@@ -98,7 +118,11 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
                 NoteDisk(batch, receipt.DiskProblem);
                 if (receipt.Replies.Count > 0)
                     receive(node, receipt.Replies);
-                foreach (var message in batch.Messages.Where(message => receipt.HasReplica && message.To != receipt.Replica && !IsLost(message.To)))
+                foreach (
+                    var message in batch.Messages.Where(message =>
+                        receipt.HasReplica && message.To != receipt.Replica && !IsLost(message.To)
+                    )
+                )
                 {
                     Put(_lost, message.To, true);
                     changed.Raise();

@@ -14,7 +14,8 @@ internal sealed class Replica
     public static readonly TimeSpan PollTime = TimeSpan.FromSeconds(20);
 
     /// <summary>Beyond this many waiting requests of one kind, or this much uncommitted data, callers are told to ask again.</summary>
-    private const int MaxWaiting = 16_384, MaxUncommittedBytes = 32 << 20;
+    private const int MaxWaiting = 16_384,
+        MaxUncommittedBytes = 32 << 20;
 
     /// <summary>Room that commands leave in the file, so that elections and roster changes still work on a full disk.</summary>
     private const int SpareBytes = 16 << 10;
@@ -28,7 +29,8 @@ internal sealed class Replica
     private readonly Queue<(long Index, int Bytes, Action<Reply> Answer)> _writes = new();
     private readonly Queue<(long Round, Request Request, Action<Reply> Answer)> _reads = new();
     private readonly List<(string Prefix, long After, Instant Until, Action<Reply> Answer)> _polls = [];
-    private Instant _spaceProblemUntil, _handOverAt;
+    private Instant _spaceProblemUntil,
+        _handOverAt;
     private long _waitingTerm;
     private long _uncommittedBytes;
 
@@ -51,7 +53,8 @@ internal sealed class Replica
 
     public Keeper? Leader => Raft.Log.Roster.Keepers.FirstOrDefault(keeper => keeper.Replica == Raft.Leader);
 
-    public bool NeedsCompaction => Applied > Raft.Log.Snapshot.Index && _store.GrownBytes > Math.Max(_options.CompactAfterBytes, _store.BaseBytes);
+    public bool NeedsCompaction =>
+        Applied > Raft.Log.Snapshot.Index && _store.GrownBytes > Math.Max(_options.CompactAfterBytes, _store.BaseBytes);
 
     /// <summary>Takes a request. <paramref name="answer"/> is called once, here or in a later call.</summary>
     public void Ask(Instant now, Request request, Action<Reply> answer)
@@ -59,7 +62,10 @@ internal sealed class Replica
         DropStaleRequests();
         if (request.Inspect is { } inspection)
             answer(Inspect(inspection));
-        else if (Raft.Role != RaftRole.Leader || Math.Max(_writes.Count, Math.Max(_reads.Count, _polls.Count)) >= MaxWaiting)
+        else if (
+            Raft.Role != RaftRole.Leader
+            || Math.Max(_writes.Count, Math.Max(_reads.Count, _polls.Count)) >= MaxWaiting
+        )
             answer(Redirect(ReplyCode.NotLeader));
         else if (request.Commit is { } command)
             Propose(now, command, answer);
@@ -74,7 +80,16 @@ internal sealed class Replica
     {
         var log = Raft.Log;
         if (Applied > log.Snapshot.Index)
-            log.Compact(new Snapshot { Index = Applied, Term = log.TermAt(Applied), Roster = log.RosterAt(Applied), Data = State.ToImage() }, _options.MessageBytes / 2);
+            log.Compact(
+                new Snapshot
+                {
+                    Index = Applied,
+                    Term = log.TermAt(Applied),
+                    Roster = log.RosterAt(Applied),
+                    Data = State.ToImage(),
+                },
+                _options.MessageBytes / 2
+            );
     }
 
     /// <summary>Verifies the log file, and rewrites a damaged one from memory. Returns the damage; null if there was none.</summary>
@@ -127,50 +142,70 @@ internal sealed class Replica
     }
 
     /// <summary>The store and its keepers as the leader sees them. Only for a leader.</summary>
-    public StoreStatus Describe(Instant now) => new()
-    {
-        Term = Raft.Log.Term,
-        Revision = State.Revision,
-        OldestRevision = State.History.Floor,
-        Keys = State.Count,
-        SizeBytes = State.SizeBytes,
-        Chosen = { (State.Get(InfoLimits.ChosenKeepersKey) is { } choice ? Roster.Parser.TryParse(choice.Value.Span)?.Keepers.Take(InfoLimits.MaxKeepers) : null) ?? [] },
-        Keepers =
+    public StoreStatus Describe(Instant now) =>
+        new()
         {
-            Raft.Log.Roster.Keepers.Select(keeper => Raft.Replication!.Find(keeper.Replica) is { } follower
-                ? DescribeFollower(keeper, follower, now)
-                : new KeeperStatus { Keeper = keeper, Leads = true }),
-        },
-    };
+            Term = Raft.Log.Term,
+            Revision = State.Revision,
+            OldestRevision = State.History.Floor,
+            Keys = State.Count,
+            SizeBytes = State.SizeBytes,
+            Chosen =
+            {
+                (
+                    State.Get(InfoLimits.ChosenKeepersKey) is { } choice
+                        ? Roster.Parser.TryParse(choice.Value.Span)?.Keepers.Take(InfoLimits.MaxKeepers)
+                        : null
+                ) ?? [],
+            },
+            Keepers =
+            {
+                Raft.Log.Roster.Keepers.Select(keeper =>
+                    Raft.Replication!.Find(keeper.Replica) is { } follower
+                        ? DescribeFollower(keeper, follower, now)
+                        : new KeeperStatus { Keeper = keeper, Leads = true }
+                ),
+            },
+        };
 
     /// <summary>Hands leadership to the voter that answered last.</summary>
     public void StepAside(Instant now)
     {
-        if (Raft.Replication is not null && Describe(now).Keepers.Where(it => !it.Leads && !it.Keeper.Learner).MinBy(it => it.SilentMs) is { } best
-            && best.SilentMs < _options.ElectionTimeout.TotalMilliseconds)
+        if (
+            Raft.Replication is not null
+            && Describe(now).Keepers.Where(it => !it.Leads && !it.Keeper.Learner).MinBy(it => it.SilentMs) is { } best
+            && best.SilentMs < _options.ElectionTimeout.TotalMilliseconds
+        )
         {
             Raft.Transfer(now, best.Keeper.Replica);
         }
     }
 
-    private static string FullProblem(Command command) => command.ByApplication
-        ? $"Group info is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
-        : $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
+    private static string FullProblem(Command command) =>
+        command.ByApplication
+            ? $"Group info is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
+            : $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
 
-    private KeeperStatus DescribeFollower(Keeper keeper, Progress follower, Instant now) => new()
-    {
-        Keeper = keeper,
-        Behind = Math.Max(0, Raft.Commit - follower.Match),
-        SilentMs = (long)(now - follower.HeardAt).TotalMilliseconds,
-        Copying = follower.CatchUp.IsCopying,
-        StalledMs = (long)follower.CatchUp.StalledFor(now).TotalMilliseconds,
-        LaggingMs = (long)follower.CatchUp.LaggingFor(now).TotalMilliseconds,
-    };
+    private KeeperStatus DescribeFollower(Keeper keeper, Progress follower, Instant now) =>
+        new()
+        {
+            Keeper = keeper,
+            Behind = Math.Max(0, Raft.Commit - follower.Match),
+            SilentMs = (long)(now - follower.HeardAt).TotalMilliseconds,
+            Copying = follower.CatchUp.IsCopying,
+            StalledMs = (long)follower.CatchUp.StalledFor(now).TotalMilliseconds,
+            LaggingMs = (long)follower.CatchUp.LaggingFor(now).TotalMilliseconds,
+        };
 
     private Reply Inspect(InspectRequest request)
     {
         var log = Raft.Log;
-        var reply = new Reply { Code = ReplyCode.Ok, Index = log.LastIndex, LogTerm = log.LastTerm };
+        var reply = new Reply
+        {
+            Code = ReplyCode.Ok,
+            Index = log.LastIndex,
+            LogTerm = log.LastTerm,
+        };
         if (!request.Items)
             return reply;
         // All entries count: without a leader nobody knows which of the last ones were acknowledged.
@@ -217,7 +252,14 @@ internal sealed class Replica
         catch (IOException full)
         {
             (SpaceProblem, _spaceProblemUntil) = (full.Message, now + SpaceWarningTime);
-            answer(new Reply { Code = ReplyCode.NoSpace, Problem = full.Message, Leader = Leader });
+            answer(
+                new Reply
+                {
+                    Code = ReplyCode.NoSpace,
+                    Problem = full.Message,
+                    Leader = Leader,
+                }
+            );
             // At most once in a while, or leadership would circle when all disks are full.
             if (now >= _handOverAt)
             {
@@ -233,7 +275,10 @@ internal sealed class Replica
     private void Apply()
     {
         if (Applied < Raft.Log.Snapshot.Index)
-            (State, Applied) = (new InfoState(Raft.Log.Snapshot.Data, _options.HistoryRevisions), Raft.Log.Snapshot.Index);
+            (State, Applied) = (
+                new InfoState(Raft.Log.Snapshot.Data, _options.HistoryRevisions),
+                Raft.Log.Snapshot.Index
+            );
         while (Applied < Raft.Commit)
         {
             if (Raft.Log[++Applied].Command is not { } command)
@@ -243,7 +288,16 @@ internal sealed class Replica
                 continue;
             _uncommittedBytes -= _writes.Dequeue().Bytes;
             var problem = receipt.Code == ReplyCode.Refused ? FullProblem(command) : "";
-            write.Answer(new Reply { Code = receipt.Code, Problem = problem, Succeeded = receipt.Succeeded, Revision = receipt.Revision, Index = Applied });
+            write.Answer(
+                new Reply
+                {
+                    Code = receipt.Code,
+                    Problem = problem,
+                    Succeeded = receipt.Succeeded,
+                    Revision = receipt.Revision,
+                    Index = Applied,
+                }
+            );
         }
     }
 
@@ -254,7 +308,12 @@ internal sealed class Replica
             _polls.Add((watch.Prefix, watch.AfterRevision, now + PollTime, answer));
             return;
         }
-        var reply = new Reply { Code = ReplyCode.Ok, Index = Applied, Revision = State.Revision };
+        var reply = new Reply
+        {
+            Code = ReplyCode.Ok,
+            Index = Applied,
+            Revision = State.Revision,
+        };
         if (request.HasGet && State.Get(request.Get) is { } item)
             reply.Items.Add(item);
         else if (request.HasList)

@@ -5,7 +5,14 @@ using Grpc.Core;
 namespace Crux.Store.Keepers;
 
 /// <summary>Carries out the steps of <see cref="KeeperChoice"/> while this node leads the store.</summary>
-internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport, InfoPeers peers, GroupInfoOptions options, MonotonicClock clock, InfoReporter reporter)
+internal sealed class RosterDriver(
+    KeeperDriver keeper,
+    RaftTransport transport,
+    InfoPeers peers,
+    GroupInfoOptions options,
+    MonotonicClock clock,
+    InfoReporter reporter
+)
 {
     /// <summary>How many candidates are asked at once whether they run group info.</summary>
     private const int MaxProbes = 8;
@@ -20,7 +27,13 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         var marked = status.Clone();
         foreach (var it in marked.Keepers)
         {
-            it.Lost = !it.Leads && (transport.IsLost(it.Keeper.Replica) || peers.View.ShutOut.Contains(InfoPeers.IdOf(it.Keeper)) || IsReinstalled(it.Keeper));
+            it.Lost =
+                !it.Leads
+                && (
+                    transport.IsLost(it.Keeper.Replica)
+                    || peers.View.ShutOut.Contains(InfoPeers.IdOf(it.Keeper))
+                    || IsReinstalled(it.Keeper)
+                );
             it.DiskProblem = it.Leads ? keeper.View.DiskProblem : transport.DiskProblemOf(it.Keeper.Replica);
         }
         return marked;
@@ -33,17 +46,32 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
             return false;
         var keepers = MarkFaults(status).Keepers;
         // Find starts to fetch a chosen node's key in a large flock.
-        var chosen = status.Chosen.Select(it => (peers.Find(it) ?? peers.FindSuccessor(it))?.Id ?? InfoPeers.IdOf(it)).ToHashSet();
-        var step = chosen.Count > 0 ? KeeperChoice.Toward(chosen, keepers, Candidates(keepers), options) : KeeperChoice.Next(keepers, Candidates(keepers), options);
+        var chosen = status
+            .Chosen.Select(it => (peers.Find(it) ?? peers.FindSuccessor(it))?.Id ?? InfoPeers.IdOf(it))
+            .ToHashSet();
+        var step =
+            chosen.Count > 0
+                ? KeeperChoice.Toward(chosen, keepers, Candidates(keepers), options)
+                : KeeperChoice.Next(keepers, Candidates(keepers), options);
         if (step?.Add is not null)
         {
-            var probed = KeeperChoice.Spread(keepers.Select(it => it.Keeper.Rack), Candidates(keepers)).Take(MaxProbes).Prepend(step.Add).Distinct().ToList();
-            var answers = await Task.WhenAll(probed.Select(member => TryAsync(member, () => peers.LocateAsync(member, cancellationToken))));
+            var probed = KeeperChoice
+                .Spread(keepers.Select(it => it.Keeper.Rack), Candidates(keepers))
+                .Take(MaxProbes)
+                .Prepend(step.Add)
+                .Distinct()
+                .ToList();
+            var answers = await Task.WhenAll(
+                probed.Select(member => TryAsync(member, () => peers.LocateAsync(member, cancellationToken)))
+            );
             if (answers.Any(answer => answer is null))
                 return true;
         }
         var others = roster.Keepers.Where(it => it.Replica != (step?.Promote ?? step?.Remove)?.Replica).ToList();
-        if (step?.Add is { } node && await TryAsync(node, () => peers.EnlistAsync(node, cancellationToken)) is { } learner)
+        if (
+            step?.Add is { } node
+            && await TryAsync(node, () => peers.EnlistAsync(node, cancellationToken)) is { } learner
+        )
         {
             learner.Learner = true;
             if (others.TrueForAll(it => it.Replica != learner.Replica))
@@ -51,7 +79,9 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         }
         else if (step?.Promote is { } promoted)
         {
-            Change(roster, [.. others, new Keeper(promoted) { Learner = false }], () => reporter.Promoted(promoted.Name));
+            Change(roster, [.. others, new Keeper(promoted) { Learner = false }], () =>
+                reporter.Promoted(promoted.Name)
+            );
         }
         else if (step is { GivesUp: true, Remove: { } stuck })
         {
@@ -75,15 +105,20 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
     private List<Member> Candidates(IEnumerable<KeeperStatus> keepers)
     {
         var taken = keepers.Where(it => !it.Lost).Select(it => InfoPeers.IdOf(it.Keeper)).ToHashSet();
-        var free = peers.View.Members.Where(member => member.Status == MemberStatus.Alive && !taken.Contains(member.Id));
+        var free = peers.View.Members.Where(member =>
+            member.Status == MemberStatus.Alive && !taken.Contains(member.Id)
+        );
         return _pauses.Filter(free, clock.Now());
     }
 
-    private void Change(Roster planned, List<Keeper> keepers, Action report) => keeper.Post((replica, now) =>
-    {
-        if (ReferenceEquals(replica.Raft.Log.Roster, planned) && replica.Raft.TryChangeRoster(now, keepers))
-            report();
-    });
+    private void Change(Roster planned, List<Keeper> keepers, Action report) =>
+        keeper.Post(
+            (replica, now) =>
+            {
+                if (ReferenceEquals(replica.Raft.Log.Roster, planned) && replica.Raft.TryChangeRoster(now, keepers))
+                    report();
+            }
+        );
 
     private async Task<T?> TryAsync<T>(Member member, Func<Task<T>> call)
         where T : class

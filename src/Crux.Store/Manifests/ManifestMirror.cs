@@ -19,7 +19,9 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
     public (byte[]? Document, string? Problem) Find(string app)
     {
         _needed.TrySetResult();
-        return _documents is { } documents ? (documents.GetValueOrDefault(ManifestKeys.Current + app, []), null) : (null, _problem);
+        return _documents is { } documents
+            ? (documents.GetValueOrDefault(ManifestKeys.Current + app, []), null)
+            : (null, _problem);
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -34,7 +36,9 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
                 Changed.Raise();
                 await foreach (var batch in info.WatchAsync(ManifestKeys.Current, listing.Revision, stopping))
                 {
-                    _documents = batch.Writes.Aggregate(_documents, (all, write) => write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value));
+                    _documents = batch.Writes.Aggregate(_documents, (all, write) =>
+                        write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value)
+                    );
                     Changed.Raise();
                 }
             }

@@ -7,7 +7,8 @@ namespace Crux.Store.Manifests;
 /// <summary>The manifest service for other nodes.</summary>
 internal sealed class ManifestPeerService(ManifestSystem system) : ManifestPeer.ManifestPeerBase
 {
-    public override Task<SecretReply> ReadSecrets(SecretRequest request, ServerCallContext context) => system.Delivery.ServeAsync(PeerCaller.Of(context), request, context.CancellationToken);
+    public override Task<SecretReply> ReadSecrets(SecretRequest request, ServerCallContext context) =>
+        system.Delivery.ServeAsync(PeerCaller.Of(context), request, context.CancellationToken);
 
     public override async Task<ManifestOutcome> SpreadKeys(SecretKeys request, ServerCallContext context)
     {
@@ -21,7 +22,9 @@ internal sealed class ManifestPeerService(ManifestSystem system) : ManifestPeer.
         return Task.FromResult(new ManifestOutcome { Succeeded = true });
     }
 
-    public override Task<SecretKeys> FetchKeys(SecretKeyIds request, ServerCallContext context) => Task.FromResult(system.Holder.Share(PeerCaller.Of(context), request));
+    public override Task<SecretKeys> FetchKeys(SecretKeyIds request, ServerCallContext context) =>
+        Task.FromResult(system.Holder.Share(PeerCaller.Of(context), request));
 
-    public override Task<LayerReply> Explain(LayerRequest request, ServerCallContext context) => system.Readers.AskHereAsync(request, context.CancellationToken);
+    public override Task<LayerReply> Explain(LayerRequest request, ServerCallContext context) =>
+        system.Readers.AskHereAsync(request, context.CancellationToken);
 }

@@ -25,10 +25,18 @@ public sealed class ManifestSystem : INodeSystem
     }
 
     /// <summary>Whether an application is placed on a node, which then gets its secrets. Called on the flock's leader, from any thread. Default: nothing is placed.</summary>
-    public Func<NodeId, string, bool> RunsApplication { get => Delivery.RunsApplication; set => Delivery.RunsApplication = value; }
+    public Func<NodeId, string, bool> RunsApplication
+    {
+        get => Delivery.RunsApplication;
+        set => Delivery.RunsApplication = value;
+    }
 
     /// <summary>Which services read an application's secrets. Their permission is withdrawn only by force. Called on any node.</summary>
-    public Func<string, CancellationToken, Task<IEnumerable<string>>> FindReaders { get => Store.FindReaders; set => Store.FindReaders = value; }
+    public Func<string, CancellationToken, Task<IEnumerable<string>>> FindReaders
+    {
+        get => Store.FindReaders;
+        set => Store.FindReaders = value;
+    }
 
     /// <summary>What envoys have set for the applications on this node. It overrides their manifests. One thread at a time may set it.</summary>
     public IReadOnlyList<(string App, string Key, string Value)> EnvoyValues
@@ -64,22 +72,31 @@ public sealed class ManifestSystem : INodeSystem
 
     /// <summary>Names secrets, by their references, that stay when their last version leaves the history. Call it in a system's constructor.</summary>
     /// <param name="references">Runs on any node. If it throws, the manifest is not changed.</param>
-    public void KeepSecrets(Func<CancellationToken, Task<IEnumerable<string>>> references) => Store.SecretUses.Add(references);
+    public void KeepSecrets(Func<CancellationToken, Task<IEnumerable<string>>> references) =>
+        Store.SecretUses.Add(references);
 
     /// <summary>The texts of some secrets of a manifest whose signature the caller has checked. It asks the leader once, unless this node has read them before.</summary>
     /// <exception cref="SecretException">One of them does not exist or can't be read now.</exception>
-    public Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken) =>
-        Delivery.ReadAsync(manifest, names, cancellationToken);
+    public Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(
+        Manifest manifest,
+        IEnumerable<string> names,
+        CancellationToken cancellationToken
+    ) => Delivery.ReadAsync(manifest, names, cancellationToken);
 
     /// <summary>The same for another service that is placed on this node. It asks the leader each time.</summary>
     /// <exception cref="SecretException">The present manifest does not allow it, or a secret can't be read now.</exception>
     public Task<IReadOnlyDictionary<string, string>> ReadSharedSecretsAsync(
-        string reader, Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken) =>
-        Delivery.ReadForAsync(reader, manifest, names, cancellationToken);
+        string reader,
+        Manifest manifest,
+        IEnumerable<string> names,
+        CancellationToken cancellationToken
+    ) => Delivery.ReadForAsync(reader, manifest, names, cancellationToken);
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<Finding>>([.. Warnings.Select(warning => InfoFindings.Trouble("secrets-locked", warning))]);
+        Task.FromResult<IReadOnlyList<Finding>>([
+            .. Warnings.Select(warning => InfoFindings.Trouble("secrets-locked", warning)),
+        ]);
 
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services.AddSingleton(this);

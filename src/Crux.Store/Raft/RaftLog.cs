@@ -46,7 +46,10 @@ internal sealed class RaftLog
     public LogEntry this[long index] => _entries[(int)(index - BaseIndex - 1)];
 
     /// <summary>The term of an entry; -1 if it is not in memory.</summary>
-    public long TermAt(long index) => index == BaseIndex ? _baseTerm : index < BaseIndex || index > LastIndex ? -1 : this[index].Term;
+    public long TermAt(long index) =>
+        index == BaseIndex ? _baseTerm
+        : index < BaseIndex || index > LastIndex ? -1
+        : this[index].Term;
 
     public Roster RosterAt(long index) => _rosters.FindLast(roster => roster.Index <= index) ?? Snapshot.Roster;
 
@@ -102,7 +105,12 @@ internal sealed class RaftLog
     {
         if (!HasNewSnapshot && !_voteChanged && _savedIndex == LastIndex)
             return null;
-        var record = new LogRecord { Term = Term, Vote = Vote, Snapshot = HasNewSnapshot ? Snapshot : null };
+        var record = new LogRecord
+        {
+            Term = Term,
+            Vote = Vote,
+            Snapshot = HasNewSnapshot ? Snapshot : null,
+        };
         for (var index = (HasNewSnapshot ? Snapshot.Index : _savedIndex) + 1; index <= LastIndex; index++)
             record.Entries.Add(this[index]);
         (_savedIndex, _voteChanged, HasNewSnapshot) = (LastIndex, false, false);

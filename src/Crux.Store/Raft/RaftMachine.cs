@@ -88,7 +88,14 @@ internal sealed class RaftMachine
     /// <summary>Appends a command and returns its index. Needs <see cref="TakesProposals"/>.</summary>
     public long Propose(Command command)
     {
-        Log.Append(new LogEntry { Index = Log.LastIndex + 1, Term = Log.Term, Command = command });
+        Log.Append(
+            new LogEntry
+            {
+                Index = Log.LastIndex + 1,
+                Term = Log.Term,
+                Command = command,
+            }
+        );
         return Log.LastIndex;
     }
 
@@ -98,10 +105,23 @@ internal sealed class RaftMachine
         var roster = new Roster { Index = Log.LastIndex + 1, Keepers = { keepers } };
         var changed = VotersOf(roster).ToHashSet();
         changed.SymmetricExceptWith(VotersOf(Log.Roster));
-        if (!IsEstablished || !TakesProposals || Log.Roster.Index > Commit || changed.Count > 1 || changed.Contains(Self))
+        if (
+            !IsEstablished
+            || !TakesProposals
+            || Log.Roster.Index > Commit
+            || changed.Count > 1
+            || changed.Contains(Self)
+        )
             return false;
         Replication!.Track(now, roster);
-        Log.Append(new LogEntry { Index = roster.Index, Term = Log.Term, Roster = roster });
+        Log.Append(
+            new LogEntry
+            {
+                Index = roster.Index,
+                Term = Log.Term,
+                Roster = roster,
+            }
+        );
         return true;
     }
 
@@ -127,7 +147,15 @@ internal sealed class RaftMachine
         {
             case RaftKind.PreVote:
                 var wouldVote = message.Term > Log.Term && IsUpToDate(message);
-                Send(new RaftMessage { Kind = RaftKind.PreVoteReply, To = message.From, Ok = wouldVote, Term = wouldVote ? message.Term : Log.Term });
+                Send(
+                    new RaftMessage
+                    {
+                        Kind = RaftKind.PreVoteReply,
+                        To = message.From,
+                        Ok = wouldVote,
+                        Term = wouldVote ? message.Term : Log.Term,
+                    }
+                );
                 break;
             case RaftKind.Vote:
                 AnswerVote(now, message);
@@ -167,11 +195,14 @@ internal sealed class RaftMachine
         return messages;
     }
 
-    private static IEnumerable<ulong> VotersOf(Roster roster) => roster.Keepers.Where(keeper => !keeper.Learner).Select(keeper => keeper.Replica);
+    private static IEnumerable<ulong> VotersOf(Roster roster) =>
+        roster.Keepers.Where(keeper => !keeper.Learner).Select(keeper => keeper.Replica);
 
-    private bool IsMajority(HashSet<ulong> replicas) => 2 * VotersOf(Log.Roster).Count(replicas.Contains) > VotersOf(Log.Roster).Count();
+    private bool IsMajority(HashSet<ulong> replicas) =>
+        2 * VotersOf(Log.Roster).Count(replicas.Contains) > VotersOf(Log.Roster).Count();
 
-    private bool IsUpToDate(RaftMessage request) => request.LogTerm > Log.LastTerm || (request.LogTerm == Log.LastTerm && request.Index >= Log.LastIndex);
+    private bool IsUpToDate(RaftMessage request) =>
+        request.LogTerm > Log.LastTerm || (request.LogTerm == Log.LastTerm && request.Index >= Log.LastIndex);
 
     private bool AcceptTerm(Instant now, RaftMessage message)
     {
@@ -211,7 +242,17 @@ internal sealed class RaftMachine
         else
             NextDeadline = now + (_options.HeartbeatPeriod / 2) + _random.Next(_options.HeartbeatPeriod);
         foreach (var voter in VotersOf(Log.Roster).Where(voter => voter != Self))
-            Send(new RaftMessage { Kind = kind, To = voter, Term = term, Index = Log.LastIndex, LogTerm = Log.LastTerm, Transfer = transfer });
+            Send(
+                new RaftMessage
+                {
+                    Kind = kind,
+                    To = voter,
+                    Term = term,
+                    Index = Log.LastIndex,
+                    LogTerm = Log.LastTerm,
+                    Transfer = transfer,
+                }
+            );
         _votes.Clear();
         Count(now, Self);
     }
@@ -240,7 +281,14 @@ internal sealed class RaftMachine
             Log.SetVote(Log.Term, request.From);
             Follow(now, Log.Term, 0);
         }
-        Send(new RaftMessage { Kind = RaftKind.VoteReply, To = request.From, Ok = granted });
+        Send(
+            new RaftMessage
+            {
+                Kind = RaftKind.VoteReply,
+                To = request.From,
+                Ok = granted,
+            }
+        );
     }
 
     private RaftMessage Append(RaftMessage request)
@@ -279,15 +327,35 @@ internal sealed class RaftMachine
             _incoming.Data.AddRange(part.Data.Span);
             if (request.Ok)
             {
-                Log.Install(new Snapshot { Index = part.Index, Term = part.Term, Roster = part.Roster, Data = UnsafeByteOperations.UnsafeWrap(_incoming.Data.ToArray()) });
+                Log.Install(
+                    new Snapshot
+                    {
+                        Index = part.Index,
+                        Term = part.Term,
+                        Roster = part.Roster,
+                        Data = UnsafeByteOperations.UnsafeWrap(_incoming.Data.ToArray()),
+                    }
+                );
                 _incoming = (0, 0, []);
                 return Matched(Commit = part.Index);
             }
         }
-        return new RaftMessage { Kind = RaftKind.InstallReply, Index = part.Index, Offset = _incoming.Data.Count, Ok = !part.Data.IsEmpty };
+        return new RaftMessage
+        {
+            Kind = RaftKind.InstallReply,
+            Index = part.Index,
+            Offset = _incoming.Data.Count,
+            Ok = !part.Data.IsEmpty,
+        };
     }
 
-    private static RaftMessage Matched(long index) => new() { Kind = RaftKind.AppendReply, Ok = true, Index = index };
+    private static RaftMessage Matched(long index) =>
+        new()
+        {
+            Kind = RaftKind.AppendReply,
+            Ok = true,
+            Index = index,
+        };
 
     private void Send(RaftMessage message)
     {

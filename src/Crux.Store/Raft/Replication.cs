@@ -63,7 +63,11 @@ internal sealed class Replication(ulong self, RaftLog log, GroupInfoOptions opti
         if (reply.Kind == RaftKind.InstallReply)
         {
             // An answer to a repeated part brings no news, and must not start a second stream of parts.
-            if (follower.Snapshot is { } snapshot && snapshot.Index == reply.Index && (reply.Offset != follower.Offset || !reply.Ok))
+            if (
+                follower.Snapshot is { } snapshot
+                && snapshot.Index == reply.Index
+                && (reply.Offset != follower.Offset || !reply.Ok)
+            )
                 (follower.Offset, follower.IsWaiting) = (Math.Clamp(reply.Offset, 0, snapshot.Data.Length), false);
         }
         else if (reply.Ok)
@@ -81,7 +85,12 @@ internal sealed class Replication(ulong self, RaftLog log, GroupInfoOptions opti
 
     private RaftMessage Entries(Progress follower, bool withData)
     {
-        var message = new RaftMessage { Kind = RaftKind.Append, Index = follower.Next - 1, LogTerm = log.TermAt(follower.Next - 1) };
+        var message = new RaftMessage
+        {
+            Kind = RaftKind.Append,
+            Index = follower.Next - 1,
+            LogTerm = log.TermAt(follower.Next - 1),
+        };
         for (var bytes = 0; withData && follower.Next <= log.LastIndex && bytes < options.MessageBytes; follower.Next++)
         {
             message.Entries.Add(log[follower.Next]);
@@ -100,7 +109,13 @@ internal sealed class Replication(ulong self, RaftLog log, GroupInfoOptions opti
         return new RaftMessage
         {
             Kind = RaftKind.Install,
-            Snapshot = new Snapshot { Index = whole.Index, Term = whole.Term, Roster = whole.Roster, Data = data },
+            Snapshot = new Snapshot
+            {
+                Index = whole.Index,
+                Term = whole.Term,
+                Roster = whole.Roster,
+                Data = data,
+            },
             Offset = follower.Offset,
             Ok = follower.Offset + length == whole.Data.Length,
         };
@@ -108,7 +123,10 @@ internal sealed class Replication(ulong self, RaftLog log, GroupInfoOptions opti
 
     private long OfMajority(long own, Func<Progress, long> read)
     {
-        var values = log.Roster.Keepers.Where(keeper => !keeper.Learner).Select(keeper => keeper.Replica == self ? own : read(_followers[keeper.Replica])).ToList();
+        var values = log
+            .Roster.Keepers.Where(keeper => !keeper.Learner)
+            .Select(keeper => keeper.Replica == self ? own : read(_followers[keeper.Replica]))
+            .ToList();
         values.Sort();
         return values[(values.Count - 1) / 2];
     }

@@ -14,7 +14,8 @@ public static class BackupCodec
     private static ReadOnlySpan<byte> Magic => "CRUXBACKUP1\n"u8;
 
     /// <summary>Whether it is within the store's limit. etcd can hold more.</summary>
-    public static bool Fits(Backup backup) => backup.Items.Sum(item => State.InfoState.SizeOf(item.Key, item.Value)) <= InfoLimits.MaxStoreBytes;
+    public static bool Fits(Backup backup) =>
+        backup.Items.Sum(item => State.InfoState.SizeOf(item.Key, item.Value)) <= InfoLimits.MaxStoreBytes;
 
     /// <summary>The file's bytes.</summary>
     public static byte[] Write(Backup backup)
@@ -28,9 +29,16 @@ public static class BackupCodec
     public static Backup Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
-            throw new InvalidDataException(bytes.StartsWith(Magic[..^2]) ? "a newer crux wrote it, or it was copied as text" : "it is not a file from 'crux info backup'");
+            throw new InvalidDataException(
+                bytes.StartsWith(Magic[..^2])
+                    ? "a newer crux wrote it, or it was copied as text"
+                    : "it is not a file from 'crux info backup'"
+            );
         var end = bytes.Length - SHA256.HashSizeInBytes;
-        return end >= Magic.Length && bytes[end..].SequenceEqual(SHA256.HashData(bytes[Magic.Length..end])) && Backup.Parser.TryParse(bytes[Magic.Length..end]) is { } backup
+        return
+            end >= Magic.Length
+            && bytes[end..].SequenceEqual(SHA256.HashData(bytes[Magic.Length..end]))
+            && Backup.Parser.TryParse(bytes[Magic.Length..end]) is { } backup
             ? backup
             : throw new InvalidDataException("it is damaged or incomplete");
     }

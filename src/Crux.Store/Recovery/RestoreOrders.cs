@@ -22,18 +22,35 @@ public static class RestoreOrders
 
     /// <summary>Signs an order whose revisions lie above those of the backup and of the present store, even if the clock is behind.</summary>
     /// <param name="uuid">The flock's uuid.</param>
-    public static ByteString Sign(OperatorKey root, ByteString uuid, Backup backup, StoreStatus present, DateTimeOffset now)
+    public static ByteString Sign(
+        OperatorKey root,
+        ByteString uuid,
+        Backup backup,
+        StoreStatus present,
+        DateTimeOffset now
+    )
     {
         var passed = Math.Max(present.Generation, Math.Max(backup.Revision, present.Revision) / Generations.Revisions);
-        var order = new RestoreOrder { Flock = uuid, Store = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(Id128.SizeBytes)), Generation = Math.Max(now.ToUnixTimeSeconds(), passed + 1) };
+        var order = new RestoreOrder
+        {
+            Flock = uuid,
+            Store = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(Id128.SizeBytes)),
+            Generation = Math.Max(now.ToUnixTimeSeconds(), passed + 1),
+        };
         return ByteString.CopyFrom(SignedDocument.Sign(root.Signer, Kind, backup.FlockId, order.ToByteArray()));
     }
 
     /// <summary>The order; null unless the root key signed it for this flock.</summary>
     internal static RestoreOrder? Verify(ByteString raw, NodeContext node, Id128 uuid) =>
-        SignedDocument.TryRead(raw.Memory, out var document) && node.Operators.RoleOf(document.Signer) == OperatorRole.Root
+        SignedDocument.TryRead(raw.Memory, out var document)
+        && node.Operators.RoleOf(document.Signer) == OperatorRole.Root
         && document.FindProblem(Kind, node.Facts.FlockId, node.Operators.RoleOf) is null
-        && RestoreOrder.Parser.TryParse(document.Body.Span) is { Flock.Length: Id128.SizeBytes, Store.Length: Id128.SizeBytes, Generation: > 0 and < MaxGeneration } order
+        && RestoreOrder.Parser.TryParse(document.Body.Span)
+            is {
+                Flock.Length: Id128.SizeBytes,
+                Store.Length: Id128.SizeBytes,
+                Generation: > 0 and < MaxGeneration
+            } order
         && Id128.Read(order.Flock.Span) == uuid
             ? order
             : null;

@@ -11,10 +11,12 @@ namespace Crux.Store.Secrets;
 /// <summary>Keeps the keys of secrets on the flock's voters, one of which is always the next leader, and on no other node.</summary>
 internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, ManifestPeers peers)
 {
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromMinutes(1), RetryPause = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CheckPeriod = TimeSpan.FromMinutes(1),
+        RetryPause = TimeSpan.FromSeconds(3);
 
     /// <summary>A key arrives before its secret is stored, so an unused one is deleted only after this long.</summary>
-    private static readonly TimeSpan UnusedTime = TimeSpan.FromHours(1), JoinTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UnusedTime = TimeSpan.FromHours(1),
+        JoinTime = TimeSpan.FromSeconds(10);
 
     private readonly SecretKeyStore _store = new(Path.Combine(node.FlockDirectory, "secrets", "keys"));
     private readonly ChangeSignal _holdersChanged = new();
@@ -24,17 +26,22 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     private long _missingSinceTicks;
 
     /// <summary>Why this node could not serve all secrets as the leader; null if it could, or is no key holder.</summary>
-    public string? Problem => _diskProblem ?? (_missing.Count(id => !_store.Keys.ContainsKey(id)) is > 0 and var count && IsLasting
-        ? $"No voter that answers has the keys of {count} of the stored secrets. Run 'crux secret unlock' with the root operator key."
-        : null);
+    public string? Problem =>
+        _diskProblem
+        ?? (
+            _missing.Count(id => !_store.Keys.ContainsKey(id)) is > 0 and var count && IsLasting
+                ? $"No voter that answers has the keys of {count} of the stored secrets. Run 'crux secret unlock' with the root operator key."
+                : null
+        );
 
     // The other voters don't answer a node that has just started until they count it as one of them.
     private bool IsLasting => node.Clock.Now() - new Instant(Volatile.Read(ref _missingSinceTicks)) >= JoinTime;
 
     /// <summary>In a flock of two only one node votes, and it passes its vote on when it stops. So both hold the keys.</summary>
-    public static IEnumerable<NodeId> HoldersIn(GroupSnapshot view) => view is { Size: 2, Voters.Length: 1 }
-        ? view.Voters.Union(view.Members.Select(member => member.Id))
-        : view.Voters.Union(view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? [leader] : []);
+    public static IEnumerable<NodeId> HoldersIn(GroupSnapshot view) =>
+        view is { Size: 2, Voters.Length: 1 }
+            ? view.Voters.Union(view.Members.Select(member => member.Id))
+            : view.Voters.Union(view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? [leader] : []);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -59,9 +66,15 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     }
 
     /// <summary>Returns once most voters have the keys on disk.</summary>
-    public Task DepositAsync(SecretKeys keys, CancellationToken cancellationToken) => peers.Leader is var leader && leader == node.Facts.Id
-        ? SpreadAsync(leader, keys, cancellationToken)
-        : peers.CallAsync(leader, (client, call) => client.SpreadKeysAsync(keys, call), ManifestPeers.LeaderLimit, cancellationToken);
+    public Task DepositAsync(SecretKeys keys, CancellationToken cancellationToken) =>
+        peers.Leader is var leader && leader == node.Facts.Id
+            ? SpreadAsync(leader, keys, cancellationToken)
+            : peers.CallAsync(
+                leader,
+                (client, call) => client.SpreadKeysAsync(keys, call),
+                ManifestPeers.LeaderLimit,
+                cancellationToken
+            );
 
     /// <summary>The leader's side of <see cref="DepositAsync"/>.</summary>
     public async Task SpreadAsync(NodeId sender, SecretKeys keys, CancellationToken cancellationToken)
@@ -71,10 +84,24 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
         if (keys.HandOver && HoldersIn(view).Contains(sender))
             throw new SecretException("The leader still counts this node as a key holder.");
         _store.Add(keys.Keys);
-        var confirmed = await Task.WhenAll(HoldersIn(view).Select(async holder =>
-            (holder == view.Self || await peers.TryCallAsync(holder, (client, call) => client.HoldKeysAsync(keys, call), cancellationToken) is not null) && view.Voters.Contains(holder)));
+        var confirmed = await Task.WhenAll(
+            HoldersIn(view)
+                .Select(async holder =>
+                    (
+                        holder == view.Self
+                        || await peers.TryCallAsync(
+                            holder,
+                            (client, call) => client.HoldKeysAsync(keys, call),
+                            cancellationToken
+                        )
+                            is not null
+                    ) && view.Voters.Contains(holder)
+                )
+        );
         if (2 * confirmed.Count(it => it) <= view.Voters.Length)
-            throw new SecretException("Too few of the flock's voters could store the secret's key. Try again, or see 'crux leader'.");
+            throw new SecretException(
+                "Too few of the flock's voters could store the secret's key. Try again, or see 'crux leader'."
+            );
     }
 
     public void Hold(NodeId sender, SecretKeys keys)
@@ -90,13 +117,24 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     }
 
     /// <summary>This node's keys, after it has asked the other holders for those of <paramref name="ids"/> that it lacks.</summary>
-    public async Task<IReadOnlyDictionary<ByteString, ByteString>> FetchAsync(IEnumerable<ByteString> ids, CancellationToken cancellationToken)
+    public async Task<IReadOnlyDictionary<ByteString, ByteString>> FetchAsync(
+        IEnumerable<ByteString> ids,
+        CancellationToken cancellationToken
+    )
     {
         var lacking = new SecretKeyIds { Ids = { ids.Where(id => !_store.Keys.ContainsKey(id)) } };
         if (lacking.Ids.Count > 0)
         {
             var others = HoldersIn(node.View.Current).Where(holder => holder != node.Facts.Id);
-            var replies = await Task.WhenAll(others.Select(holder => peers.TryCallAsync(holder, (client, call) => client.FetchKeysAsync(lacking, call), cancellationToken)));
+            var replies = await Task.WhenAll(
+                others.Select(holder =>
+                    peers.TryCallAsync(
+                        holder,
+                        (client, call) => client.FetchKeysAsync(lacking, call),
+                        cancellationToken
+                    )
+                )
+            );
             _store.Add(replies.SelectMany(reply => reply?.Keys ?? []));
         }
         return _store.Keys;
@@ -113,7 +151,10 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     private async Task SynchronizeAsync(CancellationToken cancellationToken)
     {
         var stored = await info.ListAsync(ManifestKeys.Secrets, cancellationToken);
-        var used = stored.Entries.Select(entry => SecretCodec.Read(entry.Value.Span)?.KeyId).OfType<ByteString>().ToHashSet();
+        var used = stored
+            .Entries.Select(entry => SecretCodec.Read(entry.Value.Span)?.KeyId)
+            .OfType<ByteString>()
+            .ToHashSet();
         try
         {
             var (held, now) = (await FetchAsync(used, cancellationToken), node.Clock.Now());

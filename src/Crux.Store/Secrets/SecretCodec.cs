@@ -43,7 +43,8 @@ public static class SecretCodec
     }
 
     /// <summary>What a manifest holds in place of the secret.</summary>
-    public static string ReferenceOf(OpenSecret secret) => Convert.ToHexStringLower(SHA256.HashData(secret.Envelope.Span));
+    public static string ReferenceOf(OpenSecret secret) =>
+        Convert.ToHexStringLower(SHA256.HashData(secret.Envelope.Span));
 
     /// <summary>The key of an encrypted secret; null unless it was encrypted for <paramref name="root"/>.</summary>
     public static ByteString? RecoverKey(ReadOnlySpan<byte> envelope, OperatorKey root)
@@ -51,27 +52,42 @@ public static class SecretCodec
         if (Read(envelope) is not { } secret || !P256Keys.IsPublicKey(secret.EphemeralKey.Span))
             return null;
         using var own = root.ForAgreement();
-        return Decrypt(Agree(own, secret.EphemeralKey.Span, secret), secret.Recovery.Span, secret.KeyId.Span) is { Length: KeyBytes } key ? ByteString.CopyFrom(key) : null;
+        return
+            Decrypt(Agree(own, secret.EphemeralKey.Span, secret), secret.Recovery.Span, secret.KeyId.Span)
+                is { Length: KeyBytes } key
+            ? ByteString.CopyFrom(key)
+            : null;
     }
 
     /// <summary>The text; null unless this is the secret of that application with that reference, and its key.</summary>
     internal static string? Open(string app, string reference, OpenSecret secret) =>
-        ReferenceOf(secret) == reference && secret.Key.Length == KeyBytes && Read(secret.Envelope.Span) is { } envelope && envelope.KeyId == IdOf(secret.Key)
-            && Decrypt(secret.Key.Span, envelope.Ciphertext.Span, Encoding.UTF8.GetBytes(app)) is { } padded
+        ReferenceOf(secret) == reference
+        && secret.Key.Length == KeyBytes
+        && Read(secret.Envelope.Span) is { } envelope
+        && envelope.KeyId == IdOf(secret.Key)
+        && Decrypt(secret.Key.Span, envelope.Ciphertext.Span, Encoding.UTF8.GetBytes(app)) is { } padded
             ? Encoding.UTF8.GetString(padded).TrimEnd('\0')
             : null;
 
     internal static ByteString IdOf(ByteString key) => ByteString.CopyFrom(SHA256.HashData(key.Span));
 
     internal static SealedSecret? Read(ReadOnlySpan<byte> envelope) =>
-        SealedSecret.Parser.TryParse(envelope) is { Format: Format, KeyId.Length: SHA256.HashSizeInBytes } secret ? secret : null;
+        SealedSecret.Parser.TryParse(envelope) is { Format: Format, KeyId.Length: SHA256.HashSizeInBytes } secret
+            ? secret
+            : null;
 
     private static byte[] Agree(ECDiffieHellman own, ReadOnlySpan<byte> otherKey, SealedSecret secret)
     {
         using var other = ECDiffieHellman.Create();
         other.ImportSubjectPublicKeyInfo(otherKey, out _);
         using var point = other.PublicKey;
-        return HKDF.DeriveKey(HashAlgorithmName.SHA256, own.DeriveRawSecretAgreement(point), KeyBytes, secret.EphemeralKey.ToByteArray(), [.. "crux secret recovery v1"u8]);
+        return HKDF.DeriveKey(
+            HashAlgorithmName.SHA256,
+            own.DeriveRawSecretAgreement(point),
+            KeyBytes,
+            secret.EphemeralKey.ToByteArray(),
+            [.. "crux secret recovery v1"u8]
+        );
     }
 
     private static ByteString Encrypt(ReadOnlySpan<byte> key, ReadOnlySpan<byte> plain, ReadOnlySpan<byte> bound)

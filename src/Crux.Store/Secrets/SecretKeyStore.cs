@@ -34,18 +34,25 @@ internal sealed class SecretKeyStore(string path)
             try
             {
                 var before = _keys ??= Load();
-                var after = before.UnionBy(ById(added), pair => pair.Key).ExceptBy(removed, pair => pair.Key).ToDictionary();
+                var after = before
+                    .UnionBy(ById(added), pair => pair.Key)
+                    .ExceptBy(removed, pair => pair.Key)
+                    .ToDictionary();
                 if (after.Count == before.Count)
                     return before;
                 if (after.Count > MaxKeys)
-                    throw new SecretException($"A flock keeps at most {MaxKeys} secrets, earlier versions included. Remove some with 'crux manifest delete'.");
+                    throw new SecretException(
+                        $"A flock keeps at most {MaxKeys} secrets, earlier versions included. Remove some with 'crux manifest delete'."
+                    );
                 DurableFolder.Prepare(path);
                 DurableFile.Replace(path, [.. Magic, .. after.Values.SelectMany(key => key)]);
                 return _keys = after;
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
             {
-                throw new SecretException($"The keys of secrets can't be kept in {path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk.");
+                throw new SecretException(
+                    $"The keys of secrets can't be kept in {path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk."
+                );
             }
         }
     }
@@ -57,6 +64,8 @@ internal sealed class SecretKeyStore(string path)
         var bytes = File.ReadAllBytes(path);
         return bytes.AsSpan().StartsWith(Magic)
             ? ById(bytes.Skip(Magic.Length).Chunk(SecretCodec.KeyBytes).Select(key => ByteString.CopyFrom(key)))
-            : throw new SecretException($"{path} is damaged or of a newer version. Move it away, and this node fetches the keys of secrets again.");
+            : throw new SecretException(
+                $"{path} is damaged or of a newer version. Move it away, and this node fetches the keys of secrets again."
+            );
     }
 }

@@ -31,6 +31,8 @@ public sealed class SystemSecrets(NodeContext node, string app)
 
     /// <summary>The texts by their references.</summary>
     /// <exception cref="SecretException">One of them can't be read now.</exception>
-    public Task<Dictionary<string, string>> ReadAsync(IEnumerable<string> references, CancellationToken cancellationToken) =>
-        _manifests.Delivery.ReadAsync(app, references, cancellationToken);
+    public Task<Dictionary<string, string>> ReadAsync(
+        IEnumerable<string> references,
+        CancellationToken cancellationToken
+    ) => _manifests.Delivery.ReadAsync(app, references, cancellationToken);
 }

@@ -31,9 +31,17 @@ internal sealed class ChangeHistory(long revision, int maxRevisions)
         if (after < Floor || after > Floor + _batches.Count)
             return new Reply { Code = ReplyCode.Compacted, Revision = Floor + _batches.Count };
         var reply = new Reply { Code = ReplyCode.Ok, Revision = after };
-        for (var bytes = 0; bytes < ReplyBytes && _batches.TryGetValue(reply.Revision + 1, out var batch); reply.Revision++)
+        for (
+            var bytes = 0;
+            bytes < ReplyBytes && _batches.TryGetValue(reply.Revision + 1, out var batch);
+            reply.Revision++
+        )
         {
-            var matching = new Batch { Revision = batch.Revision, Writes = { batch.Writes.Where(write => write.Key.StartsWith(prefix, StringComparison.Ordinal)) } };
+            var matching = new Batch
+            {
+                Revision = batch.Revision,
+                Writes = { batch.Writes.Where(write => write.Key.StartsWith(prefix, StringComparison.Ordinal)) },
+            };
             if (matching.Writes.Count == 0)
                 continue;
             reply.Batches.Add(matching);

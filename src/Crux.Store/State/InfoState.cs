@@ -42,9 +42,13 @@ internal sealed class InfoState
 
     public Item? Get(string key) => _items.GetValueOrDefault(key);
 
-    public IEnumerable<Item> List(string prefix) => _keys.Max is { } last && string.CompareOrdinal(prefix, last) <= 0
-        ? _keys.GetViewBetween(prefix, last).TakeWhile(key => key.StartsWith(prefix, StringComparison.Ordinal)).Select(key => _items[key])
-        : [];
+    public IEnumerable<Item> List(string prefix) =>
+        _keys.Max is { } last && string.CompareOrdinal(prefix, last) <= 0
+            ? _keys
+                .GetViewBetween(prefix, last)
+                .TakeWhile(key => key.StartsWith(prefix, StringComparison.Ordinal))
+                .Select(key => _items[key])
+            : [];
 
     /// <summary>Applies the command at a log index. A repeated command changes nothing and gets its first result.</summary>
     public Receipt Apply(long index, Command command)
@@ -54,8 +58,15 @@ internal sealed class InfoState
         if (command.AfterIndex < _forgottenIndex)
             return new Receipt { Code = ReplyCode.Expired };
         var holds = command.Conditions.All(condition => (Get(condition.Key)?.Revision ?? 0) == condition.Revision);
-        var growth = command.Writes.Sum(write => (write.HasValue ? SizeOf(write.Key, write.Value) : 0) - (Get(write.Key) is { } old ? SizeOf(old.Key, old.Value) : 0));
-        var isFull = holds && growth > 0 && SizeBytes + growth > (command.ByApplication ? InfoLimits.MaxStoreBytesForApps : InfoLimits.MaxStoreBytes);
+        var growth = command.Writes.Sum(write =>
+            (write.HasValue ? SizeOf(write.Key, write.Value) : 0)
+            - (Get(write.Key) is { } old ? SizeOf(old.Key, old.Value) : 0)
+        );
+        var isFull =
+            holds
+            && growth > 0
+            && SizeBytes + growth
+                > (command.ByApplication ? InfoLimits.MaxStoreBytesForApps : InfoLimits.MaxStoreBytes);
         if (holds && !isFull && command.Writes.Count > 0)
         {
             Revision++;
@@ -64,20 +75,40 @@ internal sealed class InfoState
                 Change(write);
             History.Add(new Batch { Revision = Revision, Writes = { command.Writes } });
         }
-        var receipt = new Receipt { Id = command.Id, Index = index, Code = isFull ? ReplyCode.Refused : ReplyCode.Ok, Succeeded = holds && !isFull, Revision = Revision };
+        var receipt = new Receipt
+        {
+            Id = command.Id,
+            Index = index,
+            Code = isFull ? ReplyCode.Refused : ReplyCode.Ok,
+            Succeeded = holds && !isFull,
+            Revision = Revision,
+        };
         Remember(receipt);
         return receipt;
     }
 
-    public ByteString ToImage() => new StateImage { Revision = Revision, ForgottenIndex = _forgottenIndex, Items = { List("") }, Receipts = { _receiptOrder } }.ToByteString();
+    public ByteString ToImage() =>
+        new StateImage
+        {
+            Revision = Revision,
+            ForgottenIndex = _forgottenIndex,
+            Items = { List("") },
+            Receipts = { _receiptOrder },
+        }.ToByteString();
 
-    public static long SizeOf(string key, ByteString value) => KeyOverheadBytes + Encoding.UTF8.GetByteCount(key) + value.Length;
+    public static long SizeOf(string key, ByteString value) =>
+        KeyOverheadBytes + Encoding.UTF8.GetByteCount(key) + value.Length;
 
     private void Change(Write write)
     {
         if (write.HasValue)
         {
-            _items[write.Key] = new Item { Key = write.Key, Value = write.Value, Revision = Revision };
+            _items[write.Key] = new Item
+            {
+                Key = write.Key,
+                Value = write.Value,
+                Revision = Revision,
+            };
             _keys.Add(write.Key);
         }
         else if (_items.Remove(write.Key))

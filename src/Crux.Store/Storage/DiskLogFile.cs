@@ -7,7 +7,8 @@ namespace Crux.Store.Storage;
 /// <summary>A log file on disk.</summary>
 internal sealed class DiskLogFile(string path) : ILogFile
 {
-    private const int DontNeed = 4, Interrupted = 4;
+    private const int DontNeed = 4,
+        Interrupted = 4;
 
     public string Path => path;
 

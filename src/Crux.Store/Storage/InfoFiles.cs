@@ -10,14 +10,31 @@ internal sealed class InfoFiles(string flockDirectory, Id128 uuid)
     public string BirthPath => Path.Combine(flockDirectory, "info-birth", $"{uuid}.birth");
 
     /// <summary>A restored store has a log of its own, so that no replica of the replaced one takes part in it.</summary>
-    public DiskLogFile LogOf(Birth? birth) => new(Path.Combine(_logs, birth is { Generation: > 0 } ? $"{uuid}.{Convert.ToHexStringLower(birth.Store.Span)}.log" : $"{uuid}.log"));
+    public DiskLogFile LogOf(Birth? birth) =>
+        new(
+            Path.Combine(
+                _logs,
+                birth is { Generation: > 0 }
+                    ? $"{uuid}.{Convert.ToHexStringLower(birth.Store.Span)}.log"
+                    : $"{uuid}.log"
+            )
+        );
 
     /// <summary>The logs of this uuid, or of all others; none if the folder can't be read.</summary>
     public string[] FindLogs(bool ofThisFlock)
     {
         try
         {
-            return Directory.Exists(_logs) ? [.. Directory.GetFiles(_logs, "*.log").Where(log => Path.GetFileName(log).StartsWith($"{uuid}.", StringComparison.Ordinal) == ofThisFlock)] : [];
+            return Directory.Exists(_logs)
+                ?
+                [
+                    .. Directory
+                        .GetFiles(_logs, "*.log")
+                        .Where(log =>
+                            Path.GetFileName(log).StartsWith($"{uuid}.", StringComparison.Ordinal) == ofThisFlock
+                        ),
+                ]
+                : [];
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -20,7 +20,8 @@ internal sealed class LogStore
     private long _end;
     private long _length;
 
-    private LogStore(ILogFile file, ulong replica, int growthBytes) => (_file, Replica, _growthBytes) = (file, replica, growthBytes);
+    private LogStore(ILogFile file, ulong replica, int growthBytes) =>
+        (_file, Replica, _growthBytes) = (file, replica, growthBytes);
 
     public ulong Replica { get; }
 
@@ -34,7 +35,9 @@ internal sealed class LogStore
 
     /// <summary>Writes a log that is empty, or starts with a snapshot.</summary>
     public static void Create(ILogFile file, ulong replica, Snapshot? snapshot = null) =>
-        new LogStore(file, replica, RecordCodec.HeadBytes).Save(new LogRecord { Term = snapshot?.Term ?? 0, Snapshot = snapshot ?? new Snapshot() });
+        new LogStore(file, replica, RecordCodec.HeadBytes).Save(
+            new LogRecord { Term = snapshot?.Term ?? 0, Snapshot = snapshot ?? new Snapshot() }
+        );
 
     /// <summary>Reads the log as one record; null if there is no file.</summary>
     /// <param name="growthBytes">The file grows by this much more than is needed.</param>
@@ -47,7 +50,9 @@ internal sealed class LogStore
         if (!HasHeader(bytes))
             throw new InvalidDataException("its header is damaged");
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(8)) is var version and not Version)
-            throw new IOException($"The log has format {version}, and this fulcrum reads format {Version}. Upgrade fulcrum.");
+            throw new IOException(
+                $"The log has format {version}, and this fulcrum reads format {Version}. Upgrade fulcrum."
+            );
         var store = new LogStore(file, BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(12)), growthBytes);
         return (store, store.Replay(bytes));
     }
@@ -101,11 +106,15 @@ internal sealed class LogStore
         var end = HeaderBytes;
         while (end < _end && RecordCodec.TryRead(bytes.AsSpan(end), Salt(end), out var payload))
             end += RecordCodec.HeadBytes + payload.Length;
-        return !HasHeader(bytes) ? "its header was damaged" : end != _end ? $"the record at byte {end} was damaged" : null;
+        return !HasHeader(bytes) ? "its header was damaged"
+            : end != _end ? $"the record at byte {end} was damaged"
+            : null;
     }
 
     private static bool HasHeader(ReadOnlySpan<byte> bytes) =>
-        bytes.Length >= HeaderBytes && bytes.StartsWith(Magic) && BinaryPrimitives.ReadUInt32LittleEndian(bytes[20..]) == RecordCodec.Crc(bytes[..20]);
+        bytes.Length >= HeaderBytes
+        && bytes.StartsWith(Magic)
+        && BinaryPrimitives.ReadUInt32LittleEndian(bytes[20..]) == RecordCodec.Crc(bytes[..20]);
 
     private ulong Salt(long offset) => Replica + (ulong)offset;
 

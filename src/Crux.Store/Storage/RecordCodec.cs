@@ -23,7 +23,9 @@ internal static class RecordCodec
 
     /// <summary>The payload length that an intact head states; 0 if there is no such head.</summary>
     public static int ReadLength(ReadOnlySpan<byte> bytes, ulong salt) =>
-        bytes.Length >= HeadBytes && BinaryPrimitives.ReadInt32LittleEndian(bytes) is > 0 and var length && BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) == HeadCrc(length, salt)
+        bytes.Length >= HeadBytes
+        && BinaryPrimitives.ReadInt32LittleEndian(bytes) is > 0 and var length
+        && BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) == HeadCrc(length, salt)
             ? length
             : 0;
 
@@ -44,5 +46,6 @@ internal static class RecordCodec
         return ~crc;
     }
 
-    private static uint HeadCrc(int length, ulong salt) => ~BitOperations.Crc32C(BitOperations.Crc32C(uint.MaxValue, salt), (uint)length);
+    private static uint HeadCrc(int length, ulong salt) =>
+        ~BitOperations.Crc32C(BitOperations.Crc32C(uint.MaxValue, salt), (uint)length);
 }

@@ -14,7 +14,11 @@ internal sealed class ApiRun : IAsyncDisposable
     private readonly LineWriter _output = new();
     private Task<int> _running = Task.FromResult(0);
 
-    public HttpClient Client { get; } = new(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Authorization = new("Bearer", Token) } };
+    public HttpClient Client { get; } =
+        new(new SocketsHttpHandler { UseProxy = false })
+        {
+            DefaultRequestHeaders = { Authorization = new("Bearer", Token) },
+        };
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -22,10 +26,25 @@ internal sealed class ApiRun : IAsyncDisposable
     {
         var run = new ApiRun();
         var variables = new Dictionary<string, string> { [ApiToken.Variable] = Token, ["PRIVATE"] = "of-the-server" };
-        var terminal = new Terminal { Out = run._output, Error = run._output, Variable = variables.GetValueOrDefault };
-        run._running = CruxCommand.RunAsync($"api --listen 127.0.0.1:0 --json --timeout 90s {options}".Split(' '), terminal, run._stop.Token);
-        await Eventually.HoldsAsync(TimeSpan.FromSeconds(90), () => run._output.Lines.Count > 0 ? null : "It has printed nothing.", Cancel);
-        run.Client.BaseAddress = new($"{JsonNode.Parse(run._output.Lines[0])!["url"] ?? throw new InvalidOperationException(run._output.Lines[0])}/");
+        var terminal = new Terminal
+        {
+            Out = run._output,
+            Error = run._output,
+            Variable = variables.GetValueOrDefault,
+        };
+        run._running = CruxCommand.RunAsync(
+            $"api --listen 127.0.0.1:0 --json --timeout 90s {options}".Split(' '),
+            terminal,
+            run._stop.Token
+        );
+        await Eventually.HoldsAsync(
+            TimeSpan.FromSeconds(90),
+            () => run._output.Lines.Count > 0 ? null : "It has printed nothing.",
+            Cancel
+        );
+        run.Client.BaseAddress = new(
+            $"{JsonNode.Parse(run._output.Lines[0])!["url"] ?? throw new InvalidOperationException(run._output.Lines[0])}/"
+        );
         return run;
     }
 
@@ -34,12 +53,18 @@ internal sealed class ApiRun : IAsyncDisposable
     {
         using var request = new HttpRequestMessage(new(line.Split(' ')[0]), line.Split(' ', 2)[1]);
         if (body is not null)
-            request.Content = new StringContent(body as string ?? global::System.Text.Json.JsonSerializer.Serialize(body), Encoding.UTF8);
+            request.Content = new StringContent(
+                body as string ?? global::System.Text.Json.JsonSerializer.Serialize(body),
+                Encoding.UTF8
+            );
         // Without it, a server that refuses a large body may close the connection before the client has read why.
         request.Headers.ExpectContinue = true;
         using var response = await Client.SendAsync(request, Cancel);
         var text = await response.Content.ReadAsStringAsync(Cancel);
-        Assert.True((int)response.StatusCode == status && text.Contains(part, StringComparison.Ordinal), $"{line}: {(int)response.StatusCode} {text}");
+        Assert.True(
+            (int)response.StatusCode == status && text.Contains(part, StringComparison.Ordinal),
+            $"{line}: {(int)response.StatusCode} {text}"
+        );
         return JsonNode.Parse(text)!;
     }
 

@@ -19,7 +19,8 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
 
     private string Socket => $"--socket {flock.Flock[1].SocketPath}";
 
-    private static string ListOf(string service, string lines = "") => $"run {service} x1 where name == \"none\" {{\n  exec \"/bin/true\"\n{lines}}}\n";
+    private static string ListOf(string service, string lines = "") =>
+        $"run {service} x1 where name == \"none\" {{\n  exec \"/bin/true\"\n{lines}}}\n";
 
     private Task<ApiRun> StartAsync() => ApiRun.StartAsync($"{Socket} --operator-key {flock.Flock.KeyPath}");
 
@@ -29,23 +30,60 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await using var api = await StartAsync();
         var source = ListOf("plan1");
         var planId = (string)(await api.AskAsync("POST lists/plan/plan", new { source }))["planId"]!;
-        await api.AskAsync("PUT lists/plan", new { source = source.Replace("x1", "x2"), ifPlan = planId }, 409, "has changed since the plan");
-        await api.AskAsync("PUT lists/plan", new { source, ifPlan = planId, ifRevision = 0 }, part: "\"changed\":true");
+        await api.AskAsync(
+            "PUT lists/plan",
+            new { source = source.Replace("x1", "x2"), ifPlan = planId },
+            409,
+            "has changed since the plan"
+        );
+        await api.AskAsync(
+            "PUT lists/plan",
+            new
+            {
+                source,
+                ifPlan = planId,
+                ifRevision = 0,
+            },
+            part: "\"changed\":true"
+        );
         await api.AskAsync("PUT lists/plan", new { source, ifPlan = planId }, 409, "has changed since the plan");
 
-        var scaling = (string)(await api.AskAsync("POST services/plan1/scale", new { count = 3, dryRun = true }))["planId"]!;
+        var scaling = (string)
+            (await api.AskAsync("POST services/plan1/scale", new { count = 3, dryRun = true }))["planId"]!;
         var revision = (long)(await api.AskAsync("GET lists/plan", part: "plan1 x1"))["lists"]![0]!["revision"]!;
-        await api.AskAsync("POST services/plan1/scale", new { count = 3, ifPlan = scaling }, part: "now differs from its file");
-        await api.AskAsync("POST services/plan1/scale", new { count = 3, ifPlan = scaling }, 409, "has changed since the plan");
+        await api.AskAsync(
+            "POST services/plan1/scale",
+            new { count = 3, ifPlan = scaling },
+            part: "now differs from its file"
+        );
+        await api.AskAsync(
+            "POST services/plan1/scale",
+            new { count = 3, ifPlan = scaling },
+            409,
+            "has changed since the plan"
+        );
         await api.AskAsync($"DELETE lists/plan?ifRevision={revision}", status: 409, part: $"not {revision}");
         await api.AskAsync("GET lists/plan", part: "plan1 x3");
 
         // The node checks the revision too, for a change between the command's own look and its request.
         using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, TimeSpan.FromSeconds(90), Cancel);
         using var key = OperatorOrders.Read(flock.Flock.KeyPath);
-        var body = new ListBody { Version = ListFormat.Version, Name = "plan", Source = source };
-        var late = new ApplyRequest { Document = ByteString.CopyFrom(SignedDocument.Sign(key.Signer, ListFormat.Kind, await FlockIdAsync(node), body.ToByteArray())), IfRevision = revision };
-        var refusal = await Assert.ThrowsAsync<RpcException>(async () => await new Placements.PlacementsClient(node.Invoker).ApplyAsync(late, cancellationToken: Cancel));
+        var body = new ListBody
+        {
+            Version = ListFormat.Version,
+            Name = "plan",
+            Source = source,
+        };
+        var late = new ApplyRequest
+        {
+            Document = ByteString.CopyFrom(
+                SignedDocument.Sign(key.Signer, ListFormat.Kind, await FlockIdAsync(node), body.ToByteArray())
+            ),
+            IfRevision = revision,
+        };
+        var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+            await new Placements.PlacementsClient(node.Invoker).ApplyAsync(late, cancellationToken: Cancel)
+        );
         Assert.Contains("has just been changed", refusal.Message);
         await api.AskAsync("DELETE lists/plan");
         await api.AskAsync("GET lists/plan", status: 404, part: "There is no list");
@@ -88,7 +126,15 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         foreach (var (name, role) in new[] { ("vera", "view"), ("otto", "operate") })
         {
             await flock.Root.RunAsync($"operator key {name} --out {flock.Flock.Folder}");
-            await root.AskAsync("POST commands/operator/add", new { name, role, key = File.ReadAllText(flock.At($"{name}.operator.pub")) });
+            await root.AskAsync(
+                "POST commands/operator/add",
+                new
+                {
+                    name,
+                    role,
+                    key = File.ReadAllText(flock.At($"{name}.operator.pub")),
+                }
+            );
         }
 
         // The user of this socket may do everything, so only the signature stops the viewer.
@@ -101,7 +147,9 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await using var keyless = await ApiRun.StartAsync(Socket);
         await keyless.AskAsync("POST services/roles1/restart", status: 400, part: "need an operator key");
 
-        await using var otto = await ApiRun.StartAsync($"--host {flock.Host} --node-id {flock.Flock[1].Id} --operator-key {flock.At("otto.operator")}");
+        await using var otto = await ApiRun.StartAsync(
+            $"--host {flock.Host} --node-id {flock.Flock[1].Id} --operator-key {flock.At("otto.operator")}"
+        );
         await otto.AskAsync("POST services/roles1/restart");
         var audit = (await flock.Root.RunAsync("audit")).Out;
         Assert.Matches(@"root +apply roles \(api\)\n(.*\n)*.* otto +restart roles1 \(api\)", audit);
@@ -113,13 +161,33 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
     {
         using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, TimeSpan.FromSeconds(90), Cancel);
         using var key = OperatorOrders.Read(flock.Flock.KeyPath);
-        var action = new SignedAction { Method = "/crux.placement.v1.Placements/Restart", RequestSha256 = ActionFormat.HashOf(new NameRequest { Name = "one1" }) };
-        Metadata headers = [new(ActionFormat.Header, SignedDocument.Sign(key.Signer, ActionFormat.Kind, await FlockIdAsync(node), action.ToByteArray()))];
+        var action = new SignedAction
+        {
+            Method = "/crux.placement.v1.Placements/Restart",
+            RequestSha256 = ActionFormat.HashOf(new NameRequest { Name = "one1" }),
+        };
+        Metadata headers =
+        [
+            new(
+                ActionFormat.Header,
+                SignedDocument.Sign(key.Signer, ActionFormat.Kind, await FlockIdAsync(node), action.ToByteArray())
+            ),
+        ];
         var calls = new Placements.PlacementsClient(node.Invoker);
-        async Task<string> RefusalAsync(AsyncUnaryCall<IntentReply> call) => (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).Message;
-        Assert.Contains("for another call", await RefusalAsync(calls.RestartAsync(new() { Name = "two1" }, headers, cancellationToken: Cancel)));
-        Assert.Contains("for another call", await RefusalAsync(calls.DeleteAsync(new() { Name = "one1" }, headers, cancellationToken: Cancel)));
-        Assert.DoesNotContain("for another call", await RefusalAsync(calls.RestartAsync(new() { Name = "one1" }, headers, cancellationToken: Cancel)));
+        async Task<string> RefusalAsync(AsyncUnaryCall<IntentReply> call) =>
+            (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).Message;
+        Assert.Contains(
+            "for another call",
+            await RefusalAsync(calls.RestartAsync(new() { Name = "two1" }, headers, cancellationToken: Cancel))
+        );
+        Assert.Contains(
+            "for another call",
+            await RefusalAsync(calls.DeleteAsync(new() { Name = "one1" }, headers, cancellationToken: Cancel))
+        );
+        Assert.DoesNotContain(
+            "for another call",
+            await RefusalAsync(calls.RestartAsync(new() { Name = "one1" }, headers, cancellationToken: Cancel))
+        );
     }
 
     [Fact]
@@ -129,7 +197,9 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await flock.Root.RunAsync("horde create bank --nodes all");
         await using var root = await StartAsync();
         await root.AskAsync("PUT lists/vault?horde=bank", new { source = ListOf("gold1") });
-        await using var dan = await ApiRun.StartAsync($"{await flock.GrantAsync("dan", "deploy", "--horde shop")} --horde shop");
+        await using var dan = await ApiRun.StartAsync(
+            $"{await flock.GrantAsync("dan", "deploy", "--horde shop")} --horde shop"
+        );
         await dan.AskAsync("GET views/access", part: "\"role\":\"deploy\",\"refusal\":\"\"");
         await dan.AskAsync("PUT lists/store", new { source = ListOf("page1") });
         await dan.AskAsync("POST services/page1/scale", new { count = 2 });
@@ -153,36 +223,104 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         var local = flock.Write("private.env", "WORD=of-the-server\n");
         var source = ListOf("files1", "  file \"a.conf\" from \"conf/a.in\"\n");
         await api.AskAsync("PUT lists/files", new { source }, 409, "conf/a.in");
-        await api.AskAsync("PUT lists/files", new { source, files = new Dictionary<string, string> { ["conf/a.in"] = "sent" } });
+        await api.AskAsync(
+            "PUT lists/files",
+            new { source, files = new Dictionary<string, string> { ["conf/a.in"] = "sent" } }
+        );
         await api.AskAsync("PUT lists/files", new { source }, part: "\"changed\":false");
 
-        await api.AskAsync("PUT lists/files", new { source, files = new Dictionary<string, string> { ["../a"] = "" } }, 400, "can't name a file");
-        await api.AskAsync("POST lists/files/plan", new { source = $"run box1 {{ image \"{local}\" }}" }, 409, "reads no file of its own machine");
+        await api.AskAsync(
+            "PUT lists/files",
+            new { source, files = new Dictionary<string, string> { ["../a"] = "" } },
+            400,
+            "can't name a file"
+        );
+        await api.AskAsync(
+            "POST lists/files/plan",
+            new { source = $"run box1 {{ image \"{local}\" }}" },
+            409,
+            "reads no file of its own machine"
+        );
         foreach (var path in new[] { local, $"../../../..{local}" })
-            await api.AskAsync("POST lists/files/plan", new { source = source.Replace("conf/a.in", path) }, 409, "\"errors\"");
+            await api.AskAsync(
+                "POST lists/files/plan",
+                new { source = source.Replace("conf/a.in", path) },
+                409,
+                "\"errors\""
+            );
         await api.AskAsync("PUT programs/built_1?filename=a.csproj", "<Project />", 400, "builds nothing");
-        await api.AskAsync("POST commands/info/get", new { key = "a", @out = flock.At("out") }, 400, "has no parameter 'out'");
+        await api.AskAsync(
+            "POST commands/info/get",
+            new { key = "a", @out = flock.At("out") },
+            400,
+            "has no parameter 'out'"
+        );
         await api.AskAsync("GET status?operatorKey=other", status: 400, part: "has no parameter");
         await api.AskAsync("POST commands/begat", status: 404);
-        await api.AskAsync("POST commands/delete", new { list = flock.Write("local.yaml", "name: files\nservices: {}\n") }, 422, "There is no list");
+        await api.AskAsync(
+            "POST commands/delete",
+            new { list = flock.Write("local.yaml", "name: files\nservices: {}\n") },
+            422,
+            "There is no list"
+        );
 
         // A path is only content, and a word with @ or -- only a value.
         foreach (var (key, value) in new[] { ("file", local), ("value", $"@{local}"), ("value", $"--file={local}") })
         {
-            await api.AskAsync("POST commands/info/put", new Dictionary<string, string> { ["key"] = "word", [key] = value });
+            await api.AskAsync(
+                "POST commands/info/put",
+                new Dictionary<string, string> { ["key"] = "word", [key] = value }
+            );
             Assert.Equal(value, (await flock.Root.RunAsync("info get word")).Out.TrimEnd());
         }
 
-        static object Compose(string more) => new { file = new { name = "compose.yaml", text = $"services:\n  web:\n    image: localhost/web\n    {more}\n" } };
+        static object Compose(string more) =>
+            new
+            {
+                file = new
+                {
+                    name = "compose.yaml",
+                    text = $"services:\n  web:\n    image: localhost/web\n    {more}\n",
+                },
+            };
         var other = flock.Write("other.yaml", "services:\n  base:\n    image: localhost/of-the-server\n");
         string[] answers =
         [
-            (await api.AskAsync("POST commands/import", Compose($"extends: {{ file: {other}, service: base }}"), 409, "other.yaml")).ToJsonString(),
-            (await api.AskAsync("POST commands/import", Compose($"\ninclude: [{other}]"), 409, "other.yaml")).ToJsonString(),
-            (await api.AskAsync("POST commands/import", Compose($"configs: [a]\nconfigs: {{ a: {{ file: {local} }} }}"), 409)).ToJsonString(),
-            (await api.AskAsync("POST commands/import", Compose($"env_file: {local}"), 409, "private.env")).ToJsonString(),
-            (await api.AskAsync("POST commands/import", Compose("environment: { WORD: '${PRIVATE:-unset}' }"), part: "unset")).ToJsonString(),
-            (await api.AskAsync("POST lists/web/plan", new { compose = true, source = "services:\n  web:\n    build: /\n" }, 409)).ToJsonString(),
+            (
+                await api.AskAsync(
+                    "POST commands/import",
+                    Compose($"extends: {{ file: {other}, service: base }}"),
+                    409,
+                    "other.yaml"
+                )
+            ).ToJsonString(),
+            (
+                await api.AskAsync("POST commands/import", Compose($"\ninclude: [{other}]"), 409, "other.yaml")
+            ).ToJsonString(),
+            (
+                await api.AskAsync(
+                    "POST commands/import",
+                    Compose($"configs: [a]\nconfigs: {{ a: {{ file: {local} }} }}"),
+                    409
+                )
+            ).ToJsonString(),
+            (
+                await api.AskAsync("POST commands/import", Compose($"env_file: {local}"), 409, "private.env")
+            ).ToJsonString(),
+            (
+                await api.AskAsync(
+                    "POST commands/import",
+                    Compose("environment: { WORD: '${PRIVATE:-unset}' }"),
+                    part: "unset"
+                )
+            ).ToJsonString(),
+            (
+                await api.AskAsync(
+                    "POST lists/web/plan",
+                    new { compose = true, source = "services:\n  web:\n    build: /\n" },
+                    409
+                )
+            ).ToJsonString(),
         ];
         Assert.All(answers, answer => Assert.DoesNotContain("of-the-server", answer));
     }
@@ -201,7 +339,12 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await api.AskAsync("POST services/web1/scale", new { count = 2 }, 409, "No list runs");
         await api.AskAsync("POST services/web1/restart", new { waitTimeout = "soon" }, 400, "crux restart --help");
         await api.AskAsync("PUT lists/large", new string(' ', (int)ApiServer.MaxJsonBytes + 1), 413, "4 MiB");
-        await api.AskAsync("POST lists/typo/plan", new { source = "rnu web1" }, 409, "\"file\":\"typo.khan\",\"line\":1");
+        await api.AskAsync(
+            "POST lists/typo/plan",
+            new { source = "rnu web1" },
+            409,
+            "\"file\":\"typo.khan\",\"line\":1"
+        );
         await api.AskAsync("GET services/web1/logs?grep=(", status: 400, part: "backslash");
         await api.AskAsync("GET ../status", status: 404, part: "/api/v1");
         api.Client.DefaultRequestHeaders.Authorization = new("Bearer", "another");
@@ -212,19 +355,26 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
     public async Task Streams_are_limited_and_leave_room_for_other_requests()
     {
         await using var api = await StartAsync();
-        Task<HttpResponseMessage> FollowAsync() => api.Client.GetAsync("events?follow", HttpCompletionOption.ResponseHeadersRead, Cancel);
+        Task<HttpResponseMessage> FollowAsync() =>
+            api.Client.GetAsync("events?follow", HttpCompletionOption.ResponseHeadersRead, Cancel);
         var streams = await Task.WhenAll(Enumerable.Range(0, ApiServer.MaxStreams).Select(_ => FollowAsync()));
-        Assert.All(streams, stream => Assert.Equal(CommandAnswer.LinesType, stream.Content.Headers.ContentType?.MediaType));
+        Assert.All(streams, stream =>
+            Assert.Equal(CommandAnswer.LinesType, stream.Content.Headers.ContentType?.MediaType)
+        );
         await api.AskAsync("GET events?follow", status: 429, part: "Close one");
         await Task.WhenAll(Enumerable.Range(0, 2 * ApiServer.MaxCommands).Select(_ => api.AskAsync("GET nodes")));
 
         using (var reader = new StreamReader(await streams[0].Content.ReadAsStreamAsync(Cancel)))
             Assert.Contains("\"kind\":", await reader.ReadLineAsync(Cancel));
-        await System.Tests.Lab.Eventually.HoldsAsync(TimeSpan.FromSeconds(90), async () =>
-        {
-            using var next = await FollowAsync();
-            return next.StatusCode == HttpStatusCode.OK ? null : "The closed stream still counts.";
-        }, Cancel);
+        await System.Tests.Lab.Eventually.HoldsAsync(
+            TimeSpan.FromSeconds(90),
+            async () =>
+            {
+                using var next = await FollowAsync();
+                return next.StatusCode == HttpStatusCode.OK ? null : "The closed stream still counts.";
+            },
+            Cancel
+        );
     }
 
     [Fact]
@@ -241,5 +391,6 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await flock.Root.RunAsync("api --listen 0.0.0.0:8301", "only on loopback", ExitCode.Usage);
     }
 
-    private static async Task<string> FlockIdAsync(NodeConnection node) => (await node.Operator.GetStatusAsync(new(), node.Within(Cancel))).FlockId;
+    private static async Task<string> FlockIdAsync(NodeConnection node) =>
+        (await node.Operator.GetStatusAsync(new(), node.Within(Cancel))).FlockId;
 }

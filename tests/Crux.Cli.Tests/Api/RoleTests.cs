@@ -11,7 +11,13 @@ namespace Crux.Cli.Tests.Api;
 public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
 {
     /// <summary>Their handlers check the signature of the document that they get.</summary>
-    private static readonly string[] SelfSigned = ["Operator/PlaceOrder", "RuleDesk/PlaceRules", "HordeDesk/Change", "CommandDesk/Run"];
+    private static readonly string[] SelfSigned =
+    [
+        "Operator/PlaceOrder",
+        "RuleDesk/PlaceRules",
+        "HordeDesk/Change",
+        "CommandDesk/Run",
+    ];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -59,7 +65,11 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
         Assert.True(faults.Count == 0, string.Join('\n', faults));
 
         // The trail can hold the arguments of 'exec', which may be secrets.
-        await root.AskAsync("POST commands/info/list", new { prefix = Store.AuditKeys.HordeActions }, part: Store.AuditKeys.HordeActions + "/");
+        await root.AskAsync(
+            "POST commands/info/list",
+            new { prefix = Store.AuditKeys.HordeActions },
+            part: Store.AuditKeys.HordeActions + "/"
+        );
         var shown = await viewer.AskAsync("POST commands/info/list", new { prefix = Store.AuditKeys.HordeActions });
         Assert.DoesNotContain(Store.AuditKeys.HordeActions + "/", shown.ToJsonString());
     }
@@ -70,7 +80,9 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
         string[] endless = ["watch", "info watch"];
         await using var root = await ApiRun.StartAsync($"{Socket} --operator-key {flock.Flock.KeyPath}");
         await using var keyless = await ApiRun.StartAsync(Socket);
-        var reading = ApiRoutes.All.Where(route => route.Kind == RouteKind.View || RouteExamples.Reading.Except(endless).Contains(route.Verb));
+        var reading = ApiRoutes.All.Where(route =>
+            route.Kind == RouteKind.View || RouteExamples.Reading.Except(endless).Contains(route.Verb)
+        );
         foreach (var route in reading)
         {
             var needed = route.Parameters.Where(it => it.IsRequired || it.Name == route.Variable);
@@ -78,7 +90,10 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
             flock.Spy.Reached.Clear();
             await SendAsync(root, route, values);
             Assert.True(flock.Spy.Reached.IsEmpty, $"{route.Path} calls {string.Join(", ", flock.Spy.Reached)}.");
-            Assert.DoesNotContain("\"message\":\"Changes need an operator key", (await SendAsync(keyless, route, values)).Answer);
+            Assert.DoesNotContain(
+                "\"message\":\"Changes need an operator key",
+                (await SendAsync(keyless, route, values)).Answer
+            );
         }
     }
 
@@ -118,7 +133,11 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
     private async Task<int> CountAuditAsync()
     {
         var audit = JsonNode.Parse((await flock.Root.RunAsync("audit --json")).Out)!.AsObject();
-        return audit.Where(part => part.Key != "warnings").Select(part => part.Value).OfType<JsonArray>().Sum(entries => entries.Count);
+        return audit
+            .Where(part => part.Key != "warnings")
+            .Select(part => part.Value)
+            .OfType<JsonArray>()
+            .Sum(entries => entries.Count);
     }
 
     private void WriteCertificate()
@@ -128,7 +147,10 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("shop.example");
         request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(30));
+        using var certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(30)
+        );
         flock.Write("a.pem", certificate.ExportCertificatePem());
         flock.Write("a.key", key.ExportPkcs8PrivateKeyPem());
     }

@@ -6,13 +6,64 @@ internal static class RouteExamples
     /// <summary>The commands that change nothing.</summary>
     public static readonly string[] Reading =
     [
-        "plan", "ps", "logs", "why", "status", "update status", "update history", "import", "hold", "khan check", "lists", "jobs",
-        "ingress", "ingress ca", "muster", "services", "lookup", "health", "whatif lose", "flock show", "node safe-to-stop",
-        "node list", "operator list", "horde list", "horde show", "horde operator list", "horde peer list", "trust rules",
-        "trust why", "trust log", "key show", "audit", "doctor", "events", "top", "calls", "members", "leader", "boot", "watch",
-        "log list", "manifest get", "manifest export", "manifest history", "manifest explain", "manifest list", "volume ls",
-        "volume snapshots", "backup status", "backup ls", "info get", "info list", "info watch", "info status", "files ls",
-        "files where", "s3 endpoints", "s3 key ls",
+        "plan",
+        "ps",
+        "logs",
+        "why",
+        "status",
+        "update status",
+        "update history",
+        "import",
+        "hold",
+        "khan check",
+        "lists",
+        "jobs",
+        "ingress",
+        "ingress ca",
+        "muster",
+        "services",
+        "lookup",
+        "health",
+        "whatif lose",
+        "flock show",
+        "node safe-to-stop",
+        "node list",
+        "operator list",
+        "horde list",
+        "horde show",
+        "horde operator list",
+        "horde peer list",
+        "trust rules",
+        "trust why",
+        "trust log",
+        "key show",
+        "audit",
+        "doctor",
+        "events",
+        "top",
+        "calls",
+        "members",
+        "leader",
+        "boot",
+        "watch",
+        "log list",
+        "manifest get",
+        "manifest export",
+        "manifest history",
+        "manifest explain",
+        "manifest list",
+        "volume ls",
+        "volume snapshots",
+        "backup status",
+        "backup ls",
+        "info get",
+        "info list",
+        "info watch",
+        "info status",
+        "files ls",
+        "files where",
+        "s3 endpoints",
+        "s3 key ls",
     ];
 
     /// <summary>Each other command with values that make it change something. In this order they all succeed.</summary>
@@ -41,7 +92,15 @@ internal static class RouteExamples
             ("manifest unset", new { app = "web1", key = new[] { "b" } }),
             ("manifest import", new { app = "web1", file = new { name = "a.json", text = "{\"c\": 3}" } }),
             ("manifest revert", new { app = "web1", version = 1 }),
-            ("secret set", new { app = "web1", key = "word", input = "hush" }),
+            (
+                "secret set",
+                new
+                {
+                    app = "web1",
+                    key = "word",
+                    input = "hush",
+                }
+            ),
             ("secret allow", new { app = "web1", all = true }),
             ("manifest delete", new { app = "web1", force = true }),
             ("info put", new { key = "word", value = "one" }),
@@ -59,19 +118,51 @@ internal static class RouteExamples
             ("node assign", new { nodeKeyValue = new[] { "n1", "team=blog" } }),
             ("node disk", new { node = "n1", prune = true }),
             ("log set", new { categoryLevelForTime = new[] { "Crux=Debug" } }),
-            ("ingress cert put", new { file = new { name = "a.pem", text = read("a.pem") }, key = new { name = "a.key", text = read("a.key") } }),
+            (
+                "ingress cert put",
+                new
+                {
+                    file = new { name = "a.pem", text = read("a.pem") },
+                    key = new { name = "a.key", text = read("a.key") },
+                }
+            ),
             ("ingress cert rm", new { name = "shop.example" }),
             ("horde create", new { name = "blog", nodes = "all" }),
             ("horde set", new { name = "blog", instances = 4 }),
-            ("horde operator add", new { name = "otto", role = "view", key = read("otto.operator.pub"), allHordes = true }),
+            (
+                "horde operator add",
+                new
+                {
+                    name = "otto",
+                    role = "view",
+                    key = read("otto.operator.pub"),
+                    allHordes = true,
+                }
+            ),
             ("horde operator remove", new { name = "otto", allHordes = true }),
             ("horde delete", new { name = "blog" }),
-            ("operator add", new { name = "otto", role = "operate", key = read("otto.operator.pub") }),
+            (
+                "operator add",
+                new
+                {
+                    name = "otto",
+                    role = "operate",
+                    key = read("otto.operator.pub"),
+                }
+            ),
             ("operator remove", new { name = "otto" }),
             ("trust allow", new { from = "web1", to = "db1" }),
             ("trust deny", new { from = "web2", to = "db1" }),
             ("trust mode", new { mode = "warn" }),
-            ("trust revoke", new { node = "n1", service = "web1", forGood = true }),
+            (
+                "trust revoke",
+                new
+                {
+                    node = "n1",
+                    service = "web1",
+                    forGood = true,
+                }
+            ),
             ("trust restore", new { node = "n1", service = "web1" }),
             ("trust rotate", new { }),
             ("node admission", new { mode = "approve", expect = 1 }),

@@ -17,7 +17,9 @@ public sealed class BegatCommandTests : IAsyncDisposable
         }
         """;
 
-    private readonly SystemsFlock _flock = new([.. BuiltInSystems.List.Where(system => system.Name is "info" or "pastiche" or "muster")]);
+    private readonly SystemsFlock _flock = new([
+        .. BuiltInSystems.List.Where(system => system.Name is "info" or "pastiche" or "muster"),
+    ]);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -34,14 +36,38 @@ public sealed class BegatCommandTests : IAsyncDisposable
         Assert.EndsWith("0 built, 0 fetched, 2 current. Published web1_1.\n", await BuildAsync("first", "hello"));
         Assert.EndsWith("0 built, 1 fetched, 1 current.\n", await BuildAsync("second", "hello"));
         Assert.Equal("#!/bin/sh\necho hello", File.ReadAllText(Path.Join(_flock.Folder, "second/out/run")));
-        Assert.Matches("would build body: text changed\n.*may build out/: it depends on body", await BuildAsync("second", "bye", "--why", "out"));
+        Assert.Matches(
+            "would build body: text changed\n.*may build out/: it depends on body",
+            await BuildAsync("second", "bye", "--why", "out")
+        );
         Assert.Contains("\"text\" -> \"body\"", await BuildAsync("second", "bye", "--graph"));
-        Assert.StartsWith("{\"built\":2,\"fetched\":0,\"current\":0,\"failed\":0,\"published\":[\"web1_2\"]", await BuildAsync("second", "bye", "--json"));
+        Assert.StartsWith(
+            "{\"built\":2,\"fetched\":0,\"current\":0,\"failed\":0,\"published\":[\"web1_2\"]",
+            await BuildAsync("second", "bye", "--json")
+        );
 
         // Every record now names the first build's output, and also so many others that the history is over its limit.
         var records = (await info.ListAsync("begat/", Cancel)).Entries.OrderBy(entry => entry.Revision).ToList();
-        var filler = new InfoWrite("begat/old", [.. records[0].Value.Span, .. Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" " + new string('a', 64), 4_000)))]);
-        await info.CommitAsync(new([], [filler, .. records.Select(entry => new InfoWrite(entry.Key, [.. entry.Value.Span[..^64], .. records[0].Value.Span[^64..]]))]), Cancel);
+        var filler = new InfoWrite(
+            "begat/old",
+            [
+                .. records[0].Value.Span,
+                .. Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" " + new string('a', 64), 4_000))),
+            ]
+        );
+        await info.CommitAsync(
+            new(
+                [],
+                [
+                    filler,
+                    .. records.Select(entry => new InfoWrite(
+                        entry.Key,
+                        [.. entry.Value.Span[..^64], .. records[0].Value.Span[^64..]]
+                    )),
+                ]
+            ),
+            Cancel
+        );
         Assert.EndsWith("2 built, 0 fetched, 0 current.\n", await BuildAsync("third", "bye"));
         Assert.Null(await info.GetAsync(filler.Key, Cancel));
     }
@@ -75,7 +101,9 @@ public sealed class BegatCommandTests : IAsyncDisposable
               GIT_COMMITTER_DATE=$1T12:00:00Z git -c user.name=test -c user.email=test@example.test commit -q --allow-empty -m $1
             }
             """;
-        using var shell = Process.Start(new ProcessStartInfo("sh", ["-ec", $"{Commit}\n{script}"]) { WorkingDirectory = _flock.Folder })!;
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-ec", $"{Commit}\n{script}"]) { WorkingDirectory = _flock.Folder }
+        )!;
         await shell.WaitForExitAsync(Cancel);
         Assert.Equal(0, shell.ExitCode);
     }
@@ -99,6 +127,17 @@ public sealed class BegatCommandTests : IAsyncDisposable
         var folder = Directory.CreateDirectory(Path.Join(_flock.Folder, machine)).FullName;
         File.WriteAllText(Path.Join(folder, "Begatfile"), Rules, Encoding.Unicode);
         File.WriteAllText(Path.Join(folder, "text"), text);
-        return Transcript.OfAsync(["begat", "-C", folder, "--socket", _flock[1].SocketPath, "--operator-key", _flock.KeyPath, "--timeout", "1m", .. more]);
+        return Transcript.OfAsync([
+            "begat",
+            "-C",
+            folder,
+            "--socket",
+            _flock[1].SocketPath,
+            "--operator-key",
+            _flock.KeyPath,
+            "--timeout",
+            "1m",
+            .. more,
+        ]);
     }
 }

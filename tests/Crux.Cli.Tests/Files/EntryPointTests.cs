@@ -22,7 +22,11 @@ public sealed class EntryPointTests : IDisposable
     [InlineData("a:elf* b:script", "./b", "b")]
     [InlineData("ntp:elf* tool:elf* part/ntp:elf*", null, "ntp")]
     [InlineData("app:elf* app.dll:main app.runtimeconfig.json:text lib.dll:library", null, "app.dll")]
-    [InlineData("v1/app.dll:main v1/app.runtimeconfig.json:text v1/publish/app.dll:main v1/publish/app.runtimeconfig.json:text", null, "v1/app.dll")]
+    [InlineData(
+        "v1/app.dll:main v1/app.runtimeconfig.json:text v1/publish/app.dll:main v1/publish/app.runtimeconfig.json:text",
+        null,
+        "v1/app.dll"
+    )]
     [InlineData("app:elf app.dll:main app.runtimeconfig.json:text libhostfxr.so:elf* createdump:elf*", null, "app")]
     public void The_program_is_recognised_and_can_run(string files, string? exec, string expected)
     {
@@ -54,13 +58,21 @@ public sealed class EntryPointTests : IDisposable
     public void A_function_is_found_in_its_assembly(string method, string recorded)
     {
         using var tree = Open("a.dll:library broken.dll:text ntp.dll:plugin");
-        Assert.Equal(new EntryPoint("ntp.dll", recorded, SelfRegistering: true), Find(tree, function: $"{Plugin}.{method}"));
+        Assert.Equal(
+            new EntryPoint("ntp.dll", recorded, SelfRegistering: true),
+            Find(tree, function: $"{Plugin}.{method}")
+        );
     }
 
     [Theory]
     [InlineData("", null, null, "holds no file")]
     [InlineData("a:elf* b:script*", null, null, "Choose one with --exec: a, b")]
-    [InlineData("a.dll:main a.runtimeconfig.json:text b.dll:main b.runtimeconfig.json:text", null, null, "--exec: a.dll, b.dll")]
+    [InlineData(
+        "a.dll:main a.runtimeconfig.json:text b.dll:main b.runtimeconfig.json:text",
+        null,
+        null,
+        "--exec: a.dll, b.dll"
+    )]
     [InlineData("run:text", null, null, "'#!/bin/sh'")]
     [InlineData("run:crlf", null, null, "Windows line endings")]
     [InlineData("a.txt:text b.txt:text", null, null, "holds no program")]
@@ -77,14 +89,22 @@ public sealed class EntryPointTests : IDisposable
     public void A_mistake_is_refused_with_its_fix(string files, string? exec, string? method, string fix)
     {
         using var tree = Open(files);
-        Assert.Contains(fix, Assert.Throws<EntryPointException>(() => Find(tree, exec, method is null ? null : $"{Plugin}.{method}")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            fix,
+            Assert
+                .Throws<EntryPointException>(() => Find(tree, exec, method is null ? null : $"{Plugin}.{method}"))
+                .Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_function_of_another_instance_is_refused()
     {
         using var tree = Open("ntp.dll:plugin");
-        var failure = Assert.Throws<EntryPointException>(() => new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_3"), null, $"{Plugin}.Run"));
+        var failure = Assert.Throws<EntryPointException>(() =>
+            new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_3"), null, $"{Plugin}.Run")
+        );
         Assert.Contains("Publish it with --as ntp_2", failure.Message, StringComparison.Ordinal);
     }
 
@@ -104,19 +124,31 @@ public sealed class EntryPointTests : IDisposable
         Assert.InRange(ignored, 1, 499);
     }
 
-    private static EntryPoint Find(ArtifactTree tree, string? exec = null, string? function = null) => new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_2"), exec, function);
+    private static EntryPoint Find(ArtifactTree tree, string? exec = null, string? function = null) =>
+        new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_2"), exec, function);
 
     // An assembly with no code that refers to one type of Crux.Client.
     private static byte[] Assembly(bool hasMain, string clientType)
     {
         var metadata = new MetadataBuilder();
         metadata.AddModule(0, metadata.GetOrAddString("a.dll"), default, default, default);
-        var client = metadata.AddAssemblyReference(metadata.GetOrAddString("Crux.Client"), new Version(1, 0), default, default, default(AssemblyFlags), default);
+        var client = metadata.AddAssemblyReference(
+            metadata.GetOrAddString("Crux.Client"),
+            new Version(1, 0),
+            default,
+            default,
+            default(AssemblyFlags),
+            default
+        );
         metadata.AddTypeReference(client, metadata.GetOrAddString("Crux.Client"), metadata.GetOrAddString(clientType));
         var image = new BlobBuilder();
         new ManagedPEBuilder(
-            PEHeaderBuilder.CreateLibraryHeader(), new MetadataRootBuilder(metadata), new BlobBuilder(), entryPoint: hasMain ? MetadataTokens.MethodDefinitionHandle(1) : default,
-            deterministicIdProvider: _ => default).Serialize(image);
+            PEHeaderBuilder.CreateLibraryHeader(),
+            new MetadataRootBuilder(metadata),
+            new BlobBuilder(),
+            entryPoint: hasMain ? MetadataTokens.MethodDefinitionHandle(1) : default,
+            deterministicIdProvider: _ => default
+        ).Serialize(image);
         return image.ToArray();
     }
 
@@ -127,17 +159,20 @@ public sealed class EntryPointTests : IDisposable
         {
             var path = _folder.At(file[0]);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            File.WriteAllBytes(path, file[1].TrimEnd('*') switch
-            {
-                "elf" => [0x7F, .. "ELF"u8],
-                "script" => [.. "#!/bin/sh\n"u8],
-                "crlf" => [.. "#!/bin/sh\r\n"u8],
-                "main" => Assembly(hasMain: true, "CruxChannel"),
-                "host" => Assembly(hasMain: true, "CruxServiceHosting"),
-                "library" => Assembly(hasMain: false, "CruxChannel"),
-                "plugin" => File.ReadAllBytes(typeof(SamplePlugin).Assembly.Location),
-                _ => [.. "text"u8],
-            });
+            File.WriteAllBytes(
+                path,
+                file[1].TrimEnd('*') switch
+                {
+                    "elf" => [0x7F, .. "ELF"u8],
+                    "script" => [.. "#!/bin/sh\n"u8],
+                    "crlf" => [.. "#!/bin/sh\r\n"u8],
+                    "main" => Assembly(hasMain: true, "CruxChannel"),
+                    "host" => Assembly(hasMain: true, "CruxServiceHosting"),
+                    "library" => Assembly(hasMain: false, "CruxChannel"),
+                    "plugin" => File.ReadAllBytes(typeof(SamplePlugin).Assembly.Location),
+                    _ => [.. "text"u8],
+                }
+            );
             File.SetUnixFileMode(path, UnixFileMode.UserRead | (file[1].EndsWith('*') ? UnixFileMode.UserExecute : 0));
         }
         return ArtifactTree.Open(_folder.Path, ArchiveLimits.Default, TestContext.Current.CancellationToken);

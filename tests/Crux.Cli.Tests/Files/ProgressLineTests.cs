@@ -10,7 +10,15 @@ public sealed class ProgressLineTests
     {
         using var error = new StringWriter();
         var time = new FakeTimeProvider();
-        using var progress = new ProgressLine(new Terminal { Out = TextWriter.Null, Error = error, Variable = _ => null }, time);
+        using var progress = new ProgressLine(
+            new Terminal
+            {
+                Out = TextWriter.Null,
+                Error = error,
+                Variable = _ => null,
+            },
+            time
+        );
 
         foreach (var text in new[] { "0 of 2", "0 of 2", "1 of 2", "1 of 2", "1 of 2", "0 of 2" })
         {

@@ -6,7 +6,8 @@ namespace Crux.Cli.Tests.Files;
 internal static class SamplePlugin
 {
     [CruxService("ntp_2")]
-    public static Task Run(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) => Task.CompletedTask;
+    public static Task Run(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+        Task.CompletedTask;
 
     [CruxService("ntp_2")]
     public static Task NoParameters() => Task.CompletedTask;
@@ -16,6 +17,7 @@ internal static class SamplePlugin
     internal static class Inner
     {
         [CruxService("ntp.2")]
-        public static Task Serve(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) => Task.CompletedTask;
+        public static Task Serve(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+            Task.CompletedTask;
     }
 }

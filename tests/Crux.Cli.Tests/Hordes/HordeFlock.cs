@@ -12,7 +12,12 @@ public sealed class HordeFlock : IAsyncLifetime
 {
     private readonly LogLevelOverrides _levels = new(TimeProvider.System);
 
-    public HordeFlock() => Flock = new([.. BuiltInSystems.List, MonitorSystem.Entry(_levels, new RecentLog(), _ => null), new("spy", _ => Spy)]);
+    public HordeFlock() =>
+        Flock = new([
+            .. BuiltInSystems.List,
+            MonitorSystem.Entry(_levels, new RecentLog(), _ => null),
+            new("spy", _ => Spy),
+        ]);
 
     internal Api.CallSpy Spy { get; } = new();
 

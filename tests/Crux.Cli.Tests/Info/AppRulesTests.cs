@@ -16,7 +16,8 @@ public sealed class AppRulesTests
         await flock.StartAsync(1);
         await flock.SealAsync();
         var crux = new OperatorShell(flock);
-        using CruxGroupInfo shop = new("shop4_1", flock[1].SocketPath), reserved = new("crux.reeve", flock[1].SocketPath);
+        using CruxGroupInfo shop = new("shop4_1", flock[1].SocketPath),
+            reserved = new("crux.reeve", flock[1].SocketPath);
         await shop.PutAsync("motd", "open", Cancel);
         await DeniedAsync(reserved.GetAsync("motd", Cancel), "Crux's own");
         await crux.RunAsync("trust log", "group-info");
@@ -36,7 +37,8 @@ public sealed class AppRulesTests
         await using var flock = new SystemsFlock(OperatorShell.Systems);
         await flock.StartAsync(1);
         await flock.SealAsync();
-        using CruxGroupInfo greedy = new("greedy1_1", flock[1].SocketPath), modest = new("modest1_1", flock[1].SocketPath);
+        using CruxGroupInfo greedy = new("greedy1_1", flock[1].SocketPath),
+            modest = new("modest1_1", flock[1].SocketPath);
         var large = new string('x', 500 << 10);
         for (var key = 0; key < 32; key++)
             await greedy.PutAsync($"{key}", large, Cancel);

@@ -20,14 +20,23 @@ public sealed class BackupTests
     {
         using var server = new EtcdServer();
         EtcdOptions? etcd = null;
-        await using var flock = new SystemsFlock(OperatorShell.Systems) { Configure = (_, options) => options.Etcd = etcd };
+        await using var flock = new SystemsFlock(OperatorShell.Systems)
+        {
+            Configure = (_, options) => options.Etcd = etcd,
+        };
         await flock.StartAsync(1);
         await flock.SealAsync();
         var (crux, backup) = (new OperatorShell(flock), Path.Combine(flock.Folder, "mill.backup"));
         await crux.RunAsync("secret set shop4 db", input: Password);
         await crux.RunAsync("secret allow shop4 --all");
 
-        foreach (var (target, warning) in new[] { (server.Options, "etcd does not hold"), (null, "kept its group info in etcd") })
+        foreach (
+            var (target, warning) in new[]
+            {
+                (server.Options, "etcd does not hold"),
+                (null, "kept its group info in etcd"),
+            }
+        )
         {
             await crux.RunAsync($"info backup {backup} --force");
             await flock.CrashAsync(1);
@@ -35,11 +44,24 @@ public sealed class BackupTests
             await flock.StartAsync(1);
             // Neither an empty nor an outdated store is used meanwhile.
             var info = flock[1].GetSystem<GroupInfoSystem>();
-            await Eventually.HoldsAsync(OperatorShell.Limit, () => string.Concat(info.Warnings) is var all && all.Contains(warning, StringComparison.Ordinal) ? null : all, Cancel);
+            await Eventually.HoldsAsync(
+                OperatorShell.Limit,
+                () =>
+                    string.Concat(info.Warnings) is var all && all.Contains(warning, StringComparison.Ordinal)
+                        ? null
+                        : all,
+                Cancel
+            );
             Assert.False(info.WhenCreatedAsync(Cancel).IsCompleted);
             await crux.RunAsync($"info restore {backup} --force", "Restored");
             await crux.RunAsync("info status", etcd is null ? "leader    n1" : "etcd      https://");
-            Assert.Equal(etcd is null, (await crux.RunAsync("node safe-to-stop n1", code: ExitCode.No)).Out.Contains("keepers", StringComparison.Ordinal));
+            Assert.Equal(
+                etcd is null,
+                (await crux.RunAsync("node safe-to-stop n1", code: ExitCode.No)).Out.Contains(
+                    "keepers",
+                    StringComparison.Ordinal
+                )
+            );
             await crux.RunAsync($"manifest set shop4 {(etcd is null ? "keepers" : "etcd")}=yes");
         }
 
@@ -55,7 +77,9 @@ public sealed class BackupTests
         await crux.RunAsync($"info restore {backup}", "Add --force", ExitCode.Refused);
         await crux.RunAsync($"info restore {backup} --force");
         using var settings = new ConfigurationManager();
-        settings.AddCruxManifest("shop4", options => (options.Socket, options.StartTimeout) = (flock[2].SocketPath, OperatorShell.Limit));
+        settings.AddCruxManifest("shop4", options =>
+            (options.Socket, options.StartTimeout) = (flock[2].SocketPath, OperatorShell.Limit)
+        );
         Assert.Equal((Password, "yes", "yes"), (settings["db"], settings["etcd"], settings["keepers"]));
     }
 }

@@ -23,7 +23,9 @@ public sealed class BucketKeyTests
             nodes.Add(context);
             return new Crux.Backups.BackupSystem(context);
         });
-        await using var flock = new SystemsFlock([.. BuiltInSystems.List.Select(entry => entry.Name == backups.Name ? backups : entry)]);
+        await using var flock = new SystemsFlock([
+            .. BuiltInSystems.List.Select(entry => entry.Name == backups.Name ? backups : entry),
+        ]);
         await flock.StartAsync(2);
         await flock.SealAsync();
         await new Manifests.OperatorShell(flock).RunAsync("lists");

@@ -17,24 +17,37 @@ public sealed class LostKeepersTests
         await flock.SealAsync();
         var crux = new OperatorShell(flock);
         async Task<List<int>> KeepersAsync(string line) =>
-        [
-            .. from keeper in (await crux.RunAsync($"{line} --json")).Json.GetProperty("keepers").EnumerateArray()
-               orderby keeper.GetProperty("role").GetString()
-               select int.Parse(keeper.GetProperty("name").GetString()![1..], null),
-        ];
+            [
+                .. from keeper in (await crux.RunAsync($"{line} --json")).Json.GetProperty("keepers").EnumerateArray()
+                orderby keeper.GetProperty("role").GetString()
+                select int.Parse(keeper.GetProperty("name").GetString()![1..], null),
+            ];
 
         await crux.RunAsync("info put a one");
         var first = await KeepersAsync("info status");
         var (leader, added, lost) = (first[0], Enumerable.Range(1, 4).Except(first).Single(), first[1..]);
         await crux.RunAsync($"info keepers --remove n{added}", "does not name one of the keepers", ExitCode.Refused);
-        Assert.Equal(lost.Append(added).Order(), (await KeepersAsync($"info keepers --remove n{leader} --add n{added}")).Order());
+        Assert.Equal(
+            lost.Append(added).Order(),
+            (await KeepersAsync($"info keepers --remove n{leader} --add n{added}")).Order()
+        );
 
         crux.Node = added;
-        using (var log = File.OpenHandle(LogOf(flock, added, "*.log").Single(), access: FileAccess.Write, share: FileShare.ReadWrite))
+        using (
+            var log = File.OpenHandle(
+                LogOf(flock, added, "*.log").Single(),
+                access: FileAccess.Write,
+                share: FileShare.ReadWrite
+            )
+        )
             RandomAccess.Write(log, "damage"u8, 30);
         await crux.RunAsync("info check", "repaired: the record at byte 24", ExitCode.No);
         await crux.RunAsync("info check");
-        Assert.Contains("was repaired", string.Concat(flock[added].GetSystem<GroupInfoSystem>().Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "was repaired",
+            string.Concat(flock[added].GetSystem<GroupInfoSystem>().Warnings),
+            StringComparison.Ordinal
+        );
 
         // With one keeper down, an acknowledged write is on both others.
         await flock.CrashAsync(lost[0]);
@@ -52,12 +65,25 @@ public sealed class LostKeepersTests
         foreach (var number in lost)
         {
             crux.Node = number;
-            await Eventually.HoldsAsync(OperatorShell.Limit, () => LogOf(flock, number, "*.replaced").Length == 1 ? null : "it uses the old log", Cancel);
+            await Eventually.HoldsAsync(
+                OperatorShell.Limit,
+                () => LogOf(flock, number, "*.replaced").Length == 1 ? null : "it uses the old log",
+                Cancel
+            );
             await crux.RunAsync("info get a", "restored");
         }
-        await Eventually.HoldsAsync(OperatorShell.Limit, async () => (await KeepersAsync("info status")).Count == 3 ? null : "not three keepers", Cancel);
+        await Eventually.HoldsAsync(
+            OperatorShell.Limit,
+            async () => (await KeepersAsync("info status")).Count == 3 ? null : "not three keepers",
+            Cancel
+        );
     }
 
     private static string[] LogOf(SystemsFlock flock, int number, string pattern) =>
-        Directory.GetFiles(Directory.GetDirectories(Path.Combine(flock.Folder, $"n{number}"), "info", SearchOption.AllDirectories).Single(), pattern);
+        Directory.GetFiles(
+            Directory
+                .GetDirectories(Path.Combine(flock.Folder, $"n{number}"), "info", SearchOption.AllDirectories)
+                .Single(),
+            pattern
+        );
 }

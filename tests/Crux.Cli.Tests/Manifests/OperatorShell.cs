@@ -19,21 +19,36 @@ internal sealed class OperatorShell(SystemsFlock flock)
 
     public int Node { get; set; } = 1;
 
-    public Dictionary<string, string> Variables { get; } = new() { [GlobalOptions.OperatorKeyVariable] = flock.KeyPath };
+    public Dictionary<string, string> Variables { get; } =
+        new() { [GlobalOptions.OperatorKeyVariable] = flock.KeyPath };
 
     public StringBuilder Printed { get; } = new();
 
     /// <summary>Runs a line, checks its exit code and that it prints <paramref name="part"/>.</summary>
     public async Task<Transcript> RunAsync(string line, string part = "", int code = ExitCode.Ok, string input = "")
     {
-        using StringWriter output = new(), error = new();
-        var terminal = new Terminal { Out = output, Error = error, Variable = Variables.GetValueOrDefault, OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(input)) };
+        using StringWriter output = new(),
+            error = new();
+        var terminal = new Terminal
+        {
+            Out = output,
+            Error = error,
+            Variable = Variables.GetValueOrDefault,
+            OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(input)),
+        };
         string[] timeout = line.Contains("--timeout", StringComparison.Ordinal) ? [] : ["--timeout", "90s"];
-        var ended = await CruxCommand.RunAsync(["--socket", flock[Node].SocketPath, .. timeout, .. line.Split(' ')], terminal, TestContext.Current.CancellationToken);
+        var ended = await CruxCommand.RunAsync(
+            ["--socket", flock[Node].SocketPath, .. timeout, .. line.Split(' ')],
+            terminal,
+            TestContext.Current.CancellationToken
+        );
         var all = $"{output}{error}";
         lock (Printed)
             Printed.Append(all);
-        Assert.True(ended == code && all.Contains(part, StringComparison.Ordinal), $"crux {line}: exit code {ended}\n{all}");
+        Assert.True(
+            ended == code && all.Contains(part, StringComparison.Ordinal),
+            $"crux {line}: exit code {ended}\n{all}"
+        );
         return new Transcript(ended, output.ToString(), error.ToString());
     }
 }

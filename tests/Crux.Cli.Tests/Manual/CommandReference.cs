@@ -7,7 +7,8 @@ namespace Crux.Cli.Tests.Manual;
 /// <summary>Writes docs/reference/commands.md from the commands. An option, an argument or a record that many commands have is described once.</summary>
 internal sealed partial class CommandReference
 {
-    private const int SharedFromCommands = 3, SharedFromKeys = 4;
+    private const int SharedFromCommands = 3,
+        SharedFromKeys = 4;
 
     // Every --wait ends so. The page says it once, among the common options.
     private const string WaitFails = "; exit with 1 and the reason if that fails";
@@ -22,7 +23,12 @@ internal sealed partial class CommandReference
     /// <param name="details">The text of command-details.md, each of whose headings lists the commands that it is about.</param>
     private CommandReference(string details)
     {
-        foreach (var heading in details.Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal)).Select(line => line[3..]))
+        foreach (
+            var heading in details
+                .Split('\n')
+                .Where(line => line.StartsWith("## ", StringComparison.Ordinal))
+                .Select(line => line[3..])
+        )
         {
             foreach (var command in heading.Split(", "))
                 _details[command] = AnchorOf(heading);
@@ -36,12 +42,16 @@ internal sealed partial class CommandReference
         _sharedRecords =
         [
             .. uses.Where(use => use.Value > 1 && JsonShape.KeysOf(use.Key).Count >= SharedFromKeys)
-                .Select(use => use.Key).OrderBy(NameOf, StringComparer.Ordinal),
+                .Select(use => use.Key)
+                .OrderBy(NameOf, StringComparer.Ordinal),
         ];
     }
 
     // What help puts between single quotes, and options.
-    [GeneratedRegex(@"(?<!\w)'(?<code>[^']+)'(?!\w)|(?<![\w-])(?<code>--[a-z][a-z0-9-]*|\$\{[^}]+\}|\w*__\w*)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"(?<!\w)'(?<code>[^']+)'(?!\w)|(?<![\w-])(?<code>--[a-z][a-z0-9-]*|\$\{[^}]+\}|\w*__\w*)",
+        RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Code { get; }
 
     public static string Write(string details) => new CommandReference(details).WritePage();
@@ -50,7 +60,9 @@ internal sealed partial class CommandReference
     {
         Paragraph("# Commands");
         Paragraph("<!-- Generated from src/Crux.Cli. Don't edit it: run CRUX_WRITE_REFERENCE=1 ./test cli -->");
-        Paragraph("This page has each command's options and the keys of its `--json`. For examples, run `crux COMMAND --help`.");
+        Paragraph(
+            "This page has each command's options and the keys of its `--json`. For examples, run `crux COMMAND --help`."
+        );
         Paragraph("[The crux command](cli.md) has roles, exit codes and the notation of the keys.");
         Paragraph("## Common options");
         Paragraph("Every command takes these:");
@@ -60,7 +72,9 @@ internal sealed partial class CommandReference
         foreach (var (title, verbs) in CommandTable.Groups)
         {
             Paragraph($"## {title}");
-            var commands = verbs.SelectMany(verb => CommandTree.VerbsOf(_root.Subcommands.Single(it => it.Name == verb.Name))).ToList();
+            var commands = verbs
+                .SelectMany(verb => CommandTree.VerbsOf(_root.Subcommands.Single(it => it.Name == verb.Name)))
+                .ToList();
             foreach (var (index, command) in commands.Index())
                 WriteCommand(command, commands.ElementAtOrDefault(index - 1));
         }
@@ -83,20 +97,31 @@ internal sealed partial class CommandReference
         var named = options.Where(option => isAsBefore || option.Required || IsShared(option)).ToList();
         // Without these, the synopsis would only repeat the list below it.
         if (isAsBefore || named.Count > 0 || !arguments.TrueForAll(IsOwn))
-            Paragraph($"`{string.Join(' ', ["crux", path, .. arguments.Select(Synopsis), .. named.Select(Synopsis)])}`");
-        Paragraph(isAsBefore ? $"They mean the same as for `{CommandTree.PathOf(previous!)}`." : string.Join('\n', own));
+            Paragraph(
+                $"`{string.Join(' ', ["crux", path, .. arguments.Select(Synopsis), .. named.Select(Synopsis)])}`"
+            );
+        Paragraph(
+            isAsBefore ? $"They mean the same as for `{CommandTree.PathOf(previous!)}`." : string.Join('\n', own)
+        );
         foreach (var (_, when, record) in JsonShape.Answers.Where(answer => answer.Command == path))
-            Paragraph($"{Prose($"JSON {when}".TrimEnd())}: {(_sharedRecords.Contains(record) ? $"[{NameOf(record)}](#json-objects)" : $"`{KeysOf(record)}`")}");
+            Paragraph(
+                $"{Prose($"JSON {when}".TrimEnd())}: {(_sharedRecords.Contains(record) ? $"[{NameOf(record)}](#json-objects)" : $"`{KeysOf(record)}`")}"
+            );
     }
 
     private List<string> OwnLinesOf(Command command) =>
-    [
-        .. command.Arguments.Where(IsOwn).Select(argument => $"- `{Synopsis(argument)}`: {Prose(argument.Description)}"),
-        .. CommandTree.OptionsOf(command).Where(option => !IsShared(option))
-            .Select(option => Describe(option).Replace(WaitFails, "", StringComparison.Ordinal)),
-    ];
+        [
+            .. command
+                .Arguments.Where(IsOwn)
+                .Select(argument => $"- `{Synopsis(argument)}`: {Prose(argument.Description)}"),
+            .. CommandTree
+                .OptionsOf(command)
+                .Where(option => !IsShared(option))
+                .Select(option => Describe(option).Replace(WaitFails, "", StringComparison.Ordinal)),
+        ];
 
-    private bool IsOwn(Argument argument) => !argument.Hidden && !string.IsNullOrEmpty(argument.Description) && !IsShared(argument);
+    private bool IsOwn(Argument argument) =>
+        !argument.Hidden && !string.IsNullOrEmpty(argument.Description) && !IsShared(argument);
 
     private void Paragraph(string text)
     {
@@ -104,27 +129,43 @@ internal sealed partial class CommandReference
             _page.Append(text).Append("\n\n");
     }
 
-    private string KeysOf(Type record) => string.Join(", ", JsonShape.KeysOf(record).Select(key =>
-    {
-        var type = JsonShape.KindOf(key.Type) switch
-        {
-            "string" => "",
-            "object" => _sharedRecords.Contains(key.Type) ? $":{NameOf(key.Type)}" : $"{{{KeysOf(key.Type)}}}",
-            var kind => $":{kind}",
-        };
-        return $"{key.Name}{(key.IsArray ? "[]" : "")}{(key.IsNullable ? "?" : "")}{type}";
-    }));
+    private string KeysOf(Type record) =>
+        string.Join(
+            ", ",
+            JsonShape
+                .KeysOf(record)
+                .Select(key =>
+                {
+                    var type = JsonShape.KindOf(key.Type) switch
+                    {
+                        "string" => "",
+                        "object" => _sharedRecords.Contains(key.Type)
+                            ? $":{NameOf(key.Type)}"
+                            : $"{{{KeysOf(key.Type)}}}",
+                        var kind => $":{kind}",
+                    };
+                    return $"{key.Name}{(key.IsArray ? "[]" : "")}{(key.IsNullable ? "?" : "")}{type}";
+                })
+        );
 
     // Of several meanings of one name, the most frequent.
-    private static List<T> Shared<T>(IEnumerable<T> symbols) where T : Symbol =>
-    [
-        .. symbols.Where(symbol => !string.IsNullOrEmpty(symbol.Description)).GroupBy(symbol => (symbol.Name, symbol.Description))
-            .Where(alike => alike.Count() >= SharedFromCommands).OrderByDescending(alike => alike.Count())
-            .Select(alike => alike.First()).DistinctBy(symbol => symbol.Name).OrderBy(symbol => symbol.Name, StringComparer.Ordinal),
-    ];
+    private static List<T> Shared<T>(IEnumerable<T> symbols)
+        where T : Symbol =>
+        [
+            .. symbols
+                .Where(symbol => !string.IsNullOrEmpty(symbol.Description))
+                .GroupBy(symbol => (symbol.Name, symbol.Description))
+                .Where(alike => alike.Count() >= SharedFromCommands)
+                .OrderByDescending(alike => alike.Count())
+                .Select(alike => alike.First())
+                .DistinctBy(symbol => symbol.Name)
+                .OrderBy(symbol => symbol.Name, StringComparer.Ordinal),
+        ];
 
     private bool IsShared(Symbol symbol) =>
-        _sharedOptions.Concat<Symbol>(_sharedArguments).Any(it => it.Name == symbol.Name && it.Description == symbol.Description);
+        _sharedOptions
+            .Concat<Symbol>(_sharedArguments)
+            .Any(it => it.Name == symbol.Name && it.Description == symbol.Description);
 
     private static void CountUse(Type record, Dictionary<Type, int> uses)
     {
@@ -135,11 +176,15 @@ internal sealed partial class CommandReference
             CountUse(key.Type, uses);
     }
 
-    private static string NameOf(Type record) => $"{record.DeclaringType?.Name}{record.Name}".Replace("Json", "", StringComparison.Ordinal);
+    private static string NameOf(Type record) =>
+        $"{record.DeclaringType?.Name}{record.Name}".Replace("Json", "", StringComparison.Ordinal);
 
     private static string Synopsis(Argument argument)
     {
-        var name = argument.Arity.MaximumNumberOfValues > 1 && !argument.Name.EndsWith('.') ? $"{argument.Name}..." : argument.Name;
+        var name =
+            argument.Arity.MaximumNumberOfValues > 1 && !argument.Name.EndsWith('.')
+                ? $"{argument.Name}..."
+                : argument.Name;
         return argument.Arity.MinimumNumberOfValues == 0 || argument.HasDefaultValue ? $"[{name}]" : name;
     }
 
@@ -149,7 +194,10 @@ internal sealed partial class CommandReference
 
     private static string Describe(Option option)
     {
-        var value = option.ValueType == typeof(bool) ? "" : $" {option.HelpName ?? option.Name.TrimStart('-').ToUpperInvariant()}";
+        var value =
+            option.ValueType == typeof(bool)
+                ? ""
+                : $" {option.HelpName ?? option.Name.TrimStart('-').ToUpperInvariant()}";
         // The defaults of the common options depend on the environment.
         var usual = option is { HasDefaultValue: true, Recursive: false } ? option.GetDefaultValue() : null;
         var suffix = usual is null or false or "" or Array ? "" : FormattableString.Invariant($". Default: {usual}");
@@ -158,5 +206,6 @@ internal sealed partial class CommandReference
 
     private static string Prose(string? help) => Code.Replace((help ?? "").ReplaceLineEndings(" "), "`${code}`");
 
-    private static string AnchorOf(string heading) => heading.Replace(",", "", StringComparison.Ordinal).Replace(' ', '-');
+    private static string AnchorOf(string heading) =>
+        heading.Replace(",", "", StringComparison.Ordinal).Replace(' ', '-');
 }

@@ -26,7 +26,9 @@ internal static class CommandTree
 
     /// <summary>Such as <c>node drain</c>.</summary>
     public static string PathOf(Command command) =>
-        command.Parents.FirstOrDefault() is Command parent and not RootCommand ? $"{PathOf(parent)} {command.Name}" : command.Name;
+        command.Parents.FirstOrDefault() is Command parent and not RootCommand
+            ? $"{PathOf(parent)} {command.Name}"
+            : command.Name;
 
     public static IEnumerable<Option> OptionsOf(Command command) =>
         command.Options.Where(option => option is { Hidden: false } and not (HelpOption or VersionOption));

@@ -12,16 +12,24 @@ public sealed partial class ExampleTests
 
     private static readonly List<(string Name, string Text)> Pages =
     [
-        .. Directory.GetFiles(Path.Combine(Programs.Root, "docs"), "*.md", SearchOption.AllDirectories)
-            .Concat(Directory.GetFiles(Programs.Root, "*.md")).Append(Path.Combine(Programs.Root, "deploy", "README.md"))
+        .. Directory
+            .GetFiles(Path.Combine(Programs.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Concat(Directory.GetFiles(Programs.Root, "*.md"))
+            .Append(Path.Combine(Programs.Root, "deploy", "README.md"))
             .Select(path => (Path.GetRelativePath(Programs.Root, path), File.ReadAllText(path))),
     ];
 
-    [GeneratedRegex(@"^ *```(?<language>\w*)[^\n]*\n(?<code>.*?)^ *```", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^ *```(?<language>\w*)[^\n]*\n(?<code>.*?)^ *```",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Block { get; }
 
     // From 'crux' where a command can begin, up to the shell's next operator or comment.
-    [GeneratedRegex("""(?<=(^|[|;(&]|\bdo|\buntil|\bif|\brun:|\$) *)crux( +(?<word>('[^']*'|"[^"]*"|[^\s|;&<>)#'"])+))+""", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        """(?<=(^|[|;(&]|\bdo|\buntil|\bif|\brun:|\$) *)crux( +(?<word>('[^']*'|"[^"]*"|[^\s|;&<>)#'"])+))+""",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Invocation { get; }
 
     // In prose a command may lack its arguments. 'crux identity v1' is a text that is signed.
@@ -48,7 +56,11 @@ public sealed partial class ExampleTests
     [Fact]
     public void Every_example_in_the_help_parses()
     {
-        var examples = CommandTree.VerbsOf(Root).OfType<TaughtCommand>().SelectMany(command => command.Examples).Concat(TeachingHelp.RootExamples);
+        var examples = CommandTree
+            .VerbsOf(Root)
+            .OfType<TaughtCommand>()
+            .SelectMany(command => command.Examples)
+            .Concat(TeachingHelp.RootExamples);
         Problems.None(examples.SelectMany(example => ProblemsOf(example.Line)));
     }
 
@@ -72,12 +84,23 @@ public sealed partial class ExampleTests
     [Fact]
     public void Every_list_in_the_manual_is_marked_as_khan_and_has_no_errors()
     {
-        var blocks = Pages.SelectMany(page => Block.Matches(page.Text).Select(block =>
-            (page.Name, Language: block.Groups["language"].Value, Code: block.Groups["code"].Value))).ToList();
+        var blocks = Pages
+            .SelectMany(page =>
+                Block
+                    .Matches(page.Text)
+                    .Select(block =>
+                        (page.Name, Language: block.Groups["language"].Value, Code: block.Groups["code"].Value)
+                    )
+            )
+            .ToList();
         var lists = blocks.FindAll(block => block.Language == "khan");
 
         Assert.NotEmpty(lists);
-        Problems.None(lists.SelectMany(list => KhanList.Read(list.Code).Errors.Select(error => error.Render(list.Name, list.Code))));
+        Problems.None(
+            lists.SelectMany(list =>
+                KhanList.Read(list.Code).Errors.Select(error => error.Render(list.Name, list.Code))
+            )
+        );
         Assert.DoesNotContain(blocks, block => block.Language is "" or "text" or "sh" && Statement.IsMatch(block.Code));
     }
 
@@ -86,8 +109,12 @@ public sealed partial class ExampleTests
         let words = invocation.Groups["word"].Captures.Select(word => word.Value.Trim('\'', '"')).ToList()
         let parsed = Root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null })
         // The value of a shell variable is unknown, so a complaint about it does not count.
-        let errors = parsed.Errors.Where(error => !error.Message.Contains("'$", StringComparison.Ordinal)).Select(error => error.Message)
-        from problem in Exists([.. words.TakeWhile(word => word != "--")]) ? errors.Take(1) : ["There is no such command or option."]
+        let errors = parsed
+            .Errors.Where(error => !error.Message.Contains("'$", StringComparison.Ordinal))
+            .Select(error => error.Message)
+        from problem in Exists([.. words.TakeWhile(word => word != "--")])
+            ? errors.Take(1)
+            : ["There is no such command or option."]
         select $"{invocation.Value}: {problem}";
 
     private static bool Exists(string[] words)
@@ -102,7 +129,8 @@ public sealed partial class ExampleTests
             else
                 break;
         }
-        return words.Where(word => word.StartsWith("--", StringComparison.Ordinal))
+        return words
+            .Where(word => word.StartsWith("--", StringComparison.Ordinal))
             .All(word => command.Options.Concat(Root.Options).Any(option => option.Name == word));
     }
 }

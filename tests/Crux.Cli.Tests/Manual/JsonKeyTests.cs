@@ -40,10 +40,19 @@ public sealed partial class JsonKeyTests
             it.View.Start(view => view with { Leader = StaticNode.Id(1) });
             // A node that is refused names no leader.
             var refused = section is "status" or "leader" ? null : "no";
-            it.Keys.Now = it.Keys.Now with { Refused = refused, Pending = [new(StaticNode.Id(77), "node77", NetAddress.V4(1, 1), default, default)], ShutOut = [new(StaticNode.Id(78), 5, true)] };
+            it.Keys.Now = it.Keys.Now with
+            {
+                Refused = refused,
+                Pending = [new(StaticNode.Id(77), "node77", NetAddress.V4(1, 1), default, default)],
+                ShutOut = [new(StaticNode.Id(78), 5, true)],
+            };
         });
         // Everything that can be said is said, so that every key is seen.
-        node.Desk.Standing = StaticDesk.Crowded with { Sealing = new(0x5ea1, 3, "the leader", 0x0bad), Election = StaticDesk.Elected(StaticNode.Id(1)).Election };
+        node.Desk.Standing = StaticDesk.Crowded with
+        {
+            Sealing = new(0x5ea1, 3, "the leader", 0x0bad),
+            Election = StaticDesk.Elected(StaticNode.Id(1)).Election,
+        };
         var run = await node.RunAsync([.. line.Split(' '), "--json"]);
         AssertKeys(section, run.Json);
     }
@@ -65,7 +74,11 @@ public sealed partial class JsonKeyTests
     public async Task The_documented_keys_of_rules_are_the_keys_that_come(string section, string line)
     {
         await using var node = await TrustTests.StartCrowdedAsync();
-        var run = await node.RunAsync([.. line.Split(' '), .. (line.EndsWith("-key", StringComparison.Ordinal) ? new[] { node.KeyPath } : []), "--json"]);
+        var run = await node.RunAsync([
+            .. line.Split(' '),
+            .. (line.EndsWith("-key", StringComparison.Ordinal) ? new[] { node.KeyPath } : []),
+            "--json",
+        ]);
         AssertKeys(section, run.Json);
     }
 
@@ -83,9 +96,15 @@ public sealed partial class JsonKeyTests
     {
         using var folder = new TemporaryFolder();
         await using var node = await StaticNode.StartAsync();
-        AssertKeys("operator key", (await Transcript.OfAsync("operator", "key", "alice", "--out", folder.Path, "--json")).Json);
+        AssertKeys(
+            "operator key",
+            (await Transcript.OfAsync("operator", "key", "alice", "--out", folder.Path, "--json")).Json
+        );
         string[] keys = ["--key", folder.At("alice.operator.pub"), "--operator-key", node.WriteKey()];
-        AssertKeys("operator add", (await node.RunAsync(["operator", "add", "alice", "--role", "view", .. keys, "--json"])).Json);
+        AssertKeys(
+            "operator add",
+            (await node.RunAsync(["operator", "add", "alice", "--role", "view", .. keys, "--json"])).Json
+        );
         AssertKeys("operator list", (await node.RunAsync("operator", "list", "--json")).Json);
     }
 
@@ -93,7 +112,12 @@ public sealed partial class JsonKeyTests
     public async Task The_documented_keys_of_an_absorb_are_the_keys_that_come()
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded);
-        AssertKeys("flock absorb", (await node.RunAsync("flock", "absorb", new string('7', 32), "--operator-key", node.WriteKey(), "--json")).Json);
+        AssertKeys(
+            "flock absorb",
+            (
+                await node.RunAsync("flock", "absorb", new string('7', 32), "--operator-key", node.WriteKey(), "--json")
+            ).Json
+        );
     }
 
     [Fact]
@@ -117,21 +141,35 @@ public sealed partial class JsonKeyTests
     [Fact]
     public void The_documented_exit_codes_are_the_constants()
     {
-        var constants = typeof(ExitCode).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => ((int)field.GetRawConstantValue()!, field.Name)).Order();
-        var documented = ExitRow.Matches(Text).Select(match => (int.Parse(match.Groups["code"].Value, CultureInfo.InvariantCulture), match.Groups["name"].Value)).Order();
+        var constants = typeof(ExitCode)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(field => ((int)field.GetRawConstantValue()!, field.Name))
+            .Order();
+        var documented = ExitRow
+            .Matches(Text)
+            .Select(match =>
+                (int.Parse(match.Groups["code"].Value, CultureInfo.InvariantCulture), match.Groups["name"].Value)
+            )
+            .Order();
         Assert.Equal(constants, documented);
     }
 
     private static void AssertKeys(string command, JsonElement json)
     {
         Assert.Equal(command != "watch", json.TryGetProperty("warnings", out _));
-        AssertKeys(JsonShape.Answers.Single(answer => answer.Command == command && answer.When.Length == 0).Record, json);
+        AssertKeys(
+            JsonShape.Answers.Single(answer => answer.Command == command && answer.When.Length == 0).Record,
+            json
+        );
     }
 
     private static void AssertKeys(Type record, JsonElement json)
     {
         var keys = JsonShape.KeysOf(record).FindAll(key => key.Name != "warnings");
-        Assert.Equal(keys.Select(key => key.Name).Order(), json.EnumerateObject().Select(key => key.Name).Where(name => name != "warnings").Order());
+        Assert.Equal(
+            keys.Select(key => key.Name).Order(),
+            json.EnumerateObject().Select(key => key.Name).Where(name => name != "warnings").Order()
+        );
         foreach (var key in keys)
         {
             var value = json.GetProperty(key.Name);
@@ -148,7 +186,9 @@ public sealed partial class JsonKeyTests
     private static void AssertValue(Type type, JsonElement value)
     {
         var kind = JsonShape.KindOf(type);
-        var printed = value.ValueKind is JsonValueKind.True or JsonValueKind.False ? "bool" : value.ValueKind.ToString().ToLowerInvariant();
+        var printed = value.ValueKind is JsonValueKind.True or JsonValueKind.False
+            ? "bool"
+            : value.ValueKind.ToString().ToLowerInvariant();
         Assert.Equal(kind == "map" ? "object" : kind, printed);
         if (kind == "object")
             AssertKeys(type, value);

@@ -12,24 +12,26 @@ internal static class JsonShape
     public static IReadOnlyList<(string Command, string When, Type Record)> Answers { get; } =
     [
         .. from record in typeof(CruxCommand).Assembly.GetTypes()
-           from attribute in record.GetCustomAttributes<AnswerOfAttribute>()
-           from command in attribute.Commands
-           orderby attribute.When.Length, record.FullName
-           select (command, attribute.When, record),
+        from attribute in record.GetCustomAttributes<AnswerOfAttribute>()
+        from command in attribute.Commands
+        orderby attribute.When.Length, record.FullName
+        select (command, attribute.When, record),
     ];
 
     public static List<Key> KeysOf(Type record) =>
-    [
-        .. from property in record.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-           where property.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }
-           let item = ItemOf(property.PropertyType)
-           let type = item ?? property.PropertyType
-           select new Key(
-               property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(property.Name),
-               Nullable.GetUnderlyingType(type) ?? type,
-               IsArray: item is not null,
-               IsNullable: new NullabilityInfoContext().Create(property).ReadState == NullabilityState.Nullable),
-    ];
+        [
+            .. from property in record.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            where property.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }
+            let item = ItemOf(property.PropertyType)
+            let type = item ?? property.PropertyType
+            select new Key(
+                property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
+                    ?? JsonNamingPolicy.CamelCase.ConvertName(property.Name),
+                Nullable.GetUnderlyingType(type) ?? type,
+                IsArray: item is not null,
+                IsNullable: new NullabilityInfoContext().Create(property).ReadState == NullabilityState.Nullable
+            ),
+        ];
 
     /// <summary>The JSON type; "map" for an object whose keys are the user's.</summary>
     public static string KindOf(Type type) =>
@@ -41,9 +43,13 @@ internal static class JsonShape
 
     private static Type? ItemOf(Type type)
     {
-        var sequence = type.GetInterfaces().Append(type).FirstOrDefault(it => it.IsGenericType && it.GetGenericTypeDefinition() == typeof(IEnumerable<>));
+        var sequence = type.GetInterfaces()
+            .Append(type)
+            .FirstOrDefault(it => it.IsGenericType && it.GetGenericTypeDefinition() == typeof(IEnumerable<>));
         var item = KindOf(type) == "string" ? null : sequence?.GenericTypeArguments[0];
-        return item is { IsGenericType: true } && item.GetGenericTypeDefinition() == typeof(KeyValuePair<,>) ? null : item;
+        return item is { IsGenericType: true } && item.GetGenericTypeDefinition() == typeof(KeyValuePair<,>)
+            ? null
+            : item;
     }
 
     /// <summary>The type of an array is that of its items.</summary>

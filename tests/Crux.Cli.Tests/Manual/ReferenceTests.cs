@@ -8,7 +8,10 @@ public sealed class ReferenceTests
 
     private static readonly string Folder = Path.Combine(Programs.Root, "docs", "reference");
 
-    private static readonly List<string> Verbs = [.. CommandTree.VerbsOf(CommandTree.Build()).Select(CommandTree.PathOf)];
+    private static readonly List<string> Verbs =
+    [
+        .. CommandTree.VerbsOf(CommandTree.Build()).Select(CommandTree.PathOf),
+    ];
 
     [Fact]
     public void The_reference_is_what_the_commands_say()
@@ -20,7 +23,10 @@ public sealed class ReferenceTests
 
         var stored = File.ReadAllText(path);
         var first = expected.Split('\n').Except(stored.Split('\n')).FirstOrDefault();
-        Assert.True(stored == expected, $"docs/reference/commands.md is stale. Run '{Switch}=1 ./test cli', and commit it.\n{first}");
+        Assert.True(
+            stored == expected,
+            $"docs/reference/commands.md is stale. Run '{Switch}=1 ./test cli', and commit it.\n{first}"
+        );
     }
 
     [Fact]
@@ -34,11 +40,15 @@ public sealed class ReferenceTests
     [Fact]
     public void Every_heading_of_the_details_names_commands()
     {
-        var headings = File.ReadLines(Path.Combine(Folder, "command-details.md")).Where(line => line.StartsWith("## ", StringComparison.Ordinal));
+        var headings = File.ReadLines(Path.Combine(Folder, "command-details.md"))
+            .Where(line => line.StartsWith("## ", StringComparison.Ordinal));
         Assert.Empty(headings.SelectMany(line => line[3..].Split(", ")).Except(Verbs));
     }
 
     [Fact]
-    public void Each_row_of_the_table_builds_the_command_that_it_names() => Assert.Equal(
-        CommandTable.Groups.SelectMany(group => group.Verbs).Select(verb => verb.Name), CommandTree.Build().Subcommands.Select(it => it.Name));
+    public void Each_row_of_the_table_builds_the_command_that_it_names() =>
+        Assert.Equal(
+            CommandTable.Groups.SelectMany(group => group.Verbs).Select(verb => verb.Name),
+            CommandTree.Build().Subcommands.Select(it => it.Name)
+        );
 }

@@ -9,7 +9,10 @@ public sealed class ImportCommandTests : IDisposable
     [Fact]
     public async Task It_needs_no_flock_and_prints_a_list_that_passes_the_check()
     {
-        File.WriteAllText(_folder.At("compose.yaml"), "services:\n  web:\n    image: a\n    volumes: ['./app.conf:/app.conf', '/srv/films:/films']\n");
+        File.WriteAllText(
+            _folder.At("compose.yaml"),
+            "services:\n  web:\n    image: a\n    volumes: ['./app.conf:/app.conf', '/srv/films:/films']\n"
+        );
         File.WriteAllText(_folder.At("compose.override.yaml"), "services: {web: {image: b}}");
         File.WriteAllText(_folder.At("app.conf"), "root ${unknown};");
 
@@ -32,6 +35,9 @@ public sealed class ImportCommandTests : IDisposable
 
         Assert.Equal((1, "", 1), (text.Code, text.Out, json.Code));
         var message = Assert.Single(json.Json.GetProperty("messages").EnumerateArray());
-        Assert.Equal("error 4 web", $"{message.GetProperty("kind")} {message.GetProperty("line")} {message.GetProperty("service")}");
+        Assert.Equal(
+            "error 4 web",
+            $"{message.GetProperty("kind")} {message.GetProperty("line")} {message.GetProperty("service")}"
+        );
     }
 }

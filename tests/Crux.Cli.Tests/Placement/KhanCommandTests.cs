@@ -17,9 +17,19 @@ public sealed class KhanCommandTests : IDisposable
         Assert.Equal((0, true), (good.Code, good.Out.Contains("ok, 1 service")));
         var bad = await Transcript.OfAsync("khan", "check", _folder.At("good.khan"), _folder.At("bad.khan"));
         Assert.Equal(1, bad.Code);
-        Assert.Contains("bad.khan:1:1: Expected 'run', 'once', 'every' or 'let', found 'rnu'.\n  1 | rnu web1\n    | ^^^\n  Did you mean 'run'?", bad.Error);
-        var errors = (await Transcript.OfAsync("khan", "check", _folder.At("bad.khan"), "--json")).Json.GetProperty("errors");
-        Assert.Equal([(1, 1), (2, 15)], errors.EnumerateArray().Select(error => (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32())));
+        Assert.Contains(
+            "bad.khan:1:1: Expected 'run', 'once', 'every' or 'let', found 'rnu'.\n  1 | rnu web1\n    | ^^^\n  Did you mean 'run'?",
+            bad.Error
+        );
+        var errors = (await Transcript.OfAsync("khan", "check", _folder.At("bad.khan"), "--json")).Json.GetProperty(
+            "errors"
+        );
+        Assert.Equal(
+            [(1, 1), (2, 15)],
+            errors
+                .EnumerateArray()
+                .Select(error => (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()))
+        );
     }
 
     [Fact]

@@ -17,7 +17,10 @@ public sealed class LargeWaitTests
         Assert.Contains("Done: 1000 of 1000 serving.", run.Out);
         Assert.InRange(run.Out.Count(it => it == '\n'), 4, 10);
         Assert.All(node.Requests, request => Assert.True(request is { KeepUnsettled: true, SummarizeAbove: 200 }));
-        Assert.Equal(1_000, (await node.RunAsync("restart s0 --wait --json")).Json.GetProperty("instances").GetArrayLength());
+        Assert.Equal(
+            1_000,
+            (await node.RunAsync("restart s0 --wait --json")).Json.GetProperty("instances").GetArrayLength()
+        );
     }
 
     [Fact]
@@ -27,7 +30,10 @@ public sealed class LargeWaitTests
         Assert.DoesNotContain("rebalance", (await node.RunAsync("restart s0 --wait")).Out);
 
         node.State.Services[0].CanSpread = true;
-        Assert.Contains("s0 share a node, while another node has none. 'crux rebalance'", (await node.RunAsync("restart s0 --wait")).Out);
+        Assert.Contains(
+            "s0 share a node, while another node has none. 'crux rebalance'",
+            (await node.RunAsync("restart s0 --wait")).Out
+        );
 
         node.State.Rebalancing = true;
         Assert.DoesNotContain("rebalance", (await node.RunAsync("restart s0 --wait")).Out);
@@ -67,7 +73,9 @@ public sealed class LargeWaitTests
     public async Task A_deletion_asks_for_the_absent_nodes_and_names_only_the_first()
     {
         await using var node = new RecordedProctor(services: 0, instancesEach: 0);
-        node.State.Absent.AddRange(Enumerable.Range(0, 5_000).Select(number => new AbsentNode { Node = $"n{number}", MayRunList = true }));
+        node.State.Absent.AddRange(
+            Enumerable.Range(0, 5_000).Select(number => new AbsentNode { Node = $"n{number}", MayRunList = true })
+        );
 
         var run = await node.RunAsync("delete shop --wait");
 
@@ -84,7 +92,10 @@ public sealed class LargeWaitTests
     {
         var state = new PlacementState { Total = new() { Instances = instances } };
 
-        Assert.Equal(pauseMs, LookPace.PauseAfter(TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(tookMs), state).TotalMilliseconds);
+        Assert.Equal(
+            pauseMs,
+            LookPace.PauseAfter(TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(tookMs), state).TotalMilliseconds
+        );
     }
 
     [Theory]
@@ -95,7 +106,10 @@ public sealed class LargeWaitTests
     {
         var state = new PlacementState { Total = new() { Instances = instances } };
 
-        Assert.Equal(pauseMs, LookPace.PauseAfter(TimeSpan.FromMilliseconds(waitedMs), TimeSpan.Zero, state).TotalMilliseconds);
+        Assert.Equal(
+            pauseMs,
+            LookPace.PauseAfter(TimeSpan.FromMilliseconds(waitedMs), TimeSpan.Zero, state).TotalMilliseconds
+        );
     }
 
     [Fact]
@@ -106,7 +120,11 @@ public sealed class LargeWaitTests
         foreach (var service in node.State.Services)
         {
             service.Statement = service.Refusal = service.WaitsFor = text;
-            service.Rollout = new() { Summary = new() { Reason = text }, WaitsFor = text };
+            service.Rollout = new()
+            {
+                Summary = new() { Reason = text },
+                WaitsFor = text,
+            };
             service.Rollout.UnknownNodes.AddRange(Enumerable.Repeat("node-1234", 50));
         }
         var rollout = node.State.Services[0].Rollout;
@@ -114,7 +132,10 @@ public sealed class LargeWaitTests
         var overview = Overviews.Of(node.State, new StateRequest());
 
         Assert.InRange(overview.CalculateSize(), 0, 4 << 20);
-        Assert.Equal((6_000, 12_000, 200), (overview.State.Services.Count, overview.Serving, overview.State.Instances.Count));
+        Assert.Equal(
+            (6_000, 12_000, 200),
+            (overview.State.Services.Count, overview.Serving, overview.State.Instances.Count)
+        );
         Assert.Equal([6_000, 6_000], overview.Nodes.Select(it => it.Instances));
         Assert.Equal("and 47 more", overview.State.Services[0].Rollout.UnknownNodes[^1]);
         Assert.Equal(50, rollout.UnknownNodes.Count);

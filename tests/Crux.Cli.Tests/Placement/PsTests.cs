@@ -60,7 +60,8 @@ public sealed class PsTests
         Assert.Equal(["instances", "complete", "warnings"], run.Json.EnumerateObject().Select(it => it.Name));
         Assert.Equal(
             node.State.Instances.Select(it => it.Status.Id),
-            run.Json.GetProperty("instances").EnumerateArray().Select(it => it.GetProperty("id").GetString()));
+            run.Json.GetProperty("instances").EnumerateArray().Select(it => it.GetProperty("id").GetString())
+        );
         Assert.True(run.Json.GetProperty("complete").GetBoolean());
         Assert.Equal(25, run.Json.GetProperty("warnings").GetArrayLength());
     }
@@ -75,10 +76,18 @@ public sealed class PsTests
             await output.Written.Task.WaitAsync(stop);
             throw new RpcException(new Status(StatusCode.Aborted, "Proctor stopped."));
         };
-        var terminal = new Terminal { Out = output, Error = TextWriter.Null, Variable = _ => null };
+        var terminal = new Terminal
+        {
+            Out = output,
+            Error = TextWriter.Null,
+            Variable = _ => null,
+        };
 
         var code = await CruxCommand.RunAsync(
-            ["--socket", node.Socket, "--timeout", "60s", "ps", "--json"], terminal, TestContext.Current.CancellationToken);
+            ["--socket", node.Socket, "--timeout", "60s", "ps", "--json"],
+            terminal,
+            TestContext.Current.CancellationToken
+        );
 
         var lines = output.ToString().Split('\n');
         Assert.Equal(ExitCode.Refused, code);
@@ -120,7 +129,10 @@ public sealed class PsTests
 
         Assert.Equal(["s0.0 n0 | hello"], LinesOf(await node.RunAsync("logs s0.0")));
         Assert.True(node.LogRequest is { HasIndex: true, Index: 0 });
-        Assert.Equal(["s0.0", "s0.1", "s0.2"], LinesOf(await node.RunAsync("logs s0")).Select(line => line.Split(' ')[0]));
+        Assert.Equal(
+            ["s0.0", "s0.1", "s0.2"],
+            LinesOf(await node.RunAsync("logs s0")).Select(line => line.Split(' ')[0])
+        );
         Assert.False(node.LogRequest.HasIndex);
     }
 

@@ -15,8 +15,17 @@ public sealed class PsWatchTests
         await using var node = new RecordedProctor(services: 1, instancesEach: 1);
         using var output = new LineWriter();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        var terminal = new Terminal { Out = output, Error = TextWriter.Null, Variable = _ => null };
-        var watch = CruxCommand.RunAsync(["ps", "--watch", "--json", "--socket", node.Socket, "--timeout", "60s"], terminal, stop.Token);
+        var terminal = new Terminal
+        {
+            Out = output,
+            Error = TextWriter.Null,
+            Variable = _ => null,
+        };
+        var watch = CruxCommand.RunAsync(
+            ["ps", "--watch", "--json", "--socket", node.Socket, "--timeout", "60s"],
+            terminal,
+            stop.Token
+        );
 
         await UntilAsync(() => node.Requests.Count >= 3);
         Assert.Single(output.Lines);
@@ -33,5 +42,6 @@ public sealed class PsWatchTests
         Assert.Equal("backoff", answers[2].GetProperty("instances")[0].GetProperty("state").GetString());
     }
 
-    private static Task<TimeSpan> UntilAsync(Func<bool> holds) => Eventually.HoldsAsync(LiveRun.Patience, () => holds() ? null : "Not yet.", Cancel);
+    private static Task<TimeSpan> UntilAsync(Func<bool> holds) =>
+        Eventually.HoldsAsync(LiveRun.Patience, () => holds() ? null : "Not yet.", Cancel);
 }

@@ -25,18 +25,39 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
     {
         foreach (var name in Enumerable.Range(0, services).Select(number => $"s{number}").Order(StringComparer.Ordinal))
         {
-            State.Services.Add(new ServiceState { Name = name, Instance = $"{name}_1", Wanted = instancesEach, Ready = instancesEach });
-            State.Instances.AddRange(Enumerable.Range(0, instancesEach).Select(index => new InstanceState
-            {
-                Name = name,
-                Node = $"n{index}",
-                State = InstanceStates.Serving,
-                Status = new() { Id = $"{name}.{index}.a", Instance = $"{name}_1", Index = index, Pid = index + 2 },
-            }));
+            State.Services.Add(
+                new ServiceState
+                {
+                    Name = name,
+                    Instance = $"{name}_1",
+                    Wanted = instancesEach,
+                    Ready = instancesEach,
+                }
+            );
+            State.Instances.AddRange(
+                Enumerable
+                    .Range(0, instancesEach)
+                    .Select(index => new InstanceState
+                    {
+                        Name = name,
+                        Node = $"n{index}",
+                        State = InstanceStates.Serving,
+                        Status = new()
+                        {
+                            Id = $"{name}.{index}.a",
+                            Instance = $"{name}_1",
+                            Index = index,
+                            Pid = index + 2,
+                        },
+                    })
+            );
         }
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(Socket, listen => listen.Protocols = HttpProtocols.Http2));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                kestrel.ListenUnixSocket(Socket, listen => listen.Protocols = HttpProtocols.Http2)
+            );
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton(this).AddRoutingCore().AddGrpc();
         _app = builder.Build();
         _app.MapGrpcService<RecordedProctor>();
@@ -54,17 +75,26 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
 
     public LogRequest? LogRequest { get; private set; }
 
-    public Task<Transcript> RunAsync(string line) => Transcript.OfAsync(["--socket", Socket, "--timeout", "60s", .. line.Split(' ')]);
+    public Task<Transcript> RunAsync(string line) =>
+        Transcript.OfAsync(["--socket", Socket, "--timeout", "60s", .. line.Split(' ')]);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) =>
         Task.FromResult(new IntentReply { Changed = true, Revision = 1 });
 
-    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => Restart(request, context);
+    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) =>
+        Restart(request, context);
 
-    public override Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context) =>
-        responseStream.WriteAsync(new ListState { Name = "shop" }, context.CancellationToken);
+    public override Task GetLists(
+        GetListsRequest request,
+        IServerStreamWriter<ListState> responseStream,
+        ServerCallContext context
+    ) => responseStream.WriteAsync(new ListState { Name = "shop" }, context.CancellationToken);
 
-    public override async Task GetState(StateRequest request, IServerStreamWriter<PlacementState> responseStream, ServerCallContext context)
+    public override async Task GetState(
+        StateRequest request,
+        IServerStreamWriter<PlacementState> responseStream,
+        ServerCallContext context
+    )
     {
         Requests.Enqueue(request);
         var head = State.Clone();
@@ -81,12 +111,24 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
         }
     }
 
-    public override async Task ReadLogs(LogRequest request, IServerStreamWriter<LogPart> responseStream, ServerCallContext context)
+    public override async Task ReadLogs(
+        LogRequest request,
+        IServerStreamWriter<LogPart> responseStream,
+        ServerCallContext context
+    )
     {
         LogRequest = request;
-        foreach (var instance in State.Instances.Where(it => !request.HasIndex || it.Status.Index == request.Index).Reverse())
+        foreach (
+            var instance in State.Instances.Where(it => !request.HasIndex || it.Status.Index == request.Index).Reverse()
+        )
         {
-            var part = new LogPart { Id = instance.Status.Id, Index = instance.Status.Index, Node = instance.Node, LineUnixMs = { 1 } };
+            var part = new LogPart
+            {
+                Id = instance.Status.Id,
+                Index = instance.Status.Index,
+                Node = instance.Node,
+                LineUnixMs = { 1 },
+            };
             part.Output = Google.Protobuf.ByteString.CopyFromUtf8("hello\n");
             await responseStream.WriteAsync(part, context.CancellationToken);
         }

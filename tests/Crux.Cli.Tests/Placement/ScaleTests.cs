@@ -11,7 +11,8 @@ public sealed class ScaleTests
     [InlineData("run web1 apart node x 10% min 2 max 3 { port x1 }", "run web1 x5 apart node { port x1 }")]
     [InlineData("run x1 x0\nrun web1 after x1 x((size(all) - 1) * 2)", "run x1 x0\nrun web1 x5 after x1")]
     [InlineData("\uFEFF# shop\r\nrun web1 where name == \"x2\" x2\r\n", "# shop\nrun web1 x5 where name == \"x2\"\n")]
-    public void Only_the_count_changes(string before, string after) => Assert.Equal(after, ScaleCommand.Rewrite(before, "web1", 5));
+    public void Only_the_count_changes(string before, string after) =>
+        Assert.Equal(after, ScaleCommand.Rewrite(before, "web1", 5));
 
     [Theory]
     [InlineData("run web1 on all", "each node of a set")]
@@ -24,7 +25,15 @@ public sealed class ScaleTests
     public void Clauses_in_any_order_keep_their_meaning()
     {
         string[] counts = ["", "x2", "x 3", "x50%", "x(1 + (2))"];
-        string[] clauses = ["min 1", "max 9", "where cores >= 2 and rack != \"max 1\"", "apart rack, node", "after 50% of x1", "prefer near x1 (20)"];
+        string[] clauses =
+        [
+            "min 1",
+            "max 9",
+            "where cores >= 2 and rack != \"max 1\"",
+            "apart rack, node",
+            "after 50% of x1",
+            "prefer near x1 (20)",
+        ];
         var random = new Random(7);
         for (var i = 0; i < 500; i++)
         {
@@ -32,7 +41,10 @@ public sealed class ScaleTests
             random.Shuffle(parts);
             var kept = parts.Where(part => part.Length > 0 && part[0] is not ('x' or 'm'));
             var edited = ScaleCommand.Rewrite($"run x1\nrun web1 {string.Join(' ', parts)}", "web1", i);
-            Assert.Equal(KhanFormatter.Format($"run x1\nrun web1 x{i} {string.Join(' ', kept)}"), KhanFormatter.Format(edited));
+            Assert.Equal(
+                KhanFormatter.Format($"run x1\nrun web1 x{i} {string.Join(' ', kept)}"),
+                KhanFormatter.Format(edited)
+            );
         }
     }
 }

@@ -6,20 +6,48 @@ namespace Crux.Cli.Tests.Placement;
 
 public sealed class UpdateWaitTests
 {
-    private static PlacementState StateOf(string state, RolloutPhase phase, long number = 2, params string[] unknown) => new()
-    {
-        Services = { new ServiceState { Name = "web1", Rollout = new() { State = state, UnknownNodes = { unknown }, Summary = new() { Number = number, Phase = phase, From = "web1_1", To = "web1_2" } } } },
-    };
+    private static PlacementState StateOf(string state, RolloutPhase phase, long number = 2, params string[] unknown) =>
+        new()
+        {
+            Services =
+            {
+                new ServiceState
+                {
+                    Name = "web1",
+                    Rollout = new()
+                    {
+                        State = state,
+                        UnknownNodes = { unknown },
+                        Summary = new()
+                        {
+                            Number = number,
+                            Phase = phase,
+                            From = "web1_1",
+                            To = "web1_2",
+                        },
+                    },
+                },
+            },
+        };
 
     [Theory]
     [InlineData("stalled", RolloutPhase.Rolling, 2, "is stalled")]
     [InlineData("reverted", RolloutPhase.Reverted, 2, "was reverted")]
     [InlineData("done", RolloutPhase.Done, 3, "superseded")]
     [InlineData("unconfirmed", RolloutPhase.Done, 2, "unknown what runs on n3", "n3")]
-    public void A_wait_succeeds_only_if_its_own_rollout_is_done(string state, RolloutPhase phase, long number, string problem, params string[] unknown)
+    public void A_wait_succeeds_only_if_its_own_rollout_is_done(
+        string state,
+        RolloutPhase phase,
+        long number,
+        string problem,
+        params string[] unknown
+    )
     {
         var wait = new RolloutWait(isRevertWanted: false);
-        Assert.True(wait.OfList(StateOf("rolling", RolloutPhase.Rolling, unknown: unknown), 1) is { IsDone: false, Problem: null });
+        Assert.True(
+            wait.OfList(StateOf("rolling", RolloutPhase.Rolling, unknown: unknown), 1)
+                is { IsDone: false, Problem: null }
+        );
         var verdict = wait.OfList(StateOf(state, phase, number, unknown), 1);
         Assert.False(verdict.IsDone);
         Assert.Contains(problem, verdict.Problem);
@@ -30,7 +58,10 @@ public sealed class UpdateWaitTests
     public void An_older_instance_must_be_named()
     {
         var (running, older) = (InstanceName.Parse("web1_10"), InstanceName.Parse("web1_9"));
-        Assert.Contains("add --to web1_9", Assert.Throws<Failure>(() => UpdateCommand.Choose(running, null, [older])).Message);
+        Assert.Contains(
+            "add --to web1_9",
+            Assert.Throws<Failure>(() => UpdateCommand.Choose(running, null, [older])).Message
+        );
         Assert.Equal(older, UpdateCommand.Choose(running, "web1_9", [running, older]));
     }
 }

@@ -18,7 +18,10 @@ public sealed class WaitVerdictTests
         var verdict = WaitVerdict.OfServices(node.State, 1);
 
         Assert.Equal(!isServer, verdict.IsDone);
-        Assert.Equal(isServer, verdict.Problem?.StartsWith("s0.0 on n0 has exited with 0", StringComparison.Ordinal) == true);
+        Assert.Equal(
+            isServer,
+            verdict.Problem?.StartsWith("s0.0 on n0 has exited with 0", StringComparison.Ordinal) == true
+        );
     }
 
     [Fact]
@@ -39,7 +42,16 @@ public sealed class WaitVerdictTests
     public async Task A_run_that_can_not_start_is_shown_as_waiting_and_keeps_its_state_in_json()
     {
         await using var node = new RecordedProctor(services: 1, instancesEach: 0);
-        node.State.Services[0].Job = new() { Record = new() { Runs = { new Intent.JobRun { Number = 1, StartedUnixMs = 1_001 } } } };
+        node.State.Services[0].Job = new()
+        {
+            Record = new()
+            {
+                Runs =
+                {
+                    new Intent.JobRun { Number = 1, StartedUnixMs = 1_001 },
+                },
+            },
+        };
         node.State.Services[0].WaitsFor = "1 of db1 to serve";
 
         Assert.Contains(" waiting ", (await node.RunAsync("jobs")).Out);

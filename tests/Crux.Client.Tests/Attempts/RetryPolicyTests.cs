@@ -112,7 +112,14 @@ public sealed class RetryPolicyTests : IAsyncLifetime
             await delivered.Task.WaitAsync(cancel);
             throw new RpcException(new Status(StatusCode.Unavailable, "later"));
         };
-        using var call = _channel.CreateCallInvoker().AsyncServerStreamingCall(StreamService.TellMethod, null, new(cancellationToken: Cancel), new StringValue());
+        using var call = _channel
+            .CreateCallInvoker()
+            .AsyncServerStreamingCall(
+                StreamService.TellMethod,
+                null,
+                new(cancellationToken: Cancel),
+                new StringValue()
+            );
 
         await call.ResponseHeadersAsync;
         delivered.SetResult();
@@ -155,13 +162,20 @@ public sealed class RetryPolicyTests : IAsyncLifetime
         Assert.Equal(1, _attempts);
     }
 
-    private AsyncUnaryCall<TableReply> Table() => new Galumph.GalumphClient(_channel).TableAsync(new TableRequest(), cancellationToken: Cancel);
+    private AsyncUnaryCall<TableReply> Table() =>
+        new Galumph.GalumphClient(_channel).TableAsync(new TableRequest(), cancellationToken: Cancel);
 
-    private async Task SendHeadersAsync() => await _service.App.Services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Response.BodyWriter.FlushAsync(Cancel);
+    private async Task SendHeadersAsync() =>
+        await _service
+            .App.Services.GetRequiredService<IHttpContextAccessor>()
+            .HttpContext!.Response.BodyWriter.FlushAsync(Cancel);
 
     private Task Refuse(string pushback)
     {
         Interlocked.Increment(ref _attempts);
-        throw new RpcException(new Status(StatusCode.Unavailable, "later"), new Metadata { { "grpc-retry-pushback-ms", pushback } });
+        throw new RpcException(
+            new Status(StatusCode.Unavailable, "later"),
+            new Metadata { { "grpc-retry-pushback-ms", pushback } }
+        );
     }
 }

@@ -21,11 +21,22 @@ public sealed class MessageSizeTests
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         string[] args = [$"--Crux:Socket={node.Socket}", "--Crux:DrainQuiet=0", "--Crux:Bind=127.0.0.1:0"];
         var running = isSetting
-            ? CruxHost.RunAsync(PlainAsync, [.. args, $"--Crux:MaxMessageBytes={LimitBytes}"], NullLoggerFactory.Instance, quit.Token)
+            ? CruxHost.RunAsync(
+                PlainAsync,
+                [.. args, $"--Crux:MaxMessageBytes={LimitBytes}"],
+                NullLoggerFactory.Instance,
+                quit.Token
+            )
             : CruxHost.RunAsync(ConfiguredAsync, args, NullLoggerFactory.Instance, quit.Token);
         await using var channel = isSetting
-            ? CruxChannel.For("galumph2", options => (options.Socket, options.MaxMessageBytes) = (node.Socket, LimitBytes))
-            : CruxChannel.For("galumph2", options => options.Socket = node.Socket, grpc => grpc.MaxReceiveMessageSize = LimitBytes);
+            ? CruxChannel.For("galumph2", options =>
+                (options.Socket, options.MaxMessageBytes) = (node.Socket, LimitBytes)
+            )
+            : CruxChannel.For(
+                "galumph2",
+                options => options.Socket = node.Socket,
+                grpc => grpc.MaxReceiveMessageSize = LimitBytes
+            );
 
         await EchoAsync(new Galumph.GalumphClient(channel), 10_000_000);
 
@@ -37,15 +48,21 @@ public sealed class MessageSizeTests
     public async Task The_setting_holds_in_an_application_and_beyond_Kestrel_s_limit_and_the_default_stays()
     {
         await using var node = await LocalNode.StartNewAsync();
-        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.MaxMessageBytes = LimitBytes);
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options =>
+            options.MaxMessageBytes = LimitBytes
+        );
         var services = new ServiceCollection();
-        services.AddCruxClient<Galumph.GalumphClient>("galumph2", options => (options.Socket, options.MaxMessageBytes) = (node.Socket, LimitBytes));
+        services.AddCruxClient<Galumph.GalumphClient>("galumph2", options =>
+            (options.Socket, options.MaxMessageBytes) = (node.Socket, LimitBytes)
+        );
         await using var provider = services.BuildServiceProvider();
         await using var usual = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
 
         await EchoAsync(provider.GetRequiredService<Galumph.GalumphClient>(), 31_000_000);
 
-        var failure = await Assert.ThrowsAsync<RpcException>(() => new Galumph.GalumphClient(usual).TableAsync(new TableRequest(), cancellationToken: Cancel).ResponseAsync);
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            new Galumph.GalumphClient(usual).TableAsync(new TableRequest(), cancellationToken: Cancel).ResponseAsync
+        );
         Assert.Equal(StatusCode.ResourceExhausted, failure.StatusCode);
     }
 
@@ -60,21 +77,46 @@ public sealed class MessageSizeTests
     private static async Task EchoAsync(Galumph.GalumphClient client, int bytes)
     {
         await client.RegisterAsync(new GalumphInstance { Name = new string('x', bytes) }, cancellationToken: Cancel);
-        Assert.Equal(bytes, (await client.TableAsync(new TableRequest(), cancellationToken: Cancel)).Names.Single().Length);
+        Assert.Equal(
+            bytes,
+            (await client.TableAsync(new TableRequest(), cancellationToken: Cancel)).Names.Single().Length
+        );
     }
 
     [CruxService("galumph2_3")]
-    private static async Task PlainAsync(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
-        await KeepAsync(await network.ServeAsync(new GalumphService(new Names(), new ServedBy("plain")), quit), alive, quit);
+    private static async Task PlainAsync(
+        CancellationToken quit,
+        ChannelWriter<Heartbeat[]> alive,
+        IServiceNetwork network
+    ) =>
+        await KeepAsync(
+            await network.ServeAsync(new GalumphService(new Names(), new ServedBy("plain")), quit),
+            alive,
+            quit
+        );
 
     [CruxService("galumph2_3")]
-    private static async Task ConfiguredAsync(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network) =>
+    private static async Task ConfiguredAsync(
+        CancellationToken quit,
+        ChannelWriter<Heartbeat[]> alive,
+        IServiceNetwork network
+    ) =>
         await KeepAsync(
-            await network.ServeAsync(new GalumphService(new Names(), new ServedBy("configured")), builder => builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = LimitBytes), quit), alive, quit);
+            await network.ServeAsync(
+                new GalumphService(new Names(), new ServedBy("configured")),
+                builder => builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = LimitBytes),
+                quit
+            ),
+            alive,
+            quit
+        );
 
     private static async Task KeepAsync(IServicePoint point, ChannelWriter<Heartbeat[]> alive, CancellationToken quit)
     {
-        await alive.WriteAsync([new Heartbeat { Instance = InstanceName.Parse("galumph2_3"), ValidFor = TimeSpan.FromMinutes(5) }], quit);
+        await alive.WriteAsync(
+            [new Heartbeat { Instance = InstanceName.Parse("galumph2_3"), ValidFor = TimeSpan.FromMinutes(5) }],
+            quit
+        );
         await Task.Delay(Timeout.InfiniteTimeSpan, quit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await point.DisposeAsync();
     }

@@ -26,20 +26,36 @@ public sealed class SettingsTests
     {
         foreach (var options in (object[])[new CruxClientOptions(), new CruxServiceOptions()])
         {
-            var durations = options.GetType().GetProperties().Where(property => property.PropertyType == typeof(TimeSpan)).ToList();
+            var durations = options
+                .GetType()
+                .GetProperties()
+                .Where(property => property.PropertyType == typeof(TimeSpan))
+                .ToList();
 
-            ClientSettings.Bind(Section(durations.Select(property => property.Name.ToUpperInvariant()), text), options, new UnknownSettings(Assert.Fail));
+            ClientSettings.Bind(
+                Section(durations.Select(property => property.Name.ToUpperInvariant()), text),
+                options,
+                new UnknownSettings(Assert.Fail)
+            );
 
-            Assert.Equal([TimeSpan.FromMilliseconds(milliseconds)], durations.Select(property => (TimeSpan)property.GetValue(options)!).Distinct());
+            Assert.Equal(
+                [TimeSpan.FromMilliseconds(milliseconds)],
+                durations.Select(property => (TimeSpan)property.GetValue(options)!).Distinct()
+            );
         }
     }
 
     [Fact]
     public void The_keys_of_the_node_and_the_CLI_get_no_warning()
     {
-        var keys = typeof(CruxNodeOptions).GetProperties().Where(property => property.CanWrite || property.PropertyType.IsInterface).Select(property => property.Name);
+        var keys = typeof(CruxNodeOptions)
+            .GetProperties()
+            .Where(property => property.CanWrite || property.PropertyType.IsInterface)
+            .Select(property => property.Name);
 
-        new UnknownSettings(key => Assert.Fail($"Add {key} to UnknownSettings.OthersKeys.")).Check(Section([.. keys, "HOST", "OPERATOR_KEY"], "x").GetSection("Crux"));
+        new UnknownSettings(key => Assert.Fail($"Add {key} to UnknownSettings.OthersKeys.")).Check(
+            Section([.. keys, "HOST", "OPERATOR_KEY"], "x").GetSection("Crux")
+        );
     }
 
     [Fact]
@@ -47,19 +63,31 @@ public sealed class SettingsTests
     {
         await using var node = await LocalNode.StartNewAsync();
         using var logs = new CollectedLogs();
-        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.HealthDeadline = options.HeartbeatPeriod = TimeSpan.FromMinutes(1), builder =>
-        {
-            builder.Configuration.AddConfiguration(Section(["DrainGarce", "DefaultDeadline", "KeyOverlap"], "30s"));
-            builder.Services.AddSingleton<ILoggerFactory>(logs);
-            builder.Services.AddCruxClient<Galumph.GalumphClient>("galumph2");
-        });
+        await using var service = await TestService.StartAsync(
+            node.Socket,
+            "galumph2_3",
+            options => options.HealthDeadline = options.HeartbeatPeriod = TimeSpan.FromMinutes(1),
+            builder =>
+            {
+                builder.Configuration.AddConfiguration(Section(["DrainGarce", "DefaultDeadline", "KeyOverlap"], "30s"));
+                builder.Services.AddSingleton<ILoggerFactory>(logs);
+                builder.Services.AddCruxClient<Galumph.GalumphClient>("galumph2");
+            }
+        );
 
         await service.App.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel);
         await node.UntilListedAsync("galumph2", offers => offers.Count == 1, "registered");
 
         Assert.Equal(
             ["Warning 5015 Crux:DrainGarce is not a setting and has no effect: check its spelling."],
-            logs.Lines.Where(line => line.StartsWith("Warning", StringComparison.Ordinal) && (line.Contains("Crux:", StringComparison.Ordinal) || line.Contains("Degraded", StringComparison.Ordinal))));
+            logs.Lines.Where(line =>
+                line.StartsWith("Warning", StringComparison.Ordinal)
+                && (
+                    line.Contains("Crux:", StringComparison.Ordinal)
+                    || line.Contains("Degraded", StringComparison.Ordinal)
+                )
+            )
+        );
     }
 
     [Theory]
@@ -69,7 +97,11 @@ public sealed class SettingsTests
     public void The_static_form_logs_no_calls_unless_its_settings_say_so(string setting, LogLevel own, LogLevel calls)
     {
         // The daemon's appsettings.json lies beside the tests; its levels are cleared.
-        using var logging = CruxHost.LoggingOf(["--Logging:LogLevel:Default=", "--Logging:LogLevel:Microsoft=", $"--{setting}"]);
+        using var logging = CruxHost.LoggingOf([
+            "--Logging:LogLevel:Default=",
+            "--Logging:LogLevel:Microsoft=",
+            $"--{setting}",
+        ]);
 
         LogLevel Least(string category) => Enum.GetValues<LogLevel>().First(logging.CreateLogger(category).IsEnabled);
         Assert.Equal((own, calls), (Least("Crux.Client"), Least("Microsoft.AspNetCore.Hosting.Diagnostics")));
@@ -86,15 +118,24 @@ public sealed class SettingsTests
             extend: builder =>
             {
                 builder.Configuration["Kestrel:EndpointDefaults:Protocols"] = "Http2";
-                builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => (pages = listen).Protocols = HttpProtocols.Http1));
+                builder.WebHost.ConfigureKestrel(kestrel =>
+                    kestrel.Listen(IPAddress.Loopback, 0, listen => (pages = listen).Protocols = HttpProtocols.Http1)
+                );
             },
-            map: app => app.MapGet("/", () => "page"));
+            map: app => app.MapGet("/", () => "page")
+        );
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         Assert.Equal("page", await browser.GetStringAsync(new Uri($"http://{pages.IPEndPoint}/"), Cancel));
-        Assert.Contains("listen => listen.Protocols = HttpProtocols.Http1", await File.ReadAllTextAsync(Path.Combine(RunningProgram.Root(), "docs/guides/csharp.md"), Cancel), StringComparison.Ordinal);
+        Assert.Contains(
+            "listen => listen.Protocols = HttpProtocols.Http1",
+            await File.ReadAllTextAsync(Path.Combine(RunningProgram.Root(), "docs/guides/csharp.md"), Cancel),
+            StringComparison.Ordinal
+        );
     }
 
     private static IConfiguration Section(IEnumerable<string> keys, string value) =>
-        new ConfigurationBuilder().AddInMemoryCollection(keys.Select(key => KeyValuePair.Create($"Crux:{key}", (string?)value))).Build();
+        new ConfigurationBuilder()
+            .AddInMemoryCollection(keys.Select(key => KeyValuePair.Create($"Crux:{key}", (string?)value)))
+            .Build();
 }

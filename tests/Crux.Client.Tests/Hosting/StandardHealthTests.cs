@@ -23,24 +23,34 @@ public sealed class StandardHealthTests
         await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", extend: builder =>
         {
             builder.AddCruxService<OwnService>("galumph2_3");
-            builder.Services.AddGrpcHealthChecks(options => options.Services.Map("own.Own", check => check.Name == "crux"));
+            builder.Services.AddGrpcHealthChecks(options =>
+                options.Services.Map("own.Own", check => check.Name == "crux")
+            );
         });
         await using var channel = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
         var health = new Health.HealthClient(channel);
         Assert.Equal(ServingStatus.Serving, await CheckAsync(health, Name));
-        Assert.Equal(StatusCode.NotFound, (await Assert.ThrowsAsync<RpcException>(() => CheckAsync(health, "no.Such"))).StatusCode);
+        Assert.Equal(
+            StatusCode.NotFound,
+            (await Assert.ThrowsAsync<RpcException>(() => CheckAsync(health, "no.Such"))).StatusCode
+        );
         await using var direct = await Thief.StealAsync(node, service, "probe");
 
         service.Names.Health = _ => Task.FromResult(HealthCheckResult.Unhealthy("broken"));
 
-        Assert.Equal((ServingStatus.NotServing, ServingStatus.Serving), (await CheckAsync(direct.Health, Name), await CheckAsync(direct.Health, "own.Own")));
+        Assert.Equal(
+            (ServingStatus.NotServing, ServingStatus.Serving),
+            (await CheckAsync(direct.Health, Name), await CheckAsync(direct.Health, "own.Own"))
+        );
     }
 
     [Fact]
     public async Task A_draining_service_is_not_serving()
     {
         await using var node = await LocalNode.StartNewAsync();
-        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = TimeSpan.FromMinutes(1));
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options =>
+            options.DrainGrace = TimeSpan.FromMinutes(1)
+        );
         await using var direct = await Thief.StealAsync(node, service, "probe");
         Assert.Equal(ServingStatus.Serving, await CheckAsync(direct.Health, ""));
         var release = new TaskCompletionSource();
@@ -49,7 +59,11 @@ public sealed class StandardHealthTests
         await Eventually.True(() => service.Calls == 1, "a call that keeps the service draining");
 
         var stopping = service.App.StopAsync(Cancel);
-        await node.UntilListedAsync("galumph2", offers => offers is [{ Entry.Status: Protos.Status.Draining }], "draining");
+        await node.UntilListedAsync(
+            "galumph2",
+            offers => offers is [{ Entry.Status: Protos.Status.Draining }],
+            "draining"
+        );
         var status = await CheckAsync(direct.Health, "");
 
         release.SetResult();
@@ -62,10 +76,21 @@ public sealed class StandardHealthTests
     {
         await using var node = await LocalNode.StartNewAsync();
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        var running = CruxHost.RunAsync(BeatAsync, [$"--Crux:Socket={node.Socket}", "--Crux:DrainQuiet=0", "--Crux:Bind=127.0.0.1:0"], NullLoggerFactory.Instance, quit.Token);
+        var running = CruxHost.RunAsync(
+            BeatAsync,
+            [$"--Crux:Socket={node.Socket}", "--Crux:DrainQuiet=0", "--Crux:Bind=127.0.0.1:0"],
+            NullLoggerFactory.Instance,
+            quit.Token
+        );
         await _statuses.Writer.WriteAsync(ServiceStatus.Serving, Cancel);
         await using var channel = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
-        using (var watch = new Health.HealthClient(channel).Watch(new HealthCheckRequest(), deadline: DateTime.UtcNow + Eventually.Patience, cancellationToken: Cancel))
+        using (
+            var watch = new Health.HealthClient(channel).Watch(
+                new HealthCheckRequest(),
+                deadline: DateTime.UtcNow + Eventually.Patience,
+                cancellationToken: Cancel
+            )
+        )
         {
             Assert.Equal(ServingStatus.Serving, await NextAsync(watch));
 
@@ -93,6 +118,16 @@ public sealed class StandardHealthTests
     {
         await using var point = await network.ServeAsync(new OwnService(), quit);
         await foreach (var status in _statuses.Reader.ReadAllAsync(quit))
-            await alive.WriteAsync([new Heartbeat { Instance = InstanceName.Parse("galumph2_3"), Status = status, ValidFor = TimeSpan.FromMinutes(5) }], quit);
+            await alive.WriteAsync(
+                [
+                    new Heartbeat
+                    {
+                        Instance = InstanceName.Parse("galumph2_3"),
+                        Status = status,
+                        ValidFor = TimeSpan.FromMinutes(5),
+                    },
+                ],
+                quit
+            );
     }
 }

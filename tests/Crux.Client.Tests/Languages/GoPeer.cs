@@ -11,7 +11,16 @@ internal sealed class GoPeer(Process process) : IDisposable
     private static readonly Lazy<Task<string>> Program = new(BuildAsync);
 
     public static async Task<GoPeer> StartAsync(params string[] arguments) =>
-        new(Process.Start(new ProcessStartInfo(await Program.Value, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!);
+        new(
+            Process.Start(
+                new ProcessStartInfo(await Program.Value, arguments)
+                {
+                    RedirectStandardInput = true,
+                    RedirectStandardOutput = true,
+                    RedirectStandardError = true,
+                }
+            )!
+        );
 
     /// <summary>Has the node sign the program's key, and returns that key.</summary>
     public async Task<byte[]> EnrollAsync(LocalNode node, EnrollRequest request)
@@ -23,7 +32,8 @@ internal sealed class GoPeer(Process process) : IDisposable
     }
 
     public async Task<string> ReadLineAsync() =>
-        await process.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Patience) ?? throw new InvalidOperationException($"The Go program ended: {await process.StandardError.ReadToEndAsync()}");
+        await process.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Patience)
+        ?? throw new InvalidOperationException($"The Go program ended: {await process.StandardError.ReadToEndAsync()}");
 
     public void Dispose()
     {
@@ -38,7 +48,11 @@ internal sealed class GoPeer(Process process) : IDisposable
         var start = new ProcessStartInfo("go", ["build", "-o", program, source])
         {
             RedirectStandardError = true,
-            Environment = { ["GOCACHE"] = Path.Combine(AppContext.BaseDirectory, "go-cache"), ["GOPATH"] = Path.Combine(AppContext.BaseDirectory, "go-path") },
+            Environment =
+            {
+                ["GOCACHE"] = Path.Combine(AppContext.BaseDirectory, "go-cache"),
+                ["GOPATH"] = Path.Combine(AppContext.BaseDirectory, "go-path"),
+            },
         };
         // Go 1.19 fails without a C compiler unless it is told so. It then compiles its network packages anew, which takes 15 s.
         if (!File.Exists("/usr/bin/gcc"))

@@ -19,10 +19,16 @@ public sealed class GoTests
         await node.UntilListedAsync("galumph2", offers => offers.Count == 1, "the service");
         using var go = await GoPeer.StartAsync("call", service.Address.ToString());
 
-        await go.EnrollAsync(node, new EnrollRequest { Service = "gopher", Destination = ByteString.CopyFrom(service.Pin.Span) });
+        await go.EnrollAsync(
+            node,
+            new EnrollRequest { Service = "gopher", Destination = ByteString.CopyFrom(service.Pin.Span) }
+        );
 
         Assert.Equal("galumph2_3", ServiceOf(await go.ReadLineAsync()));
-        Assert.Equal("galumph2_3", TableReply.Parser.ParseFrom(ByteString.FromBase64(await go.ReadLineAsync())).ServedBy);
+        Assert.Equal(
+            "galumph2_3",
+            TableReply.Parser.ParseFrom(ByteString.FromBase64(await go.ReadLineAsync())).ServedBy
+        );
     }
 
     [Fact]
@@ -33,7 +39,9 @@ public sealed class GoTests
         var key = await go.EnrollAsync(node, new EnrollRequest { Service = "galumph2_7" });
         Assert.True(NetAddress.TryParse(await go.ReadLineAsync(), out var address));
         using var point = await node.RegisterAsync("galumph2_7", address, SHA256.HashData(key));
-        await using var channel = CruxChannel.For("galumph2", options => (options.Socket, options.ClientName) = (node.Socket, "sharp"));
+        await using var channel = CruxChannel.For("galumph2", options =>
+            (options.Socket, options.ClientName) = (node.Socket, "sharp")
+        );
 
         var reply = await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), cancellationToken: Cancel);
 
@@ -53,10 +61,18 @@ public sealed class GoTests
         await using var tls = new SslStream(tcp.GetStream());
         byte[]? statement = null;
 
-        await tls.AuthenticateAsClientAsync(PinnedCertificate.ClientOptions(own, shown => (statement = PinnedCertificate.StatementOf(shown)) is not null), Cancel);
+        await tls.AuthenticateAsClientAsync(
+            PinnedCertificate.ClientOptions(own, shown =>
+                (statement = PinnedCertificate.StatementOf(shown)) is not null
+            ),
+            Cancel
+        );
 
         Assert.Equal("galumph2_3", ServiceOf(Convert.ToBase64String(statement!)));
     }
 
-    private static string ServiceOf(string signed) => IdentityStatement.Parser.ParseFrom(SignedStatement.Parser.ParseFrom(ByteString.FromBase64(signed)).Statement).Service;
+    private static string ServiceOf(string signed) =>
+        IdentityStatement
+            .Parser.ParseFrom(SignedStatement.Parser.ParseFrom(ByteString.FromBase64(signed)).Statement)
+            .Service;
 }

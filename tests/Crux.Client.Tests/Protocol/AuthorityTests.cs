@@ -16,13 +16,24 @@ public sealed class AuthorityTests
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(flock.Nodes[0].Socket), Cancel);
             await using var stream = new NetworkStream(socket);
-            await stream.WriteAsync((byte[])[.. Frame.Preface, .. new Frame(Frame.Settings, 0, 0, []).ToBytes()], Cancel);
+            await stream.WriteAsync(
+                (byte[])[.. Frame.Preface, .. new Frame(Frame.Settings, 0, 0, []).ToBytes()],
+                Cancel
+            );
 
             var literals = Frame.Literals(
-                (":path", "/crux.v1.Reeve/WatchNodes"), (":authority", authority), (":method", "POST"), (":scheme", "http"), ("content-type", "application/grpc"));
+                (":path", "/crux.v1.Reeve/WatchNodes"),
+                (":authority", authority),
+                (":method", "POST"),
+                (":scheme", "http"),
+                ("content-type", "application/grpc")
+            );
             Assert.Equal((authority, Frame.Data), (authority, await CallAsync(stream, 1, literals)));
             // The next call names the same five headers by their places in the dynamic table.
-            Assert.Equal((authority, Frame.Data), (authority, await CallAsync(stream, 3, [0xC2, 0xC1, 0xC0, 0xBF, 0xBE])));
+            Assert.Equal(
+                (authority, Frame.Data),
+                (authority, await CallAsync(stream, 3, [0xC2, 0xC1, 0xC0, 0xBF, 0xBE]))
+            );
         }
     }
 
@@ -34,7 +45,15 @@ public sealed class AuthorityTests
         while (true)
         {
             var frame = await Frame.ReadAsync(stream, Cancel);
-            if (frame.Type == Frame.GoAway || (frame.Stream == id && frame is { Type: Frame.Data or Frame.Reset } or { Type: Frame.Headers, Flags: Frame.EndHeaders | Frame.EndStream }))
+            if (
+                frame.Type == Frame.GoAway
+                || (
+                    frame.Stream == id
+                    && frame
+                        is { Type: Frame.Data or Frame.Reset }
+                            or { Type: Frame.Headers, Flags: Frame.EndHeaders | Frame.EndStream }
+                )
+            )
                 return frame.Type;
         }
     }

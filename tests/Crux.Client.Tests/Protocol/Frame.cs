@@ -21,7 +21,8 @@ internal sealed record Frame(byte Type, byte Flags, int Stream, byte[] Payload)
     public static byte[] Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
     /// <summary>Encodes short headers as gRPC's C core does: literal names and values, added to the dynamic table.</summary>
-    public static byte[] Literals(params (string Name, string Value)[] headers) => [.. headers.SelectMany(header => (byte[])[0x40, .. Text(header.Name), .. Text(header.Value)])];
+    public static byte[] Literals(params (string Name, string Value)[] headers) =>
+        [.. headers.SelectMany(header => (byte[])[0x40, .. Text(header.Name), .. Text(header.Value)])];
 
     public static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
@@ -34,7 +35,8 @@ internal sealed record Frame(byte Type, byte Flags, int Stream, byte[] Payload)
         return new(header[3], header[4], BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(5)), payload);
     }
 
-    public static byte[] Number(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
+    public static byte[] Number(int value) =>
+        [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
 
     public byte[] ToBytes() => [.. Number(Payload.Length)[1..], Type, Flags, .. Number(Stream), .. Payload];
 }

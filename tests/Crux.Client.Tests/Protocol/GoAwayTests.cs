@@ -30,14 +30,19 @@ public sealed class GoAwayTests
         }
         await using var channel = CruxChannel.For("streams1", options => options.Socket = node.Socket);
         await Eventually.True(() => channel.Route.Ready.Count == 2, "connected to both");
-        using var call = channel.CreateCallInvoker().AsyncClientStreamingCall(StreamService.CollectMethod, null, new(cancellationToken: Cancel));
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncClientStreamingCall(StreamService.CollectMethod, null, new(cancellationToken: Cancel));
 
         for (var i = 0; i < 3; i++)
             await call.RequestStream.WriteAsync(Word, Cancel);
         await call.RequestStream.CompleteAsync();
 
         var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
-        Assert.Equal((StatusCode.Unavailable, CruxTrailers.Indeterminate), (failure.StatusCode, CruxFailure.Of(failure)?.Reason));
+        Assert.Equal(
+            (StatusCode.Unavailable, CruxTrailers.Indeterminate),
+            (failure.StatusCode, CruxFailure.Of(failure)?.Reason)
+        );
         Assert.Empty(first.Completed.Concat(second.Completed));
     }
 
@@ -49,7 +54,9 @@ public sealed class GoAwayTests
         await using var instance = new RawInstance { GoesAway = _ => Interlocked.Increment(ref requests) == 1 };
         await instance.RegisterAsync(node);
         await using var channel = CruxChannel.For("streams1", options => options.Socket = node.Socket);
-        using var call = channel.CreateCallInvoker().AsyncServerStreamingCall(StreamService.TellMethod, null, new(cancellationToken: Cancel), Word);
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncServerStreamingCall(StreamService.TellMethod, null, new(cancellationToken: Cancel), Word);
 
         Assert.True(await call.ResponseStream.MoveNext(Cancel));
 

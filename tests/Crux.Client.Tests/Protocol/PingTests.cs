@@ -10,7 +10,9 @@ public sealed class PingTests
         await using var own = new RawInstance();
         await stock.RegisterAsync(node);
         await own.RegisterAsync(node);
-        await using var channel = CruxChannel.For("streams1", options => (options.Socket, options.KeepAliveDelay) = (node.Socket, TimeSpan.FromSeconds(1)));
+        await using var channel = CruxChannel.For("streams1", options =>
+            (options.Socket, options.KeepAliveDelay) = (node.Socket, TimeSpan.FromSeconds(1))
+        );
         await Eventually.True(() => channel.Route.Ready.Count == 2, "connected to both");
         var before = (Own: own.Pings, Stock: stock.Pings);
 

@@ -38,10 +38,16 @@ internal sealed class RawInstance : IAsyncDisposable
         _listener.Start();
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var reply = await node.Reeve.EnrollAsync(
-            new EnrollRequest { Service = Instance, PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()) }, cancellationToken: _stop.Token);
+            new EnrollRequest { Service = Instance, PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()) },
+            cancellationToken: _stop.Token
+        );
         var certificate = PinnedCertificate.Create(key, "raw", reply.Statement.ToByteArray());
         _accepting = AcceptAsync(certificate);
-        _point = await node.RegisterAsync(Instance, NetAddress.From((IPEndPoint)_listener.LocalEndpoint), PinnedCertificate.PinOf(certificate));
+        _point = await node.RegisterAsync(
+            Instance,
+            NetAddress.From((IPEndPoint)_listener.LocalEndpoint),
+            PinnedCertificate.PinOf(certificate)
+        );
     }
 
     public void StopListening() => _listener.Stop();
@@ -73,7 +79,10 @@ internal sealed class RawInstance : IAsyncDisposable
     {
         await using var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
         // It accepts only the first form of certificate, as older servers do.
-        await tls.AuthenticateAsServerAsync(PinnedCertificate.ServerOptions(certificate, shown => PinnedCertificate.StatementOf(shown) is not null), _stop.Token);
+        await tls.AuthenticateAsServerAsync(
+            PinnedCertificate.ServerOptions(certificate, shown => PinnedCertificate.StatementOf(shown) is not null),
+            _stop.Token
+        );
         await tls.ReadExactlyAsync(Frame.Preface, _stop.Token);
         await tls.WriteAsync(new Frame(Frame.Settings, 0, 0, []).ToBytes(), _stop.Token);
         var bodies = new Dictionary<int, int>();
@@ -117,7 +126,12 @@ internal sealed class RawInstance : IAsyncDisposable
         _completed.Enqueue(size);
         return
         [
-            new(Frame.Headers, Frame.EndHeaders, frame.Stream, Frame.Literals((":status", "200"), ("content-type", "application/grpc"))),
+            new(
+                Frame.Headers,
+                Frame.EndHeaders,
+                frame.Stream,
+                Frame.Literals((":status", "200"), ("content-type", "application/grpc"))
+            ),
             new(Frame.Data, 0, frame.Stream, new byte[5]),
             new(Frame.Headers, Frame.EndHeaders | Frame.EndStream, frame.Stream, Frame.Literals(("grpc-status", "0"))),
         ];

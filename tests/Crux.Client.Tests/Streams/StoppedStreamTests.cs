@@ -29,7 +29,12 @@ public sealed class StoppedStreamTests
             if (handler == "reads without a token")
                 await heard!.MoveNext(CancellationToken.None);
             else
-                await Task.Delay(Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(handler == "waits for its token" ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, cancel)
+                    .ConfigureAwait(
+                        handler == "waits for its token"
+                            ? ConfigureAwaitOptions.None
+                            : ConfigureAwaitOptions.SuppressThrowing
+                    );
         };
         using var call = Talk(channel);
         Assert.True(await call.ResponseStream.MoveNext(Cancel));
@@ -46,8 +51,22 @@ public sealed class StoppedStreamTests
     [InlineData(10, 3_600, 300, 297)]
     [InlineData(10, 20, 30, 20)]
     [InlineData(10, 0, 30, 10)]
-    public void Streams_last_until_shortly_before_the_host_would_reset_them(int drain, int stream, int host, int expected) =>
-        Assert.Equal(expected, Client.Hosting.ServingState.StreamLimit(TimeSpan.FromSeconds(drain), TimeSpan.FromSeconds(stream), TimeSpan.FromSeconds(host)).TotalSeconds);
+    public void Streams_last_until_shortly_before_the_host_would_reset_them(
+        int drain,
+        int stream,
+        int host,
+        int expected
+    ) =>
+        Assert.Equal(
+            expected,
+            Client
+                .Hosting.ServingState.StreamLimit(
+                    TimeSpan.FromSeconds(drain),
+                    TimeSpan.FromSeconds(stream),
+                    TimeSpan.FromSeconds(host)
+                )
+                .TotalSeconds
+        );
 
     [Fact]
     public async Task An_upload_that_was_read_to_its_end_gets_its_answer_after_the_grace_period()
@@ -61,7 +80,9 @@ public sealed class StoppedStreamTests
             read.SetResult(await heard!.ReadAllAsync(cancel).CountAsync(cancel));
             await Task.Delay(Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         };
-        using var call = channel.CreateCallInvoker().AsyncClientStreamingCall(StreamService.CollectMethod, null, new(cancellationToken: Cancel));
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncClientStreamingCall(StreamService.CollectMethod, null, new(cancellationToken: Cancel));
         await call.RequestStream.WriteAsync(Word, Cancel);
         await call.RequestStream.CompleteAsync();
         Assert.Equal(1, await read.Task);
@@ -80,7 +101,8 @@ public sealed class StoppedStreamTests
         _script.Run = async (_, _, told, cancel) =>
         {
             await told!.WriteAsync(Word, cancel);
-            await Task.Delay(Timeout.InfiniteTimeSpan, _script.Last!.GetStoppingToken()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, _script.Last!.GetStoppingToken())
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await told.WriteAsync(new StringValue { Value = "goodbye" }, cancel);
         };
         using var call = Talk(channel);
@@ -88,7 +110,10 @@ public sealed class StoppedStreamTests
 
         var stopping = service.App.StopAsync(Cancel);
 
-        Assert.Equal(["goodbye"], await call.ResponseStream.ReadAllAsync(Cancel).Select(word => word.Value).ToListAsync(Cancel));
+        Assert.Equal(
+            ["goodbye"],
+            await call.ResponseStream.ReadAllAsync(Cancel).Select(word => word.Value).ToListAsync(Cancel)
+        );
         await stopping;
     }
 
@@ -97,7 +122,17 @@ public sealed class StoppedStreamTests
     {
         await using var node = await LocalNode.StartNewAsync();
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        var running = CruxHost.RunAsync(ServeAsync, [$"--Crux:Socket={node.Socket}", "--Crux:DrainGrace=100ms", "--Crux:StreamGrace=500ms", "--Crux:Bind=127.0.0.1:0"], NullLoggerFactory.Instance, quit.Token);
+        var running = CruxHost.RunAsync(
+            ServeAsync,
+            [
+                $"--Crux:Socket={node.Socket}",
+                "--Crux:DrainGrace=100ms",
+                "--Crux:StreamGrace=500ms",
+                "--Crux:Bind=127.0.0.1:0",
+            ],
+            NullLoggerFactory.Instance,
+            quit.Token
+        );
         await using var channel = CruxChannel.For("streams1", options => options.Socket = node.Socket);
         var told = CancellationToken.None;
         _script.Run = async (_, _, responses, cancel) =>
@@ -137,26 +172,40 @@ public sealed class StoppedStreamTests
             while (true)
                 await call.RequestStream.WriteAsync(Word, Cancel);
         });
-        Assert.Equal((StatusCode.Unavailable, CruxTrailers.Indeterminate), (failure.StatusCode, CruxFailure.Of(failure)?.Reason));
+        Assert.Equal(
+            (StatusCode.Unavailable, CruxTrailers.Indeterminate),
+            (failure.StatusCode, CruxFailure.Of(failure)?.Reason)
+        );
     }
 
     private static void IsStopping(RpcException failure) =>
         Assert.Equal((StatusCode.Unavailable, "stopping"), (failure.StatusCode, CruxFailure.Of(failure)?.Reason));
 
     private static AsyncDuplexStreamingCall<StringValue, StringValue> Talk(CruxChannel channel) =>
-        channel.CreateCallInvoker().AsyncDuplexStreamingCall(StreamService.TalkMethod, null, new(cancellationToken: Cancel));
+        channel
+            .CreateCallInvoker()
+            .AsyncDuplexStreamingCall(StreamService.TalkMethod, null, new(cancellationToken: Cancel));
 
-    private Task<TestService> StartAsync(LocalNode node, TimeSpan grace) => TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = grace, builder =>
-    {
-        builder.Services.AddSingleton(_script);
-        builder.AddCruxService<StreamService>("streams1_1");
-    });
+    private Task<TestService> StartAsync(LocalNode node, TimeSpan grace) =>
+        TestService.StartAsync(
+            node.Socket,
+            "galumph2_3",
+            options => options.DrainGrace = grace,
+            builder =>
+            {
+                builder.Services.AddSingleton(_script);
+                builder.AddCruxService<StreamService>("streams1_1");
+            }
+        );
 
     [CruxService("streams1_1")]
     private async Task ServeAsync(CancellationToken quit, ChannelWriter<Heartbeat[]> alive, IServiceNetwork network)
     {
         await using var point = await network.ServeAsync(new StreamService(_script), quit);
-        await alive.WriteAsync([new Heartbeat { Instance = InstanceName.Parse("streams1_1"), ValidFor = TimeSpan.FromMinutes(5) }], quit);
+        await alive.WriteAsync(
+            [new Heartbeat { Instance = InstanceName.Parse("streams1_1"), ValidFor = TimeSpan.FromMinutes(5) }],
+            quit
+        );
         await Task.Delay(Timeout.InfiniteTimeSpan, quit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -15,14 +15,24 @@ internal sealed class CountedPeers(IPeers peers, WorkLimit work) : Interceptor, 
     public CallInvoker Connect(Member member) => peers.Connect(member).Intercept(this);
 
     public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
-        ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation
+    )
     {
         var call = continuation(context);
         var messages = new Reader<TResponse>(call.ResponseStream, this, work);
-        return new(call.RequestStream, messages, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+        return new(
+            call.RequestStream,
+            messages,
+            call.ResponseHeadersAsync,
+            call.GetStatus,
+            call.GetTrailers,
+            call.Dispose
+        );
     }
 
-    private sealed class Reader<T>(IAsyncStreamReader<T> messages, CountedPeers owner, WorkLimit work) : IAsyncStreamReader<T>
+    private sealed class Reader<T>(IAsyncStreamReader<T> messages, CountedPeers owner, WorkLimit work)
+        : IAsyncStreamReader<T>
     {
         public T Current => messages.Current;
 

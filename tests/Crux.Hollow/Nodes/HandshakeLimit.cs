@@ -17,7 +17,8 @@ internal sealed class HandshakeLimit : INodeNetwork, IDisposable
     private const int HelloBytes = 700;
 
     /// <summary>The socket option TCP_INFO, and the place of <c>tcpi_bytes_acked</c> in it.</summary>
-    private const int TcpInfo = 11, BytesAckedOffset = 120;
+    private const int TcpInfo = 11,
+        BytesAckedOffset = 120;
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
@@ -52,8 +53,10 @@ internal sealed class HandshakeLimit : INodeNetwork, IDisposable
         try
         {
             await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            while (connecting is { IsCompletedSuccessfully: true, Result: { SafeHandle.IsClosed: false } socket }
-                && ReadSentBytes(socket) < HelloBytes)
+            while (
+                connecting is { IsCompletedSuccessfully: true, Result: { SafeHandle.IsClosed: false } socket }
+                && ReadSentBytes(socket) < HelloBytes
+            )
                 await Task.Delay(LookPeriod);
         }
         finally

@@ -20,7 +20,10 @@ internal sealed class HollowFiles(NodeContext node) : INodeSystem, IPastiche
     {
         var folder = Directory.CreateDirectory(LayoutOf(directory).Files).FullName;
         for (var file = node; file < node + FilesPerNode; file++)
-            File.WriteAllBytes(Path.Join(folder, Convert.ToHexStringLower(SHA256.HashData(BitConverter.GetBytes(file % nodes)))), []);
+            File.WriteAllBytes(
+                Path.Join(folder, Convert.ToHexStringLower(SHA256.HashData(BitConverter.GetBytes(file % nodes)))),
+                []
+            );
     }
 
     public Task<string> FetchAsync(Checksum sum, CancellationToken cancellationToken) =>

@@ -10,12 +10,15 @@ namespace Crux.Hollow.Nodes;
 /// <summary>The phases of one instance that has no process. How long each takes follows from its id.</summary>
 internal sealed class HollowInstance
 {
-    private const int MinDelayMs = 100, MaxDelayMs = 1_000, FirstPort = 20_000;
+    private const int MinDelayMs = 100,
+        MaxDelayMs = 1_000,
+        FirstPort = 20_000;
 
     private readonly InstanceSpec _spec;
     private readonly int _number;
     private readonly TimeSpan _delay;
-    private Instant _phaseEnds = Instant.Never, _leaseEnds;
+    private Instant _phaseEnds = Instant.Never,
+        _leaseEnds;
 
     /// <param name="number">Unique on its node. It stands in for the pid, the uid and the port.</param>
     public HollowInstance(InstanceSpec spec, string node, int number, Instant leaseEnds, Instant now)
@@ -86,7 +89,14 @@ internal sealed class HollowInstance
             StartedUnixMs = Tracked?.Status.StartedUnixMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             FilesDigest = _spec.FilesDigest,
         };
-        var state = new InstanceState { Phase = phase, Pid = status.Pid, User = (uint)_number, Runs = 1, Ports = { status.Ports } };
+        var state = new InstanceState
+        {
+            Phase = phase,
+            Pid = status.Pid,
+            User = (uint)_number,
+            Runs = 1,
+            Ports = { status.Ports },
+        };
         return new TrackedInstance(new InstanceView { Spec = _spec, State = state }, status, RegistersItself: false);
     }
 }

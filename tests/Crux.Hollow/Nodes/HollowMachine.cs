@@ -58,7 +58,14 @@ internal sealed class HollowMachine : IDisposable
     {
         if (Node is not { Tally: var last } node)
             return;
-        _earlier = _earlier.Plus(new Tally { Starts = last.Starts, Stops = last.Stops, Lapses = last.Lapses });
+        _earlier = _earlier.Plus(
+            new Tally
+            {
+                Starts = last.Starts,
+                Stops = last.Stops,
+                Lapses = last.Lapses,
+            }
+        );
         Node = null;
         node.Dispose();
     }

@@ -43,7 +43,12 @@ internal sealed class HollowNode : IDisposable
         var uuid = Id128.Read(Convert.FromHexString(flock.Uuid));
         Address = self.Address.ToIPAddress();
         _view = new HollowView(options.Flock, self, process.Keys.Layout.Nodes);
-        _channels = new PeerChannels(new PeerTls(identity, _view, operators), self.Address, (_, _) => { }, process.Network);
+        _channels = new PeerChannels(
+            new PeerTls(identity, _view, operators),
+            self.Address,
+            (_, _) => { },
+            process.Network
+        );
         _peers = new CountedPeers(_channels, process.Work);
         _server = new(() => PinnedCertificate.ServerOptions(identity.Certificate, _ => true));
         var heartbeater = new HeartbeaterDriver(_view, options.FlockId, new HealthOptions(), clock, process.Loggers);
@@ -87,12 +92,13 @@ internal sealed class HollowNode : IDisposable
     /// <summary>Faults if a part breaks while the node is on.</summary>
     public Task Completion { get; }
 
-    public Tally Tally => _picket.Tally with
-    {
-        On = 1,
-        Connected = Context.Reeve.Current.Steward == StewardPhase.Ready ? 1 : 0,
-        ReceivedBytes = _peers.Bytes,
-    };
+    public Tally Tally =>
+        _picket.Tally with
+        {
+            On = 1,
+            Connected = Context.Reeve.Current.Steward == StewardPhase.Ready ? 1 : 0,
+            ReceivedBytes = _peers.Bytes,
+        };
 
     public void Show(RealFlock flock)
     {
@@ -126,7 +132,12 @@ internal sealed class HollowNode : IDisposable
         if (isWatcher)
             Context.Get<ManifestSystem>().Mirror.Find("any1");
         // Calls to etcd take no turns. With thousands on one core they miss their time limit, and the retries starve the rest.
-        var running = Context.Systems.Where(system => system is not GroupInfoSystem || isWatcher || Context.Options.Etcd is null);
-        await Loops.UntilFirstEndsAsync(off, running.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync));
+        var running = Context.Systems.Where(system =>
+            system is not GroupInfoSystem || isWatcher || Context.Options.Etcd is null
+        );
+        await Loops.UntilFirstEndsAsync(
+            off,
+            running.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync)
+        );
     }
 }

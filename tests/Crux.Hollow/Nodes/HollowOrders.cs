@@ -9,7 +9,12 @@ namespace Crux.Hollow.Nodes;
 internal sealed class HollowOrders(FlockAuthority authority) : IOrderDesk
 {
     private readonly Task<FlockAuthority> _authority = Task.FromResult(authority);
-    private readonly Task<FlockStanding> _standing = Task.FromResult(FlockStanding.None with { Sealing = new(authority.Lineage, 1, "", 0) });
+    private readonly Task<FlockStanding> _standing = Task.FromResult(
+        FlockStanding.None with
+        {
+            Sealing = new(authority.Lineage, 1, "", 0),
+        }
+    );
 
     public Task<FlockAuthority> GetAuthorityAsync(CancellationToken cancellationToken) => _authority;
 
@@ -17,22 +22,27 @@ internal sealed class HollowOrders(FlockAuthority authority) : IOrderDesk
 
     public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromResult(true);
 
-    public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public Task<IReadOnlyList<NodeAttributes>> GatherAttributesAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<IReadOnlyList<NodeAttributes>> GatherAttributesAsync(CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public Task<int> MeetEverybodyAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<string?> SetAttributesAsync(IReadOnlyList<KeyValuePair<string, string?>> changes, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
+    public Task<string?> SetAttributesAsync(
+        IReadOnlyList<KeyValuePair<string, string?>> changes,
+        CancellationToken cancellationToken
+    ) => throw new NotSupportedException();
 
     public Task<(RefoundTerms? Terms, string? Problem)> PlanRefoundingAsync(CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public Task<string?> FindUnwrittenAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 }

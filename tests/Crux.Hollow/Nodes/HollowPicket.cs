@@ -23,7 +23,8 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     private readonly Latest<IReadOnlyList<TrackedInstance>> _tracked = new([]);
     private readonly StageDriver _stages = new(node.Heartbeater);
     private readonly Wakeup _wakeup = new(node.Clock.Time);
-    private int _starts, _stops;
+    private int _starts,
+        _stops;
 
     public Tally Tally { get; private set; } = new();
 
@@ -35,47 +36,79 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
 
     public Task RunAsync(CancellationToken stopping)
     {
-        var registrar = new Registrar(node.Heartbeater, node.Clock.Time, new PicketReporter(node.Loggers.CreateLogger("Crux.Picket")));
-        return Loops.UntilFirstEndsAsync(
-            stopping, AdvanceAsync, _stages.RunAsync, token => registrar.RunAsync(_tracked.WatchAsync(token), token));
+        var registrar = new Registrar(
+            node.Heartbeater,
+            node.Clock.Time,
+            new PicketReporter(node.Loggers.CreateLogger("Crux.Picket"))
+        );
+        return Loops.UntilFirstEndsAsync(stopping, AdvanceAsync, _stages.RunAsync, token =>
+            registrar.RunAsync(_tracked.WatchAsync(token), token)
+        );
     }
 
     public IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken) =>
-        _tracked.WatchAsync(cancellationToken).Select(IReadOnlyList<InstanceStatus> (all) => [.. all.Select(it => it.Status)]);
+        _tracked
+            .WatchAsync(cancellationToken)
+            .Select(IReadOnlyList<InstanceStatus> (all) => [.. all.Select(it => it.Status)]);
 
-    public Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
-    public Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken) => Task.FromResult(new MountState());
+    public Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken) =>
+        Task.FromResult(new MountState());
 
-    public Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken) => Change(() =>
-    {
-        if (_instances.GetValueOrDefault(spec.Id) is null or { Phase: InstancePhase.Stopped })
-            _instances[spec.Id] = new HollowInstance(spec, node.Facts.Name, ++_starts, _leases.GetValueOrDefault(spec.Id), node.Clock.Now());
-    });
+    public Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken) =>
+        Change(() =>
+        {
+            if (_instances.GetValueOrDefault(spec.Id) is null or { Phase: InstancePhase.Stopped })
+                _instances[spec.Id] = new HollowInstance(
+                    spec,
+                    node.Facts.Name,
+                    ++_starts,
+                    _leases.GetValueOrDefault(spec.Id),
+                    node.Clock.Now()
+                );
+        });
 
-    public Task StopAsync(string id, CancellationToken cancellationToken) => Change(() =>
-    {
-        if (_instances.GetValueOrDefault(id) is not { Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } instance)
-            return;
-        _stops++;
-        instance.Stop(node.Clock.Now());
-    });
+    public Task StopAsync(string id, CancellationToken cancellationToken) =>
+        Change(() =>
+        {
+            if (
+                _instances.GetValueOrDefault(id)
+                is not { Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } instance
+            )
+                return;
+            _stops++;
+            instance.Stop(node.Clock.Now());
+        });
 
-    public Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken) => Change(() =>
-    {
-        _leases[id] = until;
-        // A lease that has already ended must count, even if this process was too busy to notice.
-        _instances.GetValueOrDefault(id)?.Advance(node.Clock.Now());
-        _instances.GetValueOrDefault(id)?.ExtendLease(until);
-    });
+    public Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken) =>
+        Change(() =>
+        {
+            _leases[id] = until;
+            // A lease that has already ended must count, even if this process was too busy to notice.
+            _instances.GetValueOrDefault(id)?.Advance(node.Clock.Now());
+            _instances.GetValueOrDefault(id)?.ExtendLease(until);
+        });
 
     public void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages) => _stages.Apply(stages);
 
     public IAsyncEnumerable<OutputChunk> ReadLogAsync(
-        string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null)
+        string id,
+        int tailLines,
+        bool follow,
+        CancellationToken cancellationToken,
+        long sinceUnixMs = 0,
+        long? from = null
+    )
     {
         var started = _tracked.Current.Select(it => it.Status).Where(status => status.Id == id);
-        return started.Select(it => new OutputChunk(Encoding.UTF8.GetBytes($"{id} has started\n"), [it.StartedUnixMs], IsCaughtUp: true))
+        return started
+            .Select(it => new OutputChunk(
+                Encoding.UTF8.GetBytes($"{id} has started\n"),
+                [it.StartedUnixMs],
+                IsCaughtUp: true
+            ))
             .ToAsyncEnumerable();
     }
 
@@ -91,12 +124,19 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     public Task RemoveVolumeAsync(string id, CancellationToken cancellationToken) => throw NoProcess();
 
     public IAsyncEnumerable<ExecOutput> ExecAsync(
-        string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken) =>
-        throw NoProcess();
+        string id,
+        IEnumerable<string> command,
+        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
+        CancellationToken cancellationToken
+    ) => throw NoProcess();
 
     public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken) =>
-        throw NoProcess();
+        string id,
+        IEnumerable<string> command,
+        TerminalSpec terminal,
+        IAsyncEnumerable<TerminalInput> input,
+        CancellationToken cancellationToken
+    ) => throw NoProcess();
 
     private static InstanceRefusedException NoProcess() => new("A hollow node has no processes and no volumes.");
 

@@ -21,14 +21,17 @@ internal static class HollowPort
         };
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         // The process has a network namespace of its own, in which every address is a hollow node's.
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Any, CruxNodeOptions.DefaultPort, listen =>
-        {
-            listen.Protocols = HttpProtocols.Http2;
-            listen.UseHttps(handshake);
-        }));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Any, CruxNodeOptions.DefaultPort, listen =>
+                {
+                    listen.Protocols = HttpProtocols.Http2;
+                    listen.UseHttps(handshake);
+                }));
         builder.Services.AddSingleton(process).AddHttpContextAccessor().AddRoutingCore().AddGrpc();
         builder.Services.AddScoped(services =>
-            NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Context);
+            NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Context
+        );
         var app = builder.Build();
         app.UseRouting();
         app.MapGrpcService<DeanPeersService>();
@@ -36,6 +39,7 @@ internal static class HollowPort
         await app.StartAsync();
         return app;
 
-        HollowNode NodeAt(IPAddress address) => process.Find(address) ?? throw new IOException($"{address} is switched off.");
+        HollowNode NodeAt(IPAddress address) =>
+            process.Find(address) ?? throw new IOException($"{address} is switched off.");
     }
 }

@@ -22,7 +22,12 @@ internal sealed class HollowProcess
         Options = options;
         Loggers = loggers;
         OperatorKey = FlockFile.Read(options.FlockFile).OperatorPublicKey;
-        _machines = [.. Keys.Layout.All.Select(node => Keys.Layout.ProcessOf(node) == process ? new HollowMachine(node, this) : null)];
+        _machines =
+        [
+            .. Keys.Layout.All.Select(node =>
+                Keys.Layout.ProcessOf(node) == process ? new HollowMachine(node, this) : null
+            ),
+        ];
     }
 
     public SiteKeys Keys { get; }
@@ -41,7 +46,10 @@ internal sealed class HollowProcess
 
     /// <summary>Null if the node is in another process, or is switched off.</summary>
     public HollowNode? Find(System.Net.IPAddress address) =>
-        _machines.ElementAtOrDefault(SiteLayout.NumberOf(address)) is { Node: { } node } && node.Address.Equals(address.MapToIPv4()) ? node : null;
+        _machines.ElementAtOrDefault(SiteLayout.NumberOf(address)) is { Node: { } node }
+        && node.Address.Equals(address.MapToIPv4())
+            ? node
+            : null;
 
     /// <summary>Runs until the process is killed, or a node breaks.</summary>
     public async Task RunAsync()

@@ -17,17 +17,30 @@ internal sealed class HollowSurveyService(NodeContext node, HollowProcess proces
     private Task<SurveyReply> AnswerAsync(Question question)
     {
         var reply = new SurveyReply { Answered = 1 };
-        if (question.Topic != Topic.Usage || node.Systems.OfType<IPicket>().FirstOrDefault()?.ReadUsage() is not { } uses)
+        if (
+            question.Topic != Topic.Usage
+            || node.Systems.OfType<IPicket>().FirstOrDefault()?.ReadUsage() is not { } uses
+        )
             return Task.FromResult(reply);
-        reply.Nodes.Add(new NodeUsage { Name = node.Facts.Name, Cores = 1, MemoryTotalBytes = 1, Instances = uses.Count });
-        reply.Instances.AddRange(uses.Select(use => new InstanceUsage
-        {
-            Id = use.Status.Id,
-            Service = InstanceName.Parse(use.Status.Instance).Api,
-            Instance = use.Status.Instance,
-            Index = use.Status.Index,
-            Node = node.Facts.Name,
-        }));
+        reply.Nodes.Add(
+            new NodeUsage
+            {
+                Name = node.Facts.Name,
+                Cores = 1,
+                MemoryTotalBytes = 1,
+                Instances = uses.Count,
+            }
+        );
+        reply.Instances.AddRange(
+            uses.Select(use => new InstanceUsage
+            {
+                Id = use.Status.Id,
+                Service = InstanceName.Parse(use.Status.Instance).Api,
+                Instance = use.Status.Instance,
+                Index = use.Status.Index,
+                Node = node.Facts.Name,
+            })
+        );
         return Task.FromResult(reply);
     }
 
@@ -39,7 +52,14 @@ internal sealed class HollowSurveyService(NodeContext node, HollowProcess proces
         try
         {
             var id = SiteKeys.ParseId(to.Id);
-            var member = node.View.Current.Find(id) ?? new Member { Id = id, Name = to.Name, Address = address, Incarnation = 1 };
+            var member = node.View.Current.Find(id)
+                ?? new Member
+                {
+                    Id = id,
+                    Name = to.Name,
+                    Address = address,
+                    Incarnation = 1,
+                };
             var client = new MonitorPeers.MonitorPeersClient(node.Peers.Connect(member));
             return await client.SurveyAsync(request, deadline: DateTime.UtcNow.AddMilliseconds(request.WithinMs));
         }

@@ -38,13 +38,30 @@ internal static class RealNode
         await using var boot = new BootSequence(
             [.. NodeSteps.List(() => parts!), .. RunningSystems.Steps(systems, () => parts!.Systems)],
             clock,
-            new BootReporter(loggers.CreateLogger(BootReporter.Category), events));
+            new BootReporter(loggers.CreateLogger(BootReporter.Category), events)
+        );
         core.Flock.Start();
         parts = new NodeParts(
-            core with { Members = view }, options, systems, KernelNetwork.Instance, boot.Report, events, levels, clock, loggers);
+            core with
+            {
+                Members = view,
+            },
+            options,
+            systems,
+            KernelNetwork.Instance,
+            boot.Report,
+            events,
+            levels,
+            clock,
+            loggers
+        );
         var following = view.RunAsync();
         await boot.StartAsync(CancellationToken.None);
-        await await Task.WhenAny(parts.WatchOverAsync(), following, PublishAsync(core.Flock, parts.Systems.Context, files));
+        await await Task.WhenAny(
+            parts.WatchOverAsync(),
+            following,
+            PublishAsync(core.Flock, parts.Systems.Context, files)
+        );
     }
 
     private static async Task PublishAsync(FlockDriver flock, NodeContext node, SiteFiles files)
@@ -56,18 +73,32 @@ internal static class RealNode
         {
             if (flock.Current is not { Grade: LeaderGrade.Fenced } view || view.Leader != view.Self)
                 continue;
-            if (!ReferenceEquals(view, published) && await flock.AskAsync((machine, _, _) => machine.Authority.Lineage) is var uuid && uuid != 0)
+            if (
+                !ReferenceEquals(view, published)
+                && await flock.AskAsync((machine, _, _) => machine.Authority.Lineage) is var uuid
+                && uuid != 0
+            )
                 files.Flock.Write(Describe(published = view, uuid));
             if (node.Get<ProctorSystem>().FindDriver()?.Plans is { } now && now != plans)
                 files.Plans.Write([plans = now]);
         }
     }
 
-    private static RealFlock Describe(GroupSnapshot view, Id128 uuid) => new(
-        uuid.ToString(),
-        view.Self.ToString(),
-        view.Token.Lineage,
-        view.Token.Term,
-        [.. view.Voters.Select(voter => voter.ToString())],
-        [.. view.Members.Select(it => new RealFlock.Node(it.Id.ToString(), it.Name, it.Address.ToString(), it.Incarnation, it.Rack))]);
+    private static RealFlock Describe(GroupSnapshot view, Id128 uuid) =>
+        new(
+            uuid.ToString(),
+            view.Self.ToString(),
+            view.Token.Lineage,
+            view.Token.Term,
+            [.. view.Voters.Select(voter => voter.ToString())],
+            [
+                .. view.Members.Select(it => new RealFlock.Node(
+                    it.Id.ToString(),
+                    it.Name,
+                    it.Address.ToString(),
+                    it.Incarnation,
+                    it.Rack
+                )),
+            ]
+        );
 }

@@ -18,7 +18,9 @@ internal sealed class SiteView(FlockDriver flock, SiteKeys keys, SiteFiles files
 
     private readonly Lock _gate = new();
     private readonly Latest<GroupSnapshot> _snapshots = new(flock.Current);
-    private readonly Dictionary<NetAddress, int> _numbers = keys.Members.Index().ToDictionary(it => it.Item.Address.WithPort(0), it => it.Index);
+    private readonly Dictionary<NetAddress, int> _numbers = keys
+        .Members.Index()
+        .ToDictionary(it => it.Item.Address.WithPort(0), it => it.Index);
     private readonly Presence[] _nodes = new Presence[keys.Members.Length];
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private bool _isChanged;
@@ -27,11 +29,14 @@ internal sealed class SiteView(FlockDriver flock, SiteKeys keys, SiteFiles files
 
     public Instant FencedUntil => flock.FencedUntil;
 
-    public IAsyncEnumerable<GroupSnapshot> WatchAsync(CancellationToken cancellationToken) => _snapshots.WatchAsync(cancellationToken);
+    public IAsyncEnumerable<GroupSnapshot> WatchAsync(CancellationToken cancellationToken) =>
+        _snapshots.WatchAsync(cancellationToken);
 
     public Task<int> SeekAsync(IReadOnlyList<NetAddress> hosts, bool everybody)
     {
-        var sought = everybody ? keys.Layout.All : hosts.Select(host => _numbers.GetValueOrDefault(host.WithPort(0), -1));
+        var sought = everybody
+            ? keys.Layout.All
+            : hosts.Select(host => _numbers.GetValueOrDefault(host.WithPort(0), -1));
         var missing = 0;
         lock (_gate)
         {
@@ -69,8 +74,7 @@ internal sealed class SiteView(FlockDriver flock, SiteKeys keys, SiteFiles files
                 if (_isChanged)
                     Show();
             }
-        }
-        while (await timer.WaitForNextTickAsync());
+        } while (await timer.WaitForNextTickAsync());
     }
 
     private void Follow(ref Presence node, byte incarnation)
@@ -90,14 +94,19 @@ internal sealed class SiteView(FlockDriver flock, SiteKeys keys, SiteFiles files
         var real = flock.Current;
         var named = _nodes.Select(node => node.Named).OfType<Member>().ToList();
         foreach (var member in real.Members)
-            named.Insert(~named.BinarySearch(member, Comparer<Member>.Create((one, other) => one.Id.CompareTo(other.Id))), member);
+            named.Insert(
+                ~named.BinarySearch(member, Comparer<Member>.Create((one, other) => one.Id.CompareTo(other.Id))),
+                member
+            );
         _isChanged = false;
-        _snapshots.Publish(real with
-        {
-            Members = [.. named],
-            Size = real.Size + _nodes.Count(node => node.Incarnation != 0),
-            Revision = Current.Revision + 1,
-        });
+        _snapshots.Publish(
+            real with
+            {
+                Members = [.. named],
+                Size = real.Size + _nodes.Count(node => node.Incarnation != 0),
+                Revision = Current.Revision + 1,
+            }
+        );
     }
 
     private record struct Presence(byte Incarnation, TimeSpan SeenAt, Member? Named);

@@ -13,7 +13,10 @@ internal sealed record SiteLayout(int Nodes)
     /// </summary>
     public const string QuietNodes = "h000?";
 
-    private const int NodesPerRack = 40, MinRacks = 10, NodesPerSubnet = 250, QuietCount = 10;
+    private const int NodesPerRack = 40,
+        MinRacks = 10,
+        NodesPerSubnet = 250,
+        QuietCount = 10;
 
     public int Racks => Math.Max(MinRacks, Nodes / NodesPerRack);
 

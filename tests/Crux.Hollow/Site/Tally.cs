@@ -28,16 +28,17 @@ internal sealed record Tally
     /// <summary>What proctor and the steward have sent to the nodes that are on, without leases and headers.</summary>
     public long ReceivedBytes { get; init; }
 
-    public Tally Plus(Tally other) => new()
-    {
-        On = On + other.On,
-        Connected = Connected + other.Connected,
-        Live = Live + other.Live,
-        Serving = Serving + other.Serving,
-        Placement = Placement + other.Placement,
-        Starts = Starts + other.Starts,
-        Stops = Stops + other.Stops,
-        Lapses = Lapses + other.Lapses,
-        ReceivedBytes = ReceivedBytes + other.ReceivedBytes,
-    };
+    public Tally Plus(Tally other) =>
+        new()
+        {
+            On = On + other.On,
+            Connected = Connected + other.Connected,
+            Live = Live + other.Live,
+            Serving = Serving + other.Serving,
+            Placement = Placement + other.Placement,
+            Starts = Starts + other.Starts,
+            Stops = Stops + other.Stops,
+            Lapses = Lapses + other.Lapses,
+            ReceivedBytes = ReceivedBytes + other.ReceivedBytes,
+        };
 }

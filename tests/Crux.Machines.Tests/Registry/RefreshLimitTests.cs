@@ -15,7 +15,9 @@ public sealed class RefreshLimitTests
     [Fact]
     public void The_questions_of_a_returning_rack_for_100000_entries_become_one_now_and_one_after_30_seconds()
     {
-        var asked = Enumerable.Range(0, 20).Count(second => _limit.TryAsk(Start + TimeSpan.FromSeconds(second), entries: 100_000));
+        var asked = Enumerable
+            .Range(0, 20)
+            .Count(second => _limit.TryAsk(Start + TimeSpan.FromSeconds(second), entries: 100_000));
 
         Assert.Equal((1, Start + TimeSpan.FromSeconds(30)), (asked, _limit.Due));
         Assert.True(_limit.TryAsk(_limit.Due, entries: 100_000));

@@ -4,9 +4,17 @@ namespace Crux.Node.Tests.Security;
 
 public sealed class DialPaceTests
 {
-    private static readonly NodeId Self = new(0, 1), Leader = new(0, 2);
+    private static readonly NodeId Self = new(0, 1),
+        Leader = new(0, 2);
 
-    private static readonly GroupSnapshot Large = new() { Group = "mill", Self = Self, Members = [], Size = 4_000, Leader = Leader };
+    private static readonly GroupSnapshot Large = new()
+    {
+        Group = "mill",
+        Self = Self,
+        Members = [],
+        Size = 4_000,
+        Leader = Leader,
+    };
 
     private readonly DialPace _pace = new();
     private Instant _now = new(TimeSpan.TicksPerHour);

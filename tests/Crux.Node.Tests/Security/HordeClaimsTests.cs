@@ -52,7 +52,8 @@ public sealed class HordeClaimsTests : IDisposable
 
     private sealed class Hordes(Func<string, bool?> exists) : IHordeAccess
     {
-        public Task<bool?> ExistsAsync(string horde, CancellationToken cancellationToken) => Task.FromResult(exists(horde));
+        public Task<bool?> ExistsAsync(string horde, CancellationToken cancellationToken) =>
+            Task.FromResult(exists(horde));
 
         public Task LoadAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

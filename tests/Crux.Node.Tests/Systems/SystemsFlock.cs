@@ -27,7 +27,11 @@ internal sealed class SystemsFlock : IAsyncDisposable
 
     // One block for each process and flock, so that tests that run at the same time don't meet.
     private readonly AddressRange _range = new(
-        0x7FC0_0000u | ((uint)Environment.ProcessId % 1000 << 12) | ((uint)Interlocked.Increment(ref s_flocks) % 256 << 4), PrefixLength);
+        0x7FC0_0000u
+            | ((uint)Environment.ProcessId % 1000 << 12)
+            | ((uint)Interlocked.Increment(ref s_flocks) % 256 << 4),
+        PrefixLength
+    );
 
     public SystemsFlock(params IReadOnlyList<SystemEntry> systems)
     {
@@ -88,20 +92,42 @@ internal sealed class SystemsFlock : IAsyncDisposable
     public Task CrashAsync(int number) => _nodes.Remove(number, out var node) ? node.AbortAsync() : Task.CompletedTask;
 
     /// <summary>Waits until the running nodes see exactly each other and follow one elected leader.</summary>
-    public Task WhenWholeAsync() => UntilAsync(
-        () => Task.FromResult(Nodes.Select(node => node.View.Current).ToList() is var views && views.All(view =>
-            view is { IsSettled: true, Grade: LeaderGrade.Fenced } && view.Members.Length == views.Count && view.Leader == views[0].Leader && views.Any(it => it.Self == view.Leader))),
-        "one flock with an elected leader");
+    public Task WhenWholeAsync() =>
+        UntilAsync(
+            () =>
+                Task.FromResult(
+                    Nodes.Select(node => node.View.Current).ToList() is var views
+                        && views.All(view =>
+                            view is { IsSettled: true, Grade: LeaderGrade.Fenced }
+                            && view.Members.Length == views.Count
+                            && view.Leader == views[0].Leader
+                            && views.Any(it => it.Self == view.Leader)
+                        )
+                ),
+            "one flock with an elected leader"
+        );
 
     /// <summary>Seals the flock, and waits until every node knows.</summary>
     public async Task SealAsync()
     {
         var clients = Nodes.Select(node => new Operator.OperatorClient(Connect(node))).ToList();
         var authority = await clients[0].GetAuthorityAsync(new GetAuthorityRequest(), cancellationToken: Cancel);
-        var order = Key.Sign(OrderKind.Seal, authority, new SealTerms((uint)clients.Count, clients.Count == 1).ToPayload());
-        await clients[0].PlaceOrderAsync(new PlaceOrderRequest { Order = ByteString.CopyFrom(order.Raw.Span) }, cancellationToken: Cancel);
+        var order = Key.Sign(
+            OrderKind.Seal,
+            authority,
+            new SealTerms((uint)clients.Count, clients.Count == 1).ToPayload()
+        );
+        await clients[0]
+            .PlaceOrderAsync(
+                new PlaceOrderRequest { Order = ByteString.CopyFrom(order.Raw.Span) },
+                cancellationToken: Cancel
+            );
         foreach (var client in clients)
-            await UntilAsync(async () => !(await client.GetSealingAsync(new GetSealingRequest(), cancellationToken: Cancel)).Uuid.IsEmpty, "the flock to be sealed");
+            await UntilAsync(
+                async () =>
+                    !(await client.GetSealingAsync(new GetSealingRequest(), cancellationToken: Cancel)).Uuid.IsEmpty,
+                "the flock to be sealed"
+            );
     }
 
     /// <summary>A channel to a node's Unix socket.</summary>
@@ -116,7 +142,10 @@ internal sealed class SystemsFlock : IAsyncDisposable
                 return new NetworkStream(socket, ownsSocket: true);
             },
         };
-        var channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
+        var channel = GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true }
+        );
         _channels.Add(channel);
         return channel;
     }

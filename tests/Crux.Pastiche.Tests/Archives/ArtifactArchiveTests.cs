@@ -31,7 +31,10 @@ public sealed class ArtifactArchiveTests : IDisposable
         Assert.Equal(expected, await PackAsync(At("app.tar")));
         Assert.Equal(expected, await PackAsync(At("no-extension")));
         // Another checksum would make every republish of an unchanged program fail.
-        Assert.Equal("a85ded94a5f6aa83e4e70d08a2732371d4536a638cb6c90fc6999d4946d8f82c", Convert.ToHexStringLower(SHA256.HashData(expected)));
+        Assert.Equal(
+            "a85ded94a5f6aa83e4e70d08a2732371d4536a638cb6c90fc6999d4946d8f82c",
+            Convert.ToHexStringLower(SHA256.HashData(expected))
+        );
     }
 
     [Fact]
@@ -41,7 +44,10 @@ public sealed class ArtifactArchiveTests : IDisposable
 
         Assert.Equal("bin/run", new FileInfo(Path.Join(Target, "start")).LinkTarget);
         Assert.Equal("#!/bin/sh\n", await File.ReadAllTextAsync(Path.Join(Target, "start"), Cancel));
-        Assert.Equal(["755", "755", "644", "755"], new[] { "", "bin/run", new string('é', 100), "empty" }.Select(ModeOf));
+        Assert.Equal(
+            ["755", "755", "644", "755"],
+            new[] { "", "bin/run", new string('é', 100), "empty" }.Select(ModeOf)
+        );
     }
 
     [Fact]
@@ -50,7 +56,10 @@ public sealed class ArtifactArchiveTests : IDisposable
         var setuid = FileEntry("run", 3);
         setuid.Mode = UnixFileMode.SetUser | UnixFileMode.SetGroup | UnixFileMode.UserExecute | UnixFileMode.OtherWrite;
 
-        ArtifactArchive.Unpack(Tar(setuid, new PaxTarEntry(TarEntryType.HardLink, "again") { LinkName = "./run" }), Target);
+        ArtifactArchive.Unpack(
+            Tar(setuid, new PaxTarEntry(TarEntryType.HardLink, "again") { LinkName = "./run" }),
+            Target
+        );
 
         Assert.Equal(["755", "755"], new[] { "run", "again" }.Select(ModeOf));
         Assert.Equal(3, new FileInfo(Path.Join(Target, "again")).Length);
@@ -72,7 +81,11 @@ public sealed class ArtifactArchiveTests : IDisposable
     {
         using var tar = Tar([FileEntry("first/good", 1), .. entries.Split(' ').Select(Parse)]);
 
-        Assert.Contains(message, Assert.Throws<InvalidDataException>(() => ArtifactArchive.Unpack(tar, Target)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            message,
+            Assert.Throws<InvalidDataException>(() => ArtifactArchive.Unpack(tar, Target)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal([Target], Directory.GetFileSystemEntries(_folder, "*", SearchOption.AllDirectories));
     }
 
@@ -87,13 +100,26 @@ public sealed class ArtifactArchiveTests : IDisposable
     public void An_archive_over_a_limit_is_refused_and_cleaned_up()
     {
         var limits = new ArchiveLimits(MaxBytes: 100, MaxEntries: 3);
-        string Refusal(params TarEntry[] entries) => Assert.Throws<InvalidDataException>(() => ArtifactArchive.Unpack(Tar(entries), Target, limits)).Message;
+        string Refusal(params TarEntry[] entries) =>
+            Assert.Throws<InvalidDataException>(() => ArtifactArchive.Unpack(Tar(entries), Target, limits)).Message;
 
-        Assert.Contains("more than 100 bytes", Refusal(FileEntry("a", 60), FileEntry("b", 41)), StringComparison.Ordinal);
+        Assert.Contains(
+            "more than 100 bytes",
+            Refusal(FileEntry("a", 60), FileEntry("b", 41)),
+            StringComparison.Ordinal
+        );
         Assert.Contains("more than 100 bytes", Refusal(FileEntry("a", 60), Parse("b=a")), StringComparison.Ordinal);
         Assert.Contains("more than 3 entries", Refusal(FileEntry("a/b/c/d", 0)), StringComparison.Ordinal);
-        Assert.Contains("more than 3 entries", Refusal([.. Enumerable.Range(0, 9).Select(_ => new PaxTarEntry(TarEntryType.Directory, "a"))]), StringComparison.Ordinal);
-        Assert.Contains("header is too large", Refusal(FileEntry(new string('a', 100_000), 0)), StringComparison.Ordinal);
+        Assert.Contains(
+            "more than 3 entries",
+            Refusal([.. Enumerable.Range(0, 9).Select(_ => new PaxTarEntry(TarEntryType.Directory, "a"))]),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "header is too large",
+            Refusal(FileEntry(new string('a', 100_000), 0)),
+            StringComparison.Ordinal
+        );
         Assert.Empty(Directory.GetFileSystemEntries(Target));
         ArtifactArchive.Unpack(Tar(FileEntry("a/b", 60), FileEntry("c", 40)), Target, limits);
     }
@@ -111,12 +137,20 @@ public sealed class ArtifactArchiveTests : IDisposable
     {
         var source = MakeProgram();
         File.CreateSymbolicLink(Path.Join(source, "data"), _folder);
-        Assert.Contains("'data' leads outside", (await Assert.ThrowsAsync<InvalidDataException>(() => PackAsync(source))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'data' leads outside",
+            (await Assert.ThrowsAsync<InvalidDataException>(() => PackAsync(source))).Message,
+            StringComparison.Ordinal
+        );
 
         File.Delete(Path.Join(source, "data"));
         using var mkfifo = Process.Start("mkfifo", [Path.Join(source, "pipe")]);
         await mkfifo.WaitForExitAsync(Cancel);
-        Assert.Contains("a pipe", (await Assert.ThrowsAsync<InvalidDataException>(() => PackAsync(source))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "a pipe",
+            (await Assert.ThrowsAsync<InvalidDataException>(() => PackAsync(source))).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -153,10 +187,16 @@ public sealed class ArtifactArchiveTests : IDisposable
         var accepted = 0;
         for (var round = 0; round < 500; round++)
         {
-            var links = Enumerable.Range(0, 3).Select(_ => (Name: PathFrom("a", "b", "c"), To: PathFrom("a", "b", "c", ".", ".."))).ToList();
+            var links = Enumerable
+                .Range(0, 3)
+                .Select(_ => (Name: PathFrom("a", "b", "c"), To: PathFrom("a", "b", "c", ".", "..")))
+                .ToList();
             try
             {
-                new Extraction(Target, ArchiveLimits.Default, durable: false).Run(Tar([.. links.Select(link => Parse($"{link.Name}>{link.To}"))]), Cancel);
+                new Extraction(Target, ArchiveLimits.Default, durable: false).Run(
+                    Tar([.. links.Select(link => Parse($"{link.Name}>{link.To}"))]),
+                    Cancel
+                );
                 accepted++;
                 Assert.All(links, link => Assert.False(File.Exists(Path.Join(Target, link.Name, "outside"))));
             }
@@ -169,12 +209,15 @@ public sealed class ArtifactArchiveTests : IDisposable
         Assert.InRange(accepted, 50, 450);
     }
 
-    private static PaxTarEntry FileEntry(string name, int sizeBytes) => new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[sizeBytes]) };
+    private static PaxTarEntry FileEntry(string name, int sizeBytes) =>
+        new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[sizeBytes]) };
 
     // "a>b" is a symbolic link, "a=b" a hard link, "a|" a pipe, and anything else a file.
     private static PaxTarEntry Parse(string text) =>
-        text.Split('>') is [var link, var target] ? new PaxTarEntry(TarEntryType.SymbolicLink, link) { LinkName = target }
-        : text.Split('=') is [var copy, var original] ? new PaxTarEntry(TarEntryType.HardLink, copy) { LinkName = original }
+        text.Split('>') is [var link, var target]
+            ? new PaxTarEntry(TarEntryType.SymbolicLink, link) { LinkName = target }
+        : text.Split('=') is [var copy, var original]
+            ? new PaxTarEntry(TarEntryType.HardLink, copy) { LinkName = original }
         : text.EndsWith('|') ? new PaxTarEntry(TarEntryType.Fifo, text[..^1])
         : FileEntry(text, 1);
 

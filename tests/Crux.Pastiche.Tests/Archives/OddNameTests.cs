@@ -18,11 +18,15 @@ public sealed class OddNameTests : IDisposable
     [InlineData("ln -s $odd link")]
     public void A_name_or_a_target_that_is_not_UTF8_is_refused(string script)
     {
-        Run($"mkdir app; cd app; odd=$(printf 'caf\\351'); {script}; tar -cf ../gnu.tar .; tar --format=posix -cf ../posix.tar .");
+        Run(
+            $"mkdir app; cd app; odd=$(printf 'caf\\351'); {script}; tar -cf ../gnu.tar .; tar --format=posix -cf ../posix.tar ."
+        );
 
         Assert.All(["app", "gnu.tar", "posix.tar"], source =>
         {
-            var problem = Assert.Throws<InvalidDataException>(() => ArtifactTree.Open($"{_folder}/{source}", ArchiveLimits.Default, Cancel));
+            var problem = Assert.Throws<InvalidDataException>(() =>
+                ArtifactTree.Open($"{_folder}/{source}", ArchiveLimits.Default, Cancel)
+            );
             Assert.Contains("not valid UTF-8", problem.Message, StringComparison.Ordinal);
         });
     }
@@ -35,7 +39,20 @@ public sealed class OddNameTests : IDisposable
     {
         var random = new Random(115);
         // .NET refuses a PAX header with a line feed in a name.
-        string[] pieces = [" ", source == "posix.tar" ? "\r" : "\n", "\t", "\\", "=", "*", "é", "e\u0301", "🙂", "a", new('x', 45)];
+        string[] pieces =
+        [
+            " ",
+            source == "posix.tar" ? "\r" : "\n",
+            "\t",
+            "\\",
+            "=",
+            "*",
+            "é",
+            "e\u0301",
+            "🙂",
+            "a",
+            new('x', 45),
+        ];
         var app = Directory.CreateDirectory($"{_folder}/app").FullName;
         for (var number = 0; number < 100; number++)
         {
@@ -57,7 +74,11 @@ public sealed class OddNameTests : IDisposable
 
     private void Run(string script)
     {
-        var start = new ProcessStartInfo("sh", ["-ec", $"exec 2>&1; {script}"]) { WorkingDirectory = _folder, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("sh", ["-ec", $"exec 2>&1; {script}"])
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+        };
         using var shell = Process.Start(start)!;
         var output = shell.StandardOutput.ReadToEnd();
         shell.WaitForExit();

@@ -12,20 +12,43 @@ public sealed class CacheTests
     [Fact]
     public async Task Eviction_takes_surplus_then_least_recently_used_copies_and_never_what_is_pinned_needed_or_the_last()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) => options.Quota = node == 2 ? "2.4MB" : null);
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) =>
+            options.Quota = node == 2 ? "2.4MB" : null
+        );
         await flock.Nodes.StartAsync(4);
-        var (pinned, running, last) = (await flock.SeedAsync(Content(1), 1, 2, 3, 4), await flock.SeedAsync(Content(2), 1, 2, 3, 4), await flock.SeedAsync(Content(3), 2));
-        var (published, lastIntact) = (await flock.SeedAsync(Content(4), 1, 2, 3), await flock.SeedAsync(Content(5), 1, 2));
-        var (used, unused, surplus) = (await flock.SeedAsync(Content(6), 1, 2), await flock.SeedAsync(Content(7), 1, 2), await flock.SeedAsync(Content(8), 1, 2, 3, 4));
+        var (pinned, running, last) = (
+            await flock.SeedAsync(Content(1), 1, 2, 3, 4),
+            await flock.SeedAsync(Content(2), 1, 2, 3, 4),
+            await flock.SeedAsync(Content(3), 2)
+        );
+        var (published, lastIntact) = (
+            await flock.SeedAsync(Content(4), 1, 2, 3),
+            await flock.SeedAsync(Content(5), 1, 2)
+        );
+        var (used, unused, surplus) = (
+            await flock.SeedAsync(Content(6), 1, 2),
+            await flock.SeedAsync(Content(7), 1, 2),
+            await flock.SeedAsync(Content(8), 1, 2, 3, 4)
+        );
         File.WriteAllBytes(flock.PathOf(1, lastIntact), Content(0));
         await flock.RunAsync(FileAction.Pin, pinned, flock.HolderOf(2));
         await flock.On(2).FetchAsync(used, Cancel);
         await flock.Nodes.CrashAsync(2);
         await flock.Nodes.StartNodeAsync(2);
         await flock.Nodes.WhenWholeAsync();
-        await UntilAsync(() => flock.Nodes.Nodes.Select(node => node.View.Current.Find(flock.Nodes[2].Id)).Select(it => (it?.Incarnation, it?.Status)).Distinct().Count() == 1, "the restart");
+        await UntilAsync(
+            () =>
+                flock
+                    .Nodes.Nodes.Select(node => node.View.Current.Find(flock.Nodes[2].Id))
+                    .Select(it => (it?.Incarnation, it?.Status))
+                    .Distinct()
+                    .Count() == 1,
+            "the restart"
+        );
         flock.On(2).Retention.KeepOnNode(() => [running]);
-        flock.On(2).Retention.KeepInFlock(_ => Task.FromResult<IEnumerable<FileReference>>([new(published, "a record")]));
+        flock
+            .On(2)
+            .Retention.KeepInFlock(_ => Task.FromResult<IEnumerable<FileReference>>([new(published, "a record")]));
 
         await Assert.ThrowsAsync<DiskException>(() => flock.SeedAsync(Content(9, 2_000_000), 2));
         foreach (var (index, victim) in new[] { surplus, unused, used }.Index())
@@ -34,7 +57,11 @@ public sealed class CacheTests
             await flock.SeedAsync(Content(10 + index), 2);
             Assert.Equal([victim.Hex], before.Except(flock.NamesOn(2)));
         }
-        Assert.Contains("n2 has reached its quota of 2.4MB", (await Assert.ThrowsAsync<DiskException>(() => flock.SeedAsync(Content(20), 2))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "n2 has reached its quota of 2.4MB",
+            (await Assert.ThrowsAsync<DiskException>(() => flock.SeedAsync(Content(20), 2))).Message,
+            StringComparison.Ordinal
+        );
         Assert.All([pinned, running, last, published, lastIntact], sum => Assert.Contains(sum.Hex, flock.NamesOn(2)));
 
         await Assert.ThrowsAsync<RpcException>(() => flock.RunAsync(FileAction.Remove, running));
@@ -66,7 +93,14 @@ public sealed class CacheTests
 
         await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(SumOf(Content(2)), Cancel));
         File.WriteAllBytes(Path.Join(offered, "large.bin"), Content(4, 2_000_000));
-        Assert.Contains("quota of 1.5MB", (await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(SumOf(Content(4, 2_000_000)), Cancel))).Message);
+        Assert.Contains(
+            "quota of 1.5MB",
+            (
+                await Assert.ThrowsAsync<IOException>(() =>
+                    flock.On(2).FetchAsync(SumOf(Content(4, 2_000_000)), Cancel)
+                )
+            ).Message
+        );
         Assert.Empty((await flock.On(2).ListAsync([], Cancel)).Files);
         Assert.Equal(Content(1), File.ReadAllBytes(await flock.On(2).FetchAsync(SumOf(Content(1)), Cancel)));
         File.WriteAllBytes(path, Content(3));
@@ -81,9 +115,15 @@ public sealed class CacheTests
     [Fact]
     public async Task An_unreadable_copy_stays_on_disk_and_counts_again_once_it_is_readable()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) => options.ScrubPeriod = "1s");
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) =>
+            options.ScrubPeriod = "1s"
+        );
         await flock.Nodes.StartAsync(1);
-        var (sum, parts, target) = (await flock.SeedAsync(Content(1), 1), flock.On(1).Parts, Path.Join(flock.Nodes.Folder, "target"));
+        var (sum, parts, target) = (
+            await flock.SeedAsync(Content(1), 1),
+            flock.On(1).Parts,
+            Path.Join(flock.Nodes.Folder, "target")
+        );
         // Root ignores modes, but .NET reports a directory as forbidden too.
         File.Copy(flock.PathOf(1, sum), target + ".intact");
         File.Move(File.CreateSymbolicLink(target + ".link", target).FullName, flock.PathOf(1, sum), overwrite: true);
@@ -101,11 +141,16 @@ public sealed class CacheTests
     [Fact]
     public async Task A_disk_that_others_fill_loses_files_only_if_that_frees_enough()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) => options.MinFree = "1MiB");
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) =>
+            options.MinFree = "1MiB"
+        );
         await flock.Nodes.StartAsync(2);
         using var disk = new SmallDisk(flock.FolderOf(2));
         var (last, _) = (await flock.SeedAsync(Content(1), 2), await flock.SeedAsync(Content(2), 1, 2));
-        var partial = Path.Join(Directory.CreateDirectory(flock.On(2).Parts.Store.Layout.Partials).FullName, SumOf(Content(3)).Hex);
+        var partial = Path.Join(
+            Directory.CreateDirectory(flock.On(2).Parts.Store.Layout.Partials).FullName,
+            SumOf(Content(3)).Hex
+        );
         await File.WriteAllBytesAsync(partial, Content(3), Cancel);
         disk.Fill();
 
@@ -128,6 +173,24 @@ public sealed class CacheTests
     [InlineData("20G", "50 MB/s", "[::1]:9000", 0)]
     [InlineData("-1", "1kB/s", "9000", 3)]
     [InlineData("99999999999T", "fast", "0.0.0.0:9000", 3)]
-    public void Settings_are_checked_and_plain_http_stays_on_loopback(string quota, string bandwidth, string listen, int problems) => Assert.Equal(
-        problems, new CruxNodeOptions { Flock = "a", Bloc = "b", FlockFile = "c", Name = "d", Files = { Quota = quota, Bandwidth = bandwidth }, S3 = { Listen = listen } }.Problems().Count);
+    public void Settings_are_checked_and_plain_http_stays_on_loopback(
+        string quota,
+        string bandwidth,
+        string listen,
+        int problems
+    ) =>
+        Assert.Equal(
+            problems,
+            new CruxNodeOptions
+            {
+                Flock = "a",
+                Bloc = "b",
+                FlockFile = "c",
+                Name = "d",
+                Files = { Quota = quota, Bandwidth = bandwidth },
+                S3 = { Listen = listen },
+            }
+                .Problems()
+                .Count
+        );
 }

@@ -40,14 +40,23 @@ public sealed class HolderTableTests
         _table.Set(Node(1), this, Holding(1, Sum));
         _table.Set(Node(2), this, Holding(2, Sum));
 
-        var merged = ListingMerge.Of(_table.List([], _ => true), new Dictionary<NodeId, Inventory> { [Node(2)] = Holding(2), [Node(3)] = Holding(3, Sum) });
+        var merged = ListingMerge.Of(
+            _table.List([], _ => true),
+            new Dictionary<NodeId, Inventory> { [Node(2)] = Holding(2), [Node(3)] = Holding(3, Sum) }
+        );
 
         Assert.Equal(["n1", "n3"], Names(merged));
     }
 
     private static NodeId Node(int number) => new(0, (ulong)number);
 
-    private static Inventory Holding(int number, params string[] sums) => new() { Node = new Holder { Name = $"n{number}" }, Files = { sums.Select(sum => new HeldFile { Checksum = sum }) } };
+    private static Inventory Holding(int number, params string[] sums) =>
+        new()
+        {
+            Node = new Holder { Name = $"n{number}" },
+            Files = { sums.Select(sum => new HeldFile { Checksum = sum }) },
+        };
 
-    private static IEnumerable<string> Names(FileListing listing) => Assert.Single(listing.Files).Holders.Select(holder => holder.Name).Order();
+    private static IEnumerable<string> Names(FileListing listing) =>
+        Assert.Single(listing.Files).Holders.Select(holder => holder.Name).Order();
 }

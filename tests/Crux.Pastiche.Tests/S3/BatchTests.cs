@@ -37,7 +37,13 @@ public sealed class BatchTests : IAsyncLifetime
     public async Task Waiting_changes_share_one_commit_see_each_other_and_are_refused_one_by_one()
     {
         using var gone = new CancellationTokenSource();
-        Task[] changes = [CreateAsync("a", Cancel), CreateAsync("a", Cancel), CreateAsync("gone", gone.Token), CreateAsync("b", Cancel)];
+        Task[] changes =
+        [
+            CreateAsync("a", Cancel),
+            CreateAsync("a", Cancel),
+            CreateAsync("gone", gone.Token),
+            CreateAsync("b", Cancel),
+        ];
         await gone.CancelAsync();
 
         Assert.Equal(["OK", "PreconditionFailed", "cancelled", "OK"], await OutcomesAsync(changes));
@@ -48,7 +54,12 @@ public sealed class BatchTests : IAsyncLifetime
     [Fact]
     public async Task A_change_that_is_refused_halfway_leaves_nothing_in_its_batch()
     {
-        var halfway = _index.ChangeAsync("shop", ["x", "first"], old => old is null ? RecordOf("x") : throw S3Exception.PreconditionFailed(), Cancel);
+        var halfway = _index.ChangeAsync(
+            "shop",
+            ["x", "first"],
+            old => old is null ? RecordOf("x") : throw S3Exception.PreconditionFailed(),
+            Cancel
+        );
 
         Assert.Equal(["PreconditionFailed", "OK"], await OutcomesAsync(halfway, CreateAsync("a", Cancel)));
         await AssertObjectsAsync("a", "first");
@@ -59,7 +70,10 @@ public sealed class BatchTests : IAsyncLifetime
     {
         _beforeBatch = _ => throw new GroupInfoException(InfoFault.Unavailable, "down");
 
-        Assert.Equal(["Unavailable", "Unavailable"], await OutcomesAsync(CreateAsync("a", Cancel), CreateAsync("a", Cancel)));
+        Assert.Equal(
+            ["Unavailable", "Unavailable"],
+            await OutcomesAsync(CreateAsync("a", Cancel), CreateAsync("a", Cancel))
+        );
         await AssertObjectsAsync("first");
     }
 
@@ -87,17 +101,28 @@ public sealed class BatchTests : IAsyncLifetime
             return rival.ChangeAsync("shop", ["a"], _ => RecordOf("a"), Cancel);
         };
 
-        Assert.Equal(["PreconditionFailed", "OK"], await OutcomesAsync(CreateAsync("a", Cancel), CreateAsync("b", Cancel)));
+        Assert.Equal(
+            ["PreconditionFailed", "OK"],
+            await OutcomesAsync(CreateAsync("a", Cancel), CreateAsync("b", Cancel))
+        );
         await AssertObjectsAsync("a", "b", "first");
     }
 
     [Fact]
     public async Task A_full_store_takes_the_deletion_of_a_batch_whose_puts_it_refuses()
     {
-        _beforeBatch = transaction => transaction.Writes.Any(write => write.Value is not null && write.Key.Contains("/objects/", StringComparison.Ordinal))
-            ? throw new GroupInfoException(InfoFault.Refused, "full")
-            : Task.CompletedTask;
-        Task[] changes = [CreateAsync("a", Cancel), _index.ChangeAsync("shop", ["first"], _ => null, Cancel), CreateAsync("b", Cancel)];
+        _beforeBatch = transaction =>
+            transaction.Writes.Any(write =>
+                write.Value is not null && write.Key.Contains("/objects/", StringComparison.Ordinal)
+            )
+                ? throw new GroupInfoException(InfoFault.Refused, "full")
+                : Task.CompletedTask;
+        Task[] changes =
+        [
+            CreateAsync("a", Cancel),
+            _index.ChangeAsync("shop", ["first"], _ => null, Cancel),
+            CreateAsync("b", Cancel),
+        ];
 
         Assert.Equal(["Refused", "OK", "Refused"], await OutcomesAsync(changes));
         await AssertObjectsAsync();
@@ -109,26 +134,37 @@ public sealed class BatchTests : IAsyncLifetime
         var sizes = new List<int>();
         _beforeBatch = transaction => Task.Run(() => sizes.Add(transaction.Writes.Count), Cancel);
 
-        Assert.All(await OutcomesAsync([.. Enumerable.Range(0, 120).Select(key => CreateAsync($"{key}", Cancel))]), it => Assert.Equal("OK", it));
+        Assert.All(
+            await OutcomesAsync([.. Enumerable.Range(0, 120).Select(key => CreateAsync($"{key}", Cancel))]),
+            it => Assert.Equal("OK", it)
+        );
         Assert.Equal([51, 51, 21], sizes);
     }
 
     private static ObjectRecord RecordOf(string key) => new() { Key = key, Checksum = $"{Checksum.Empty}" };
 
     private Task CreateAsync(string key, CancellationToken cancellationToken) =>
-        _index.ChangeAsync("shop", [key], old => old is null ? RecordOf(key) : throw S3Exception.PreconditionFailed(), cancellationToken);
+        _index.ChangeAsync(
+            "shop",
+            [key],
+            old => old is null ? RecordOf(key) : throw S3Exception.PreconditionFailed(),
+            cancellationToken
+        );
 
     private async Task<IEnumerable<string>> OutcomesAsync(params Task[] changes)
     {
         _released.SetResult();
-        await Task.WhenAll(changes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return changes.Select(change => change.Exception?.InnerException switch
-        {
-            null => change.IsCanceled ? "cancelled" : "OK",
-            S3Exception refusal => refusal.Code,
-            GroupInfoException problem => $"{problem.Fault}",
-            var other => $"{other}",
-        });
+        await Task.WhenAll(changes)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return changes.Select(change =>
+            change.Exception?.InnerException switch
+            {
+                null => change.IsCanceled ? "cancelled" : "OK",
+                S3Exception refusal => refusal.Code,
+                GroupInfoException problem => $"{problem.Fault}",
+                var other => $"{other}",
+            }
+        );
     }
 
     private async Task AssertObjectsAsync(params string[] keys)

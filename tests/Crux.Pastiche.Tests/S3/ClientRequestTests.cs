@@ -34,13 +34,20 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
         var complete = await UploadPartsAsync(ChecksumAlgorithm.SHA256);
         complete.IfNoneMatch = "*";
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => _s3.CompleteMultipartUploadAsync(complete, Cancel)));
+        var answers = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => _s3.CompleteMultipartUploadAsync(complete, Cancel))
+        );
         var late = await _other.CompleteMultipartUploadAsync(complete, Cancel);
 
         Assert.EndsWith("-2\"", late.ETag, StringComparison.Ordinal);
-        Assert.All(answers, answer => Assert.Equal((late.ETag, late.ChecksumSHA256), (answer.ETag, answer.ChecksumSHA256)));
+        Assert.All(answers, answer =>
+            Assert.Equal((late.ETag, late.ChecksumSHA256), (answer.ETag, answer.ChecksumSHA256))
+        );
         await PutAsync("k");
-        Assert.Equal("NoSuchUpload", (await FailureOfAsync(_s3.CompleteMultipartUploadAsync(complete, Cancel))).ErrorCode);
+        Assert.Equal(
+            "NoSuchUpload",
+            (await FailureOfAsync(_s3.CompleteMultipartUploadAsync(complete, Cancel))).ErrorCode
+        );
     }
 
     [Fact]
@@ -48,8 +55,21 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
     {
         await PutAsync("source");
         var upload = await _s3.InitiateMultipartUploadAsync(
-            new() { BucketName = _bucket, Key = "k", ChecksumAlgorithm = ChecksumAlgorithm.SHA256 }, Cancel);
-        var copy = new CopyPartRequest { SourceBucket = _bucket, SourceKey = "source", DestinationBucket = _bucket, DestinationKey = "k" };
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                ChecksumAlgorithm = ChecksumAlgorithm.SHA256,
+            },
+            Cancel
+        );
+        var copy = new CopyPartRequest
+        {
+            SourceBucket = _bucket,
+            SourceKey = "source",
+            DestinationBucket = _bucket,
+            DestinationKey = "k",
+        };
         copy.UploadId = upload.UploadId;
         copy.PartNumber = 1;
         copy.FirstByte = 1;
@@ -76,11 +96,27 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
         Assert.Equal(Parts[1], await GetPartAsync(2));
         Assert.Equal("InvalidPart", (await FailureOfAsync(GetPartAsync(3))).ErrorCode);
 
-        List<ObjectAttributes> wanted = [ObjectAttributes.Checksum, ObjectAttributes.ObjectParts, ObjectAttributes.ObjectSize];
+        List<ObjectAttributes> wanted =
+        [
+            ObjectAttributes.Checksum,
+            ObjectAttributes.ObjectParts,
+            ObjectAttributes.ObjectSize,
+        ];
         var attributes = await _other.GetObjectAttributesAsync(
-            new() { BucketName = _bucket, Key = "k", ObjectAttributes = wanted, PartNumberMarker = 1 }, Cancel);
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                ObjectAttributes = wanted,
+                PartNumberMarker = 1,
+            },
+            Cancel
+        );
         var part = Assert.Single(attributes.ObjectParts.Parts);
-        Assert.Equal((composite, null, Parts.Sum(it => it.Length)), (attributes.Checksum.ChecksumSHA256, attributes.ETag, attributes.ObjectSize));
+        Assert.Equal(
+            (composite, null, Parts.Sum(it => it.Length)),
+            (attributes.Checksum.ChecksumSHA256, attributes.ETag, attributes.ObjectSize)
+        );
         Assert.Equal((2, 1000, Sha256Of(Parts[1])), (part.PartNumber, part.Size, part.ChecksumSHA256));
     }
 
@@ -89,9 +125,20 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
     {
         byte[] whole = [.. Parts[0], .. Parts[1]];
         var plain = await _s3.PutObjectAsync(
-            new() { BucketName = _bucket, Key = "plain", InputStream = new MemoryStream(whole), ChecksumAlgorithm = ChecksumAlgorithm.CRC32 }, Cancel);
+            new()
+            {
+                BucketName = _bucket,
+                Key = "plain",
+                InputStream = new MemoryStream(whole),
+                ChecksumAlgorithm = ChecksumAlgorithm.CRC32,
+            },
+            Cancel
+        );
 
-        await _s3.CompleteMultipartUploadAsync(await UploadPartsAsync(ChecksumAlgorithm.CRC32, ChecksumType.FULL_OBJECT), Cancel);
+        await _s3.CompleteMultipartUploadAsync(
+            await UploadPartsAsync(ChecksumAlgorithm.CRC32, ChecksumType.FULL_OBJECT),
+            Cancel
+        );
 
         var head = await HeadAsync();
         Assert.NotNull(plain.ChecksumCRC32);
@@ -101,7 +148,10 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
         copy.ChecksumAlgorithm = ChecksumAlgorithm.SHA256;
         Assert.Equal(Sha256Of(whole), (await _s3.CopyObjectAsync(copy, Cancel)).ChecksumSHA256);
         Assert.Equal(Parts[1], await GetPartAsync(2));
-        Assert.Equal("InvalidRequest", (await FailureOfAsync(UploadPartsAsync(ChecksumAlgorithm.SHA256, ChecksumType.FULL_OBJECT))).ErrorCode);
+        Assert.Equal(
+            "InvalidRequest",
+            (await FailureOfAsync(UploadPartsAsync(ChecksumAlgorithm.SHA256, ChecksumType.FULL_OBJECT))).ErrorCode
+        );
     }
 
     [Fact]
@@ -126,7 +176,10 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
 
         Assert.Equal(5, (await HeadAsync()).ContentLength);
         var pages = _s3.Paginators.ListBuckets(new() { Prefix = _bucket, MaxBuckets = 1 }).Responses;
-        Assert.Equal([_bucket, $"{_bucket}-2"], await pages.Select(page => page.Buckets.Single().BucketName).ToListAsync(Cancel));
+        Assert.Equal(
+            [_bucket, $"{_bucket}-2"],
+            await pages.Select(page => page.Buckets.Single().BucketName).ToListAsync(Cancel)
+        );
     }
 
     [Fact]
@@ -135,11 +188,16 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
         await PutAsync("a");
         await PutAsync("b");
 
-        var versions = await _s3.Paginators.ListVersions(new() { BucketName = _bucket, MaxKeys = 1 }).Versions.ToListAsync(Cancel);
+        var versions = await _s3
+            .Paginators.ListVersions(new() { BucketName = _bucket, MaxKeys = 1 })
+            .Versions.ToListAsync(Cancel);
 
         Assert.Equal([("a", "null"), ("b", "null")], versions.Select(version => (version.Key, version.VersionId)));
         Assert.Equal(VersionStatus.Off, (await _s3.GetBucketVersioningAsync(_bucket, Cancel)).VersioningConfig.Status);
-        Assert.Equal("InvalidArgument", (await FailureOfAsync(_s3.DeleteObjectAsync(_bucket, "a", "1", Cancel))).ErrorCode);
+        Assert.Equal(
+            "InvalidArgument",
+            (await FailureOfAsync(_s3.DeleteObjectAsync(_bucket, "a", "1", Cancel))).ErrorCode
+        );
         await _s3.DeleteObjectAsync(_bucket, "b", "null", Cancel);
         Assert.Equal("a", Assert.Single((await _s3.ListVersionsAsync(_bucket, Cancel)).Versions).Key);
     }
@@ -147,11 +205,33 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
     [Fact]
     public async Task Tags_are_put_copied_replaced_and_deleted()
     {
-        async Task<string> TagsOfAsync(string key) => string.Join(
-            ',', (await _other.GetObjectTaggingAsync(new() { BucketName = _bucket, Key = key }, Cancel)).Tagging?.Select(it => $"{it.Key}:{it.Value}") ?? []);
+        async Task<string> TagsOfAsync(string key) =>
+            string.Join(
+                ',',
+                (await _other.GetObjectTaggingAsync(new() { BucketName = _bucket, Key = key }, Cancel)).Tagging?.Select(
+                    it => $"{it.Key}:{it.Value}"
+                ) ?? []
+            );
         Task TagAsync(string key, int count) =>
-            _s3.PutObjectTaggingAsync(new() { BucketName = _bucket, Key = key, Tagging = new() { TagSet = Numbered(count) } }, Cancel);
-        await _s3.PutObjectAsync(new() { BucketName = _bucket, Key = "k", ContentBody = "hello", TagSet = [new() { Key = "a b", Value = "ü=&" }] }, Cancel);
+            _s3.PutObjectTaggingAsync(
+                new()
+                {
+                    BucketName = _bucket,
+                    Key = key,
+                    Tagging = new() { TagSet = Numbered(count) },
+                },
+                Cancel
+            );
+        await _s3.PutObjectAsync(
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                ContentBody = "hello",
+                TagSet = [new() { Key = "a b", Value = "ü=&" }],
+            },
+            Cancel
+        );
         await _s3.CopyObjectAsync(Copy("k", "copy"), Cancel);
 
         await TagAsync("k", 2);
@@ -167,7 +247,12 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
     public async Task The_tags_of_a_bucket_end_with_it()
     {
         await _s3.PutBucketTaggingAsync(_bucket, Numbered(20), Cancel);
-        Assert.Equal(20, (await _other.GetBucketTaggingAsync(new GetBucketTaggingRequest { BucketName = _bucket }, Cancel)).TagSet.Count);
+        Assert.Equal(
+            20,
+            (await _other.GetBucketTaggingAsync(new GetBucketTaggingRequest { BucketName = _bucket }, Cancel))
+                .TagSet
+                .Count
+        );
 
         await _s3.DeleteBucketAsync(_bucket, Cancel);
 
@@ -177,7 +262,12 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
     [Fact]
     public async Task A_request_for_encryption_stores_nothing_and_says_what_to_change()
     {
-        var put = new PutObjectRequest { BucketName = _bucket, Key = "k", ContentBody = "state" };
+        var put = new PutObjectRequest
+        {
+            BucketName = _bucket,
+            Key = "k",
+            ContentBody = "state",
+        };
         put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AES256;
 
         var refusal = await FailureOfAsync(_s3.PutObjectAsync(put, Cancel));
@@ -186,37 +276,94 @@ public sealed class ClientRequestTests(S3Flock flock) : IClassFixture<S3Flock>, 
         Assert.Equal(HttpStatusCode.NotFound, (await FailureOfAsync(HeadAsync())).StatusCode);
     }
 
-    private static List<Tag> Numbered(int count) => [.. Enumerable.Range(0, count).Select(number => new Tag { Key = $"{number}", Value = "v" })];
+    private static List<Tag> Numbered(int count) =>
+        [.. Enumerable.Range(0, count).Select(number => new Tag { Key = $"{number}", Value = "v" })];
 
     private static string Sha256Of(byte[] content) => Convert.ToBase64String(SHA256.HashData(content));
 
-    private static Task<AmazonS3Exception> FailureOfAsync(Task call) => Assert.ThrowsAnyAsync<AmazonS3Exception>(() => call);
+    private static Task<AmazonS3Exception> FailureOfAsync(Task call) =>
+        Assert.ThrowsAnyAsync<AmazonS3Exception>(() => call);
 
     private CopyObjectRequest Copy(string from, string to) =>
-        new() { SourceBucket = _bucket, SourceKey = from, DestinationBucket = _bucket, DestinationKey = to };
+        new()
+        {
+            SourceBucket = _bucket,
+            SourceKey = from,
+            DestinationBucket = _bucket,
+            DestinationKey = to,
+        };
 
-    private Task<PutObjectResponse> PutAsync(string key) => _s3.PutObjectAsync(new() { BucketName = _bucket, Key = key, ContentBody = "hello" }, Cancel);
+    private Task<PutObjectResponse> PutAsync(string key) =>
+        _s3.PutObjectAsync(
+            new()
+            {
+                BucketName = _bucket,
+                Key = key,
+                ContentBody = "hello",
+            },
+            Cancel
+        );
 
     private Task<GetObjectMetadataResponse> HeadAsync(int? partNumber = null) =>
-        _other.GetObjectMetadataAsync(new() { BucketName = _bucket, Key = "k", PartNumber = partNumber, ChecksumMode = ChecksumMode.ENABLED }, Cancel);
+        _other.GetObjectMetadataAsync(
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                PartNumber = partNumber,
+                ChecksumMode = ChecksumMode.ENABLED,
+            },
+            Cancel
+        );
 
     private async Task<byte[]> GetPartAsync(int number)
     {
-        using var response = await _other.GetObjectAsync(new() { BucketName = _bucket, Key = "k", PartNumber = number }, Cancel);
+        using var response = await _other.GetObjectAsync(
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                PartNumber = number,
+            },
+            Cancel
+        );
         using var content = new MemoryStream();
         await response.ResponseStream.CopyToAsync(content, Cancel);
         return content.ToArray();
     }
 
-    private async Task<CompleteMultipartUploadRequest> UploadPartsAsync(ChecksumAlgorithm? algorithm, ChecksumType? type = null)
+    private async Task<CompleteMultipartUploadRequest> UploadPartsAsync(
+        ChecksumAlgorithm? algorithm,
+        ChecksumType? type = null
+    )
     {
         var upload = await _s3.InitiateMultipartUploadAsync(
-            new() { BucketName = _bucket, Key = "k", ChecksumAlgorithm = algorithm, ChecksumType = type }, Cancel);
+            new()
+            {
+                BucketName = _bucket,
+                Key = "k",
+                ChecksumAlgorithm = algorithm,
+                ChecksumType = type,
+            },
+            Cancel
+        );
         Assert.Equal(algorithm, upload.ChecksumAlgorithm);
-        var complete = new CompleteMultipartUploadRequest { BucketName = _bucket, Key = "k", UploadId = upload.UploadId, PartETags = [] };
+        var complete = new CompleteMultipartUploadRequest
+        {
+            BucketName = _bucket,
+            Key = "k",
+            UploadId = upload.UploadId,
+            PartETags = [],
+        };
         foreach (var (index, bytes) in Parts.Index())
         {
-            var part = new UploadPartRequest { BucketName = _bucket, Key = "k", UploadId = upload.UploadId, PartNumber = index + 1 };
+            var part = new UploadPartRequest
+            {
+                BucketName = _bucket,
+                Key = "k",
+                UploadId = upload.UploadId,
+                PartNumber = index + 1,
+            };
             part.InputStream = new MemoryStream(bytes);
             complete.PartETags.Add(new PartETag(await _s3.UploadPartAsync(part, Cancel)));
         }

@@ -27,7 +27,11 @@ internal sealed class LossyStore : IGroupInfo
 
     public InfoOutcome Apply(InfoTransaction transaction)
     {
-        if (transaction.Conditions.Any(condition => (_entries.GetValueOrDefault(condition.Key)?.Revision ?? 0) != condition.Revision))
+        if (
+            transaction.Conditions.Any(condition =>
+                (_entries.GetValueOrDefault(condition.Key)?.Revision ?? 0) != condition.Revision
+            )
+        )
             return new(false, _revision);
         _history.Add(new(++_revision, transaction.Writes));
         foreach (var write in transaction.Writes)
@@ -49,18 +53,28 @@ internal sealed class LossyStore : IGroupInfo
         throw new GroupInfoException(InfoFault.Indeterminate, "no answer");
     }
 
-    public Task<InfoEntry?> GetAsync(string key, CancellationToken cancellationToken) => Task.FromResult(_entries.GetValueOrDefault(key));
+    public Task<InfoEntry?> GetAsync(string key, CancellationToken cancellationToken) =>
+        Task.FromResult(_entries.GetValueOrDefault(key));
 
     public Task WhenCreatedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<InfoListing> ListAsync(string prefix, CancellationToken cancellationToken)
     {
         Listings++;
-        return Task.FromResult(new InfoListing([.. _entries.Values.Where(it => it.Key.StartsWith(prefix, StringComparison.Ordinal))], _revision));
+        return Task.FromResult(
+            new InfoListing(
+                [.. _entries.Values.Where(it => it.Key.StartsWith(prefix, StringComparison.Ordinal))],
+                _revision
+            )
+        );
     }
 
     /// <summary>It ends with the last change so far.</summary>
-    public IAsyncEnumerable<InfoBatch> WatchAsync(string prefix, long afterRevision, CancellationToken cancellationToken) =>
+    public IAsyncEnumerable<InfoBatch> WatchAsync(
+        string prefix,
+        long afterRevision,
+        CancellationToken cancellationToken
+    ) =>
         afterRevision < OldestRevision
             ? throw new GroupInfoException(InfoFault.Compacted, "compacted")
             : _history.Where(batch => batch.Revision > afterRevision).ToAsyncEnumerable();

@@ -34,7 +34,9 @@ public sealed class LostAnswerTests : IAsyncLifetime
     [InlineData(false)]
     public async Task A_write_succeeds_once_whether_its_request_or_its_answer_was_lost(bool hasArrived)
     {
-        _store.Faults.Enqueue(transaction => hasArrived ? Task.FromResult(_store.Apply(transaction)) : Task.CompletedTask);
+        _store.Faults.Enqueue(transaction =>
+            hasArrived ? Task.FromResult(_store.Apply(transaction)) : Task.CompletedTask
+        );
 
         await CreateAsync(_index, "mine");
 
@@ -94,11 +96,23 @@ public sealed class LostAnswerTests : IAsyncLifetime
         Assert.NotNull(await _store.GetAsync("muster/web_1", Cancel));
     }
 
-    private static ObjectRecord RecordOf(string etag) => new() { Key = "k", Checksum = $"{Checksum.Empty}", Etag = etag };
+    private static ObjectRecord RecordOf(string etag) =>
+        new()
+        {
+            Key = "k",
+            Checksum = $"{Checksum.Empty}",
+            Etag = etag,
+        };
 
     /// <summary>As a put with If-None-Match, which would fail on its own object if it were simply repeated.</summary>
     private static Task CreateAsync(ObjectIndex index, string etag, Publication? publication = null) =>
-        index.ChangeAsync("shop", ["k"], existing => existing is null ? RecordOf(etag) : throw S3Exception.PreconditionFailed(), Cancel, publication);
+        index.ChangeAsync(
+            "shop",
+            ["k"],
+            existing => existing is null ? RecordOf(etag) : throw S3Exception.PreconditionFailed(),
+            Cancel,
+            publication
+        );
 
     private async Task<(string Etag, int Objects)> StateAsync() =>
         ((await _index.GetAsync("shop", "k", Cancel)).Etag, (await _index.GetBucketAsync("shop", Cancel)).Objects);

@@ -40,7 +40,9 @@ public sealed class PageTests : IAsyncLifetime
     {
         var (random, model) = (new Random(1), new Dictionary<(string Bucket, string Key), ObjectRecord>());
         // Half of the keys share one page.
-        var crowded = Enumerable.Range(0, 100_000).Select(it => $"a/{it}")
+        var crowded = Enumerable
+            .Range(0, 100_000)
+            .Select(it => $"a/{it}")
             .Where(key => PageCodec.KeyOf("shop", key).EndsWith("000", StringComparison.Ordinal));
         string[] keys = [.. crowded.Take(10), .. Enumerable.Range(0, 10).Select(it => $"b/{it}")];
         for (var step = 0; step < 600; step++)
@@ -50,30 +52,52 @@ public sealed class PageTests : IAsyncLifetime
             model.Remove((bucket, key), out var old);
             if (record is not null)
                 model[(bucket, key)] = record;
-            await _index.ChangeAsync(bucket, [key], existing => Equals(existing, old) ? record : throw S3Exception.PreconditionFailed(), Cancel);
+            await _index.ChangeAsync(
+                bucket,
+                [key],
+                existing => Equals(existing, old) ? record : throw S3Exception.PreconditionFailed(),
+                Cancel
+            );
             if (step == 300)
                 _store.OldestRevision = _store.Commits;
 
             Assert.Equal(record, await _index.FindAsync(bucket, key, Cancel));
-            Assert.True(old is null || await _store.GetAsync(ReleasedFiles.Prefix + Checksum.Parse(old.Checksum).Hex, Cancel) is not null);
+            Assert.True(
+                old is null
+                    || await _store.GetAsync(ReleasedFiles.Prefix + Checksum.Parse(old.Checksum).Hex, Cancel)
+                        is not null
+            );
             var (prefix, after) = (key[..random.Next(3)], keys[random.Next(keys.Length)][..random.Next(4)]);
-            var expected = model.Where(it => it.Key.Bucket == bucket).Select(it => (it.Value.Key, it.Value.Etag))
-                .Where(it => it.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(it.Key, after) > 0);
+            var expected = model
+                .Where(it => it.Key.Bucket == bucket)
+                .Select(it => (it.Value.Key, it.Value.Etag))
+                .Where(it =>
+                    it.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(it.Key, after) > 0
+                );
             var listed = (await _index.ListAsync(bucket, prefix, "", after, 1000, Cancel)).Objects;
-            Assert.Equal(expected.OrderBy(it => it.Key, StringComparer.Ordinal), listed.Select(it => (it.Key, it.Etag)));
+            Assert.Equal(
+                expected.OrderBy(it => it.Key, StringComparer.Ordinal),
+                listed.Select(it => (it.Key, it.Etag))
+            );
         }
 
         // The first listing, and the one after the history was lost.
         Assert.Equal(2, _store.Listings);
         var references = (await _index.ListReferencesAsync(Cancel)).Select(it => $"{it.Sum} {it.Owner}");
-        Assert.Equal(model.Select(it => $"{it.Value.Checksum} the object s3://{it.Key.Bucket}/{it.Key.Key}").Order(), references.Order());
+        Assert.Equal(
+            model.Select(it => $"{it.Value.Checksum} the object s3://{it.Key.Bucket}/{it.Key.Key}").Order(),
+            references.Order()
+        );
         Assert.InRange((await _index.ReadCatalogAsync(Cancel)).PagedObjects, model.Count - 3, model.Count);
 
         foreach (var bucket in Buckets)
             await _index.ChangeAsync(bucket, keys, _ => null, Cancel);
         var emptied = await _index.ReadCatalogAsync(Cancel);
         Assert.Equal((0, 0), (emptied.PagedObjects, emptied.PagedBytes));
-        Assert.Equal((Claimed, 0), (emptied.Buckets.Values.Sum(it => it.Objects), emptied.Buckets.Values.Sum(it => it.IndexBytes)));
+        Assert.Equal(
+            (Claimed, 0),
+            (emptied.Buckets.Values.Sum(it => it.Objects), emptied.Buckets.Values.Sum(it => it.IndexBytes))
+        );
         Assert.Equal(CatalogWriter.Key, Assert.Single((await _store.ListAsync(IndexLayout.Root, Cancel)).Entries).Key);
     }
 
@@ -86,13 +110,23 @@ public sealed class PageTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<GroupInfoException>(() => _index.FindAsync("shop", "d", Cancel));
         await Assert.ThrowsAsync<GroupInfoException>(() => PutAsync("d"));
-        await Assert.ThrowsAsync<GroupInfoException>(async () => _ = (await _index.ListReferencesAsync(Cancel)).ToList());
+        await Assert.ThrowsAsync<GroupInfoException>(async () =>
+            _ = (await _index.ListReferencesAsync(Cancel)).ToList()
+        );
     }
 
     [Fact]
     public void Any_change_to_a_page_is_read_or_refused()
     {
-        var page = new ObjectPage { Objects = { Enumerable.Range(0, 25).Select(it => new BucketObject { Bucket = "shop", Record = RecordOf($"{it}", it) }) } };
+        var page = new ObjectPage
+        {
+            Objects =
+            {
+                Enumerable
+                    .Range(0, 25)
+                    .Select(it => new BucketObject { Bucket = "shop", Record = RecordOf($"{it}", it) }),
+            },
+        };
         var (packed, random) = (PageCodec.Write(page)!, new Random(2));
         Assert.Equal(page, PageCodec.Read("k", packed));
         for (var round = 0; round < 2000; round++)
@@ -104,7 +138,12 @@ public sealed class PageTests : IAsyncLifetime
     }
 
     private static ObjectRecord RecordOf(string key, int seed) =>
-        new() { Key = key, Checksum = $"{Checksum.FromHash(SHA256.HashData(BitConverter.GetBytes(seed)))}", Etag = $"{seed}" };
+        new()
+        {
+            Key = key,
+            Checksum = $"{Checksum.FromHash(SHA256.HashData(BitConverter.GetBytes(seed)))}",
+            Etag = $"{seed}",
+        };
 
     private async Task PutAsync(params string[] keys)
     {

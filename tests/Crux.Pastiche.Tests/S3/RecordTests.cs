@@ -12,12 +12,18 @@ public sealed class RecordTests
         var random = new Random(1);
         for (var round = 0; round < 200; round++)
         {
-            var parts = Enumerable.Range(0, random.Next(1, 50)).Select(_ => PartOf(random.Next(3), random.Next())).ToList();
+            var parts = Enumerable
+                .Range(0, random.Next(1, 50))
+                .Select(_ => PartOf(random.Next(3), random.Next()))
+                .ToList();
             var record = ObjectOf(parts);
 
             var read = PartLayoutCodec.Read(record)!;
 
-            Assert.Equal(parts.Select(it => (it.SizeBytes, it.Checksums["crc32"])), read.Select(it => (it.SizeBytes, it.Checksums["crc32"])));
+            Assert.Equal(
+                parts.Select(it => (it.SizeBytes, it.Checksums["crc32"])),
+                read.Select(it => (it.SizeBytes, it.Checksums["crc32"]))
+            );
             Assert.All(read, part => Assert.Equal(parts.Take(part.Number - 1).Sum(it => it.SizeBytes), part.Offset));
             record.Parts.Runs[0].SizeBytes++;
             Assert.Null(PartLayoutCodec.Read(record));
@@ -41,12 +47,21 @@ public sealed class RecordTests
         string Text() => new(random.GetItems<char>(Letters, random.Next(1, 8)));
         for (var round = 0; round < 2000; round++)
         {
-            var tags = Enumerable.Range(0, random.Next(11)).Select(_ => Text()).Distinct().ToDictionary(key => key, _ => Text());
-            var header = string.Join('&', tags.Select(tag => $"{Uri.EscapeDataString(tag.Key)}={Uri.EscapeDataString(tag.Value)}"));
+            var tags = Enumerable
+                .Range(0, random.Next(11))
+                .Select(_ => Text())
+                .Distinct()
+                .ToDictionary(key => key, _ => Text());
+            var header = string.Join(
+                '&',
+                tags.Select(tag => $"{Uri.EscapeDataString(tag.Key)}={Uri.EscapeDataString(tag.Value)}")
+            );
 
             Assert.Equal(tags, Tags.Parse(header));
             Assert.Equal(tags, Tags.Read(Tags.Describe(tags), S3Limits.MaxObjectTags));
-            Assert.True(Record.Exception(() => Tags.Parse(Text() + Text())) is null or S3Exception { Code: "InvalidTag" });
+            Assert.True(
+                Record.Exception(() => Tags.Parse(Text() + Text())) is null or S3Exception { Code: "InvalidTag" }
+            );
         }
     }
 

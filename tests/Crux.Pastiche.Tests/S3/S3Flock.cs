@@ -20,18 +20,27 @@ public sealed class S3Flock : IAsyncLifetime
 {
     private const int Port = 23900;
 
-    private static readonly PasticheOptions Timing = new() { MaintenancePeriod = TimeSpan.FromMilliseconds(500), CollectionGrace = TimeSpan.FromSeconds(2) };
-
-    public S3Flock() => Nodes = new SystemsFlock(new("info", it => new GroupInfoSystem(it)), new("pastiche", it => new PasticheSystem(it, Timing)), new("s3", it => new S3System(it)))
+    private static readonly PasticheOptions Timing = new()
     {
-        Configure = (node, options) =>
-        {
-            options.S3.Listen = $"{options.Address}:{Port}";
-            options.S3.Certificate = node == 2 ? WriteCertificate(IPAddress.Parse(options.Address!)) : null;
-            if (node == 1 && FirstQuota is not null)
-                options.Files.Quota = FirstQuota;
-        },
+        MaintenancePeriod = TimeSpan.FromMilliseconds(500),
+        CollectionGrace = TimeSpan.FromSeconds(2),
     };
+
+    public S3Flock() =>
+        Nodes = new SystemsFlock(
+            new("info", it => new GroupInfoSystem(it)),
+            new("pastiche", it => new PasticheSystem(it, Timing)),
+            new("s3", it => new S3System(it))
+        )
+        {
+            Configure = (node, options) =>
+            {
+                options.S3.Listen = $"{options.Address}:{Port}";
+                options.S3.Certificate = node == 2 ? WriteCertificate(IPAddress.Parse(options.Address!)) : null;
+                if (node == 1 && FirstQuota is not null)
+                    options.Files.Quota = FirstQuota;
+            },
+        };
 
     /// <summary>The quota of the cache of node 1.</summary>
     public string? FirstQuota { get; init; }
@@ -60,34 +69,95 @@ public sealed class S3Flock : IAsyncLifetime
     /// <summary>Writes a key straight into group info, and returns its access key.</summary>
     public async Task<string> AddKeyAsync(OperatorKey signer, bool isReadOnly = false)
     {
-        var key = new KeyRecord { Name = "test", AccessKey = KeyFormat.NewAccessKey(), ReadOnly = isReadOnly };
-        foreach (var endpoint in (await new S3Desk.S3DeskClient(Nodes.Connect(Nodes[1])).ListEndpointsAsync(new S3Empty(), cancellationToken: Cancel)).Endpoints)
-            key.ForEndpoints[endpoint.Node] = KeyFormat.Encrypt(new KeySecret { SecretKey = SecretKey }, key.AccessKey, endpoint.PublicKey.Span, signer.Signer);
-        await Info.CommitAsync(new([], [new(KeyFormat.KeysPrefix + key.AccessKey, SignedDocument.Sign(signer.Signer, KeyFormat.Kind, SystemsFlock.FlockId, key.ToByteArray()))]), Cancel);
+        var key = new KeyRecord
+        {
+            Name = "test",
+            AccessKey = KeyFormat.NewAccessKey(),
+            ReadOnly = isReadOnly,
+        };
+        foreach (
+            var endpoint in (
+                await new S3Desk.S3DeskClient(Nodes.Connect(Nodes[1])).ListEndpointsAsync(
+                    new S3Empty(),
+                    cancellationToken: Cancel
+                )
+            ).Endpoints
+        )
+            key.ForEndpoints[endpoint.Node] = KeyFormat.Encrypt(
+                new KeySecret { SecretKey = SecretKey },
+                key.AccessKey,
+                endpoint.PublicKey.Span,
+                signer.Signer
+            );
+        await Info.CommitAsync(
+            new(
+                [],
+                [
+                    new(
+                        KeyFormat.KeysPrefix + key.AccessKey,
+                        SignedDocument.Sign(signer.Signer, KeyFormat.Kind, SystemsFlock.FlockId, key.ToByteArray())
+                    ),
+                ]
+            ),
+            Cancel
+        );
         return key.AccessKey;
     }
 
     public string UrlOf(int node) => $"{(node == 2 ? "https" : "http")}://{Nodes[node].Address.ToIPAddress()}:{Port}";
 
     /// <param name="alter">Changes each body after it is signed.</param>
-    public AmazonS3Client Client(int node = 1, string? accessKey = null, string? secretKey = null, Func<byte[], byte[]>? alter = null) => new(
-        new BasicAWSCredentials(accessKey ?? AccessKey, secretKey ?? SecretKey),
-        new AmazonS3Config { ServiceURL = UrlOf(node), AuthenticationRegion = "eu-west-1", ForcePathStyle = true, MaxErrorRetry = 0, HttpClientFactory = new Factory(() => Http(alter)) });
+    public AmazonS3Client Client(
+        int node = 1,
+        string? accessKey = null,
+        string? secretKey = null,
+        Func<byte[], byte[]>? alter = null
+    ) =>
+        new(
+            new BasicAWSCredentials(accessKey ?? AccessKey, secretKey ?? SecretKey),
+            new AmazonS3Config
+            {
+                ServiceURL = UrlOf(node),
+                AuthenticationRegion = "eu-west-1",
+                ForcePathStyle = true,
+                MaxErrorRetry = 0,
+                HttpClientFactory = new Factory(() => Http(alter)),
+            }
+        );
 
     public HttpClient Http(Func<byte[], byte[]>? alter = null)
     {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
         policy.CustomTrustStore.ImportFromPemFile(CertificatePath);
-        return new HttpClient(new Altering(alter) { InnerHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = policy } } });
+        return new HttpClient(
+            new Altering(alter)
+            {
+                InnerHandler = new SocketsHttpHandler
+                {
+                    UseProxy = false,
+                    SslOptions = { CertificateChainPolicy = policy },
+                },
+            }
+        );
     }
 
     public string WriteCertificate(IPAddress address)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (request, names) = (new CertificateRequest("CN=s3", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        var (request, names) = (
+            new CertificateRequest("CN=s3", key, HashAlgorithmName.SHA256),
+            new SubjectAlternativeNameBuilder()
+        );
         names.AddIpAddress(address);
         request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
         File.WriteAllLines(CertificatePath, [certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem()]);
         return CertificatePath;
     }
@@ -101,7 +171,10 @@ public sealed class S3Flock : IAsyncLifetime
 
     private sealed class Altering(Func<byte[], byte[]>? alter) : DelegatingHandler
     {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
         {
             if (alter is not null && request.Content is { } original)
             {

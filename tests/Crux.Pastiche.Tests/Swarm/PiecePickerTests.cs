@@ -13,7 +13,10 @@ public sealed class PiecePickerTests
     {
         var (a, b, c) = (Neighbour(true, 0, 1, 2, 70, 100, -1), Neighbour(true, 1, 2), Neighbour(true, 1));
 
-        Assert.Equal([70, 2, 1, null], new[] { a, b, c, Neighbour(true, 0, 1, 2, 70) }.Select(source => _picker.Pick(source, TimeSpan.Zero)));
+        Assert.Equal(
+            [70, 2, 1, null],
+            new[] { a, b, c, Neighbour(true, 0, 1, 2, 70) }.Select(source => _picker.Pick(source, TimeSpan.Zero))
+        );
     }
 
     [Fact]
@@ -22,10 +25,16 @@ public sealed class PiecePickerTests
         var (a, b, c) = (Neighbour(true, 5), Neighbour(true, 5), Neighbour(true, 5));
         _picker.Pick(a, TimeSpan.Zero);
 
-        Assert.Equal([null, 5, null], [_picker.Pick(b, Second), _picker.Pick(b, 3.5 * Second), _picker.Pick(c, 3.5 * Second)]);
+        Assert.Equal(
+            [null, 5, null],
+            [_picker.Pick(b, Second), _picker.Pick(b, 3.5 * Second), _picker.Pick(c, 3.5 * Second)]
+        );
         _picker.Remove(b);
         Assert.Equal(5, _picker.Pick(c, 3.5 * Second));
-        Assert.Equal((true, false, 98), (_picker.Receive(c, 4 * Second), _picker.Receive(a, 4 * Second), _picker.Missing));
+        Assert.Equal(
+            (true, false, 98),
+            (_picker.Receive(c, 4 * Second), _picker.Receive(a, 4 * Second), _picker.Missing)
+        );
     }
 
     [Fact]
@@ -47,7 +56,11 @@ public sealed class PiecePickerTests
     public void A_seed_sends_no_piece_twice_before_all_are_out()
     {
         var round = new SeedRound(60);
-        var nodes = Enumerable.Range(1, 4).Select(seed => new PiecePicker(60, [], new Random(seed))).Select(picker => (Picker: picker, Seed: picker.Add(isNear: true))).ToList();
+        var nodes = Enumerable
+            .Range(1, 4)
+            .Select(seed => new PiecePicker(60, [], new Random(seed)))
+            .Select(picker => (Picker: picker, Seed: picker.Add(isNear: true)))
+            .ToList();
         var sent = new HashSet<int?>();
         foreach (var (picker, seed) in Enumerable.Repeat(nodes, 15).SelectMany(all => all))
         {
@@ -62,9 +75,14 @@ public sealed class PiecePickerTests
     public void A_newcomer_gets_neighbours_in_its_own_rack_and_in_others()
     {
         var roster = new SwarmRoster(new Random(1));
-        var given = Enumerable.Range(0, 1000).Select(node => roster.Join(new Holder { NodeId = $"{node}", Rack = $"{node % 25}" })).ToList();
+        var given = Enumerable
+            .Range(0, 1000)
+            .Select(node => roster.Join(new Holder { NodeId = $"{node}", Rack = $"{node % 25}" }))
+            .ToList();
 
-        Assert.All(given.Index().Skip(500), it => Assert.InRange(it.Item.Count(other => other.Rack == $"{it.Index % 25}"), 5, SwarmRoster.Given - 1));
+        Assert.All(given.Index().Skip(500), it =>
+            Assert.InRange(it.Item.Count(other => other.Rack == $"{it.Index % 25}"), 5, SwarmRoster.Given - 1)
+        );
         Assert.All(given.Index(), it => Assert.DoesNotContain(it.Item, other => other.NodeId == $"{it.Index}"));
     }
 
@@ -73,7 +91,10 @@ public sealed class PiecePickerTests
     {
         var limit = new RateLimit(1000, TimeProvider.System);
 
-        Assert.Equal([Second, 3 * Second, 0.95 * Second], [limit.Take(1000, TimeSpan.Zero), limit.Take(2000, TimeSpan.Zero), limit.Take(1000, 100 * Second)]);
+        Assert.Equal(
+            [Second, 3 * Second, 0.95 * Second],
+            [limit.Take(1000, TimeSpan.Zero), limit.Take(2000, TimeSpan.Zero), limit.Take(1000, 100 * Second)]
+        );
     }
 
     private PieceSource Neighbour(bool isNear, params int[] pieces)

@@ -20,12 +20,19 @@ public sealed class SwarmTests
 
         // The first node of a relay group does not exist, so the next takes over.
         var gone = new Holder { NodeId = new NodeId(1, 1).ToString(), Name = "n9" };
-        Assert.Equal(["held", "held", "held", "held", "held", "It is unreachable."], await flock.RunAsync(FileAction.Preload, sum, [gone, .. Enumerable.Range(1, 5).Select(flock.HolderOf)]));
+        Assert.Equal(
+            ["held", "held", "held", "held", "held", "It is unreachable."],
+            await flock.RunAsync(FileAction.Preload, sum, [gone, .. Enumerable.Range(1, 5).Select(flock.HolderOf)])
+        );
         Assert.Equal([1, 2, 3, 4, 5], flock.HoldersOf(content));
 
         sum = await flock.SeedAsync(other, 1);
         File.WriteAllBytes(flock.PathOf(1, sum), [.. other[..^1], (byte)~other[^1]]);
-        Assert.Contains("n1: It sent wrong bytes.", (await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(sum, Cancel))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "n1: It sent wrong bytes.",
+            (await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(sum, Cancel))).Message,
+            StringComparison.Ordinal
+        );
         Assert.StartsWith("Node n1 sent wrong bytes", Assert.Single(flock.On(2).Warnings), StringComparison.Ordinal);
         Assert.False(File.Exists(flock.PathOf(1, sum)));
 
@@ -37,7 +44,12 @@ public sealed class SwarmTests
         Assert.False(File.Exists(flock.PathOf(4, sum)));
 
         await flock.SeedAsync(other, 5);
-        await flock.On(4).Parts.Fetcher.KeepAsync(new KeepRequest { Checksum = sum.ToString(), Sources = { flock.HolderOf(3) } }, Cancel);
+        await flock
+            .On(4)
+            .Parts.Fetcher.KeepAsync(
+                new KeepRequest { Checksum = sum.ToString(), Sources = { flock.HolderOf(3) } },
+                Cancel
+            );
         Assert.Equal([4, 5], flock.HoldersOf(other));
         Assert.StartsWith("Node n3 sent wrong bytes", Assert.Single(flock.On(4).Warnings), StringComparison.Ordinal);
     }
@@ -45,7 +57,9 @@ public sealed class SwarmTests
     [Fact]
     public async Task Two_interrupted_downloads_complete_each_other_while_the_only_seed_is_too_slow()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) => options.Bandwidth = node == 1 ? "100kB/s" : null);
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) =>
+            options.Bandwidth = node == 1 ? "100kB/s" : null
+        );
         await flock.Nodes.StartAsync(3);
         // At its limit the seed would need minutes for the missing halves.
         var content = Content(1, 64 * PieceBytes);
@@ -54,12 +68,23 @@ public sealed class SwarmTests
         {
             var layout = flock.On(node).Parts.Store.Layout;
             Directory.CreateDirectory(layout.Partials);
-            File.WriteAllBytes(layout.PartialOf(sum), [.. content.Chunk(PieceBytes).SelectMany((piece, index) => index % 2 == node % 2 ? piece : new byte[PieceBytes])]);
+            File.WriteAllBytes(
+                layout.PartialOf(sum),
+                [
+                    .. content
+                        .Chunk(PieceBytes)
+                        .SelectMany((piece, index) => index % 2 == node % 2 ? piece : new byte[PieceBytes]),
+                ]
+            );
         }
 
         // The leader introduces neighbours only once it knows of a holder.
-        await UntilAsync(() => Enumerable.Range(1, 3).Any(node => flock.On(node).Parts.Lookup.ReadTable([sum]).Files.Count > 0), "the seed's report");
-        await Task.WhenAll(flock.On(2).FetchAsync(sum, Cancel), flock.On(3).FetchAsync(sum, Cancel)).WaitAsync(TimeSpan.FromMinutes(2), Cancel);
+        await UntilAsync(
+            () => Enumerable.Range(1, 3).Any(node => flock.On(node).Parts.Lookup.ReadTable([sum]).Files.Count > 0),
+            "the seed's report"
+        );
+        await Task.WhenAll(flock.On(2).FetchAsync(sum, Cancel), flock.On(3).FetchAsync(sum, Cancel))
+            .WaitAsync(TimeSpan.FromMinutes(2), Cancel);
 
         Assert.Equal([1, 2, 3], flock.HoldersOf(content));
         Assert.Empty(Directory.GetFiles(flock.On(2).Parts.Store.Layout.Partials));
@@ -68,12 +93,17 @@ public sealed class SwarmTests
     [Fact]
     public async Task A_download_that_waits_for_its_own_bandwidth_limit_does_not_count_as_stalled()
     {
-        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) => options.Bandwidth = node == 2 ? "100kB/s" : null);
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) =>
+            options.Bandwidth = node == 2 ? "100kB/s" : null
+        );
         await flock.Nodes.StartAsync(2);
         var sum = await flock.SeedAsync(Content(1, 64 * PieceBytes), 1);
         var fetcher = flock.On(2).Parts.Fetcher;
 
-        var fetching = fetcher.KeepAsync(new KeepRequest { Checksum = sum.ToString(), Sources = { flock.HolderOf(1) } }, Cancel);
+        var fetching = fetcher.KeepAsync(
+            new KeepRequest { Checksum = sum.ToString(), Sources = { flock.HolderOf(1) } },
+            Cancel
+        );
 
         await UntilAsync(() => fetcher.Find(sum) is { File: not null, Idle.Ticks: 0 }, "a wait for the limit");
         Assert.False(fetching.IsCompleted);
@@ -88,7 +118,11 @@ public sealed class SwarmTests
         {
             Assert.Null(PieceTable.Read(raw[..at]));
             Assert.Null(PieceTable.Read([.. raw[..at], (byte)(raw[at] ^ random.Next(1, 256)), .. raw[(at + 1)..]]));
-            Assert.Null(PieceTable.Read(PieceTable.Create(random.NextInt64(long.MinValue, long.MaxValue), new byte[64]).Raw.ToArray()));
+            Assert.Null(
+                PieceTable.Read(
+                    PieceTable.Create(random.NextInt64(long.MinValue, long.MaxValue), new byte[64]).Raw.ToArray()
+                )
+            );
         }
     }
 }

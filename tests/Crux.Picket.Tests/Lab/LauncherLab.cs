@@ -32,13 +32,17 @@ internal sealed class LauncherLab : IAsyncDisposable
     }
 
     /// <summary>A wrapper that runs a shell script in a mount namespace of its own first.</summary>
-    public static string[] AfterMounts(string script) => ["unshare", "--mount", "sh", "-ec", $"{script}; exec \"$@\"", "sh"];
+    public static string[] AfterMounts(string script) =>
+        ["unshare", "--mount", "sh", "-ec", $"{script}; exec \"$@\"", "sh"];
 
     public void StartLauncher()
     {
         string[] command = [.. _wrapper, DotnetRuntime.Find().Fulcrum, "launcher", "--folder", _folder];
         var info = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true };
-        (info.Environment["DOTNET_ROOT"], info.Environment["DOTNET_EnableDiagnostics"]) = (DotnetRuntime.Find().Root, "0");
+        (info.Environment["DOTNET_ROOT"], info.Environment["DOTNET_EnableDiagnostics"]) = (
+            DotnetRuntime.Find().Root,
+            "0"
+        );
         _launcher?.Dispose();
         _launcher = Process.Start(info);
     }

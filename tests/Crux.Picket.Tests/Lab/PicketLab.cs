@@ -22,13 +22,22 @@ internal sealed class PicketLab : IAsyncDisposable
 
     private readonly Dictionary<string, (NodeContext Context, PicketSystem Picket)> _nodes = [];
 
-    public PicketLab(string? launcher = null, string? dns = null) => Flock = new SystemsFlock(
-        new SystemEntry("picket", context => (_nodes[context.Options.Name] = (context, new PicketSystem(context))).Item2),
-        new SystemEntry("proxy", context => new ProxySystem(context)),
-        new SystemEntry("dns", context => new DnsSystem(context)))
-    {
-        Configure = (_, options) => (options.Launcher, options.Dns, options.Consent) = (launcher, options.Name == "n1" ? dns : null, Consent),
-    };
+    public PicketLab(string? launcher = null, string? dns = null) =>
+        Flock = new SystemsFlock(
+            new SystemEntry("picket", context =>
+                (_nodes[context.Options.Name] = (context, new PicketSystem(context))).Item2
+            ),
+            new SystemEntry("proxy", context => new ProxySystem(context)),
+            new SystemEntry("dns", context => new DnsSystem(context))
+        )
+        {
+            Configure = (_, options) =>
+                (options.Launcher, options.Dns, options.Consent) = (
+                    launcher,
+                    options.Name == "n1" ? dns : null,
+                    Consent
+                ),
+        };
 
     /// <summary>Whether instances get their own uids here. They don't in a user namespace with one uid.</summary>
     public static bool IsIsolated => Libc.EffectiveUser() == 0 && ReservedUsers.Range.Count > 0;
@@ -55,17 +64,24 @@ internal sealed class PicketLab : IAsyncDisposable
 
     public static bool IsAlive(int pid) => ProcessStat.Of(pid) is { IsZombie: false };
 
-    public static Task UntilAsync(Func<bool> holds, string what) => Eventually.HoldsAsync(Limit, () => holds() ? null : what, Cancel);
+    public static Task UntilAsync(Func<bool> holds, string what) =>
+        Eventually.HoldsAsync(Limit, () => holds() ? null : what, Cancel);
 
-    public static Task UntilAsync(Func<Task<bool>> holds, string what) => Eventually.HoldsAsync(Limit, async () => await holds() ? null : what, Cancel);
+    public static Task UntilAsync(Func<Task<bool>> holds, string what) =>
+        Eventually.HoldsAsync(Limit, async () => await holds() ? null : what, Cancel);
 
     public PicketSystem PicketOf(int node) => _nodes[$"n{node}"].Picket;
 
     public string FolderOf(string id) => Path.Combine(LauncherFolder, "instances", id);
 
-    public async Task<IReadOnlyList<InstanceStatus>> ListAsync(int node = 1) => await PicketOf(node).WatchAsync(Cancel).FirstAsync(Cancel);
+    public async Task<IReadOnlyList<InstanceStatus>> ListAsync(int node = 1) =>
+        await PicketOf(node).WatchAsync(Cancel).FirstAsync(Cancel);
 
-    public async Task<InstanceStatus> RunAsync(InstanceSpec spec, InstancePhase until = InstancePhase.Serving, string? archive = null)
+    public async Task<InstanceStatus> RunAsync(
+        InstanceSpec spec,
+        InstancePhase until = InstancePhase.Serving,
+        string? archive = null
+    )
     {
         if (archive is not null)
             spec.Artifact = ChecksumOf(archive);
@@ -73,7 +89,8 @@ internal sealed class PicketLab : IAsyncDisposable
         return await WhenAsync(spec.Id, status => status.Phase == until);
     }
 
-    public Task<InstanceStatus> WhenAsync(string id, InstancePhase phase) => WhenAsync(id, status => status.Phase == phase);
+    public Task<InstanceStatus> WhenAsync(string id, InstancePhase phase) =>
+        WhenAsync(id, status => status.Phase == phase);
 
     public async Task<InstanceStatus> WhenAsync(string id, Func<InstanceStatus, bool> holds)
     {
@@ -82,7 +99,11 @@ internal sealed class PicketLab : IAsyncDisposable
         InstanceStatus? last = null;
         try
         {
-            return await Picket.WatchAsync(limit.Token).Select(list => last = list.FirstOrDefault(it => it.Id == id)).OfType<InstanceStatus>().FirstAsync(holds, limit.Token);
+            return await Picket
+                .WatchAsync(limit.Token)
+                .Select(list => last = list.FirstOrDefault(it => it.Id == id))
+                .OfType<InstanceStatus>()
+                .FirstAsync(holds, limit.Token);
         }
         catch (OperationCanceledException)
         {
@@ -101,8 +122,12 @@ internal sealed class PicketLab : IAsyncDisposable
     /// <summary>Runs a shell script inside an instance. Returns its output, then <c>!</c> and its exit code unless that is 0.</summary>
     public async Task<string> ShellAsync(string id, string script, params ReadOnlyMemory<byte>[] input)
     {
-        var parts = await Picket.ExecAsync(id, ["sh", "-c", script], input.ToAsyncEnumerable(), Cancel).ToListAsync(Cancel);
-        return string.Concat(parts.Select(part => part.Output.ToStringUtf8() + part.Error.ToStringUtf8())).ReplaceLineEndings(" ").Trim() + (parts[^1].ExitCode == 0 ? "" : $"!{parts[^1].ExitCode}");
+        var parts = await Picket
+            .ExecAsync(id, ["sh", "-c", script], input.ToAsyncEnumerable(), Cancel)
+            .ToListAsync(Cancel);
+        return string.Concat(parts.Select(part => part.Output.ToStringUtf8() + part.Error.ToStringUtf8()))
+                .ReplaceLineEndings(" ")
+                .Trim() + (parts[^1].ExitCode == 0 ? "" : $"!{parts[^1].ExitCode}");
     }
 
     public async Task<InstanceStatus> StopAsync(string id)
@@ -112,7 +137,11 @@ internal sealed class PicketLab : IAsyncDisposable
     }
 
     public async Task RefusesAsync(string reason, InstanceSpec spec, params IReadOnlyList<string> paths) =>
-        Assert.Contains(reason, (await Assert.ThrowsAsync<InstanceRefusedException>(() => Picket.StartAsync(spec, paths, Cancel))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            reason,
+            (await Assert.ThrowsAsync<InstanceRefusedException>(() => Picket.StartAsync(spec, paths, Cancel))).Message,
+            StringComparison.Ordinal
+        );
 
     /// <summary>Whether any file of the launcher contains the text.</summary>
     public async Task<bool> StoresAsync(string text)
@@ -145,13 +174,21 @@ internal sealed class PicketLab : IAsyncDisposable
         var path = Path.Combine(Flock.Folder, Path.GetRandomFileName());
         using var writer = new TarWriter(File.Create(path), TarEntryFormat.Gnu);
         foreach (var (name, content) in files)
-            writer.WriteEntry(new GnuTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content), Mode = Modes.Listable });
+            writer.WriteEntry(
+                new GnuTarEntry(TarEntryType.RegularFile, name)
+                {
+                    DataStream = new MemoryStream(content),
+                    Mode = Modes.Listable,
+                }
+            );
         return path;
     }
 
-    public string PackFiles(params IEnumerable<string> paths) => Pack(paths.Select(path => (Path.GetFileName(path), File.ReadAllBytes(path))));
+    public string PackFiles(params IEnumerable<string> paths) =>
+        Pack(paths.Select(path => (Path.GetFileName(path), File.ReadAllBytes(path))));
 
-    public static string ChecksumOf(string path) => Checksum.FromHash(SHA256.HashData(File.ReadAllBytes(path))).ToString();
+    public static string ChecksumOf(string path) =>
+        Checksum.FromHash(SHA256.HashData(File.ReadAllBytes(path))).ToString();
 
     public async ValueTask DisposeAsync()
     {

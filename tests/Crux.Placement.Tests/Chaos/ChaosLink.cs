@@ -10,8 +10,10 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
 {
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(2);
 
-    private readonly ReportCodec _deanReports = new(), _proctorReports = new();
-    private readonly ShareCodec _proctorShares = new(), _deanShares = new();
+    private readonly ReportCodec _deanReports = new(),
+        _proctorReports = new();
+    private readonly ShareCodec _proctorShares = new(),
+        _deanShares = new();
     private readonly DelayLine<DeanReport> _up = new();
     private readonly DelayLine<ProctorMessage> _down = new();
     private DeanReport? _last;
@@ -37,12 +39,14 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
     {
         foreach (var message in _down.Receive(now).TakeWhile(_ => !IsBroken))
         {
-            IsBroken = _deanShares.Decode(message) is { } share && !node.TryTake(share, SimulatedFlock.SignaturesOn(node));
+            IsBroken =
+                _deanShares.Decode(message) is { } share && !node.TryTake(share, SimulatedFlock.SignaturesOn(node));
             foreach (var id in message.Lease?.Ids ?? [])
                 node.ExtendLease(id, new Instant(message.Lease!.SentTicks) + LeaseBook.Length);
         }
         var report = node.Report(now);
-        var needsLease = now >= _lastAt + ReportPeriod
+        var needsLease =
+            now >= _lastAt + ReportPeriod
             && report.Instances.Any(it => it.Assignment?.Exclusive == true || it.Assignment is null);
         if (IsBroken || (_last is not null && report.SaysTheSameAs(_last) && !needsLease))
             return;
@@ -53,5 +57,6 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
 
     /// <summary>The reports that have reached proctor.</summary>
     public IEnumerable<(DeanReport Report, bool IsFirst)> Arrivals(Instant now) =>
-        _up.Receive(now).Select(message => (_proctorReports.Decode(message)!, !Interlocked.Exchange(ref _hasReported, true)));
+        _up.Receive(now)
+            .Select(message => (_proctorReports.Decode(message)!, !Interlocked.Exchange(ref _hasReported, true)));
 }

@@ -23,8 +23,10 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
     private bool _mustApplyAgain;
 
     /// <summary>What has happened since all was last in order.</summary>
-    private bool _isLowered, _isStoreReplaced;
-    private bool _hasGap, _wasPartMistyped;
+    private bool _isLowered,
+        _isStoreReplaced;
+    private bool _hasGap,
+        _wasPartMistyped;
 
     public bool HaveAttributesFlickered { get; set; }
 
@@ -42,7 +44,9 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         [
             ("scale", Scale),
             ("percent", ChangePercent),
-            ($"update {service}", () => Replace(service, Wishes with { Versions = With(Wishes.Versions, service, ++_builds) })),
+            ($"update {service}", () =>
+                Replace(service, Wishes with { Versions = With(Wishes.Versions, service, ++_builds) })
+            ),
             ($"crash {service}", () => Replace(service, Wishes with { Crashing = service })),
             ($"mistype {service}", () => Mistype(service, allowsStop: false)),
             ($"mistype {service}", () => Mistype(service, allowsStop: false)),
@@ -66,11 +70,17 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
     public void Restore()
     {
         var kind = random.Next(3);
-        log(kind == 0 ? "new store" : kind == 1 ? "restore --hold" : "restore");
+        log(
+            kind == 0 ? "new store"
+            : kind == 1 ? "restore --hold"
+            : "restore"
+        );
         _generation += kind == 0 ? 0 : 10;
         var store = kind == 0 ? new SimulatedStore() : new SimulatedStore(_backup, _generation);
         if (kind == 1)
-            store.Commit([new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray())]);
+            store.Commit([
+                new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray()),
+            ]);
         if (kind == 2)
         {
             oracle.Request((_, _, _) => true);
@@ -92,11 +102,18 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
             RequestReplacement(Wishes.Crashing);
             _mustApplyAgain = !TryApply(Wishes.Corrected);
         }
-        else if (intent.StoreHold is not null && world.Leader?.Snapshot is { } snapshot && snapshot.TakenRevision >= intent.ListsLock)
+        else if (
+            intent.StoreHold is not null
+            && world.Leader?.Snapshot is { } snapshot
+            && snapshot.TakenRevision >= intent.ListsLock
+        )
         {
             Release(intent, snapshot);
         }
-        else if (world.Leader?.Snapshot is { Situation.Restraint: Restraint.None } settled && settled.TakenRevision >= intent.ListsLock)
+        else if (
+            world.Leader?.Snapshot is { Situation.Restraint: Restraint.None } settled
+            && settled.TakenRevision >= intent.ListsLock
+        )
         {
             Heed(StateView.Of(settled, new()));
         }
@@ -107,16 +124,22 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
     public void Rest()
     {
         _isLowered = _isStoreReplaced = _wasPartMistyped = HaveAttributesFlickered = false;
-        var parts = world.Nodes.SelectMany(node => node.Running).Where(it => ServiceNames.ApiOf(it.Instance) == "part1").ToList();
+        var parts = world
+            .Nodes.SelectMany(node => node.Running)
+            .Where(it => ServiceNames.ApiOf(it.Instance) == "part1")
+            .ToList();
         _hasGap = parts.Exists(it => it.Index >= parts.Count);
     }
 
     // What an operator does about the warnings of 'crux ps'.
     private void Heed(PlacementState state)
     {
-        var undone = state.Services.Where(it => it.RefusedChange.Length > 0 || it.Rollout?.Summary.Phase == RolloutPhase.Reverted).ToList();
+        var undone = state
+            .Services.Where(it => it.RefusedChange.Length > 0 || it.Rollout?.Summary.Phase == RolloutPhase.Reverted)
+            .ToList();
         // Proctor can't tell a lowered percentage from a change of the nodes in these cases, and keeps the surplus.
-        var mayHaveSurplus = _isStoreReplaced || _hasGap || (_isLowered && (HaveAttributesFlickered || _wasPartMistyped));
+        var mayHaveSurplus =
+            _isStoreReplaced || _hasGap || (_isLowered && (HaveAttributesFlickered || _wasPartMistyped));
         var hasSurplus = mayHaveSurplus && state.Instances.Any(it => it is { Name: "part1", OutOfPlace.Length: > 0 });
         if (undone.Count == 0 && !hasSurplus)
             return;
@@ -126,8 +149,11 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
             oracle.Request("part1");
     }
 
-    private static Dictionary<string, int> With(IReadOnlyDictionary<string, int> versions, string service, int version) =>
-        new(versions) { [service] = version };
+    private static Dictionary<string, int> With(
+        IReadOnlyDictionary<string, int> versions,
+        string service,
+        int version
+    ) => new(versions) { [service] = version };
 
     // The operator has read what the release does, and so has asked for exactly that.
     private void Release(IntentSnapshot intent, ProctorSnapshot snapshot)
@@ -137,11 +163,18 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         log("release the store");
         var changes = new PlanPreview(snapshot.Situation, new() { Release = true }).Compute().Services;
         foreach (var change in changes)
-            oracle.Request((service, index, _) => service == change.Name && change.Steps.Any(step => step.Index == index));
+            oracle.Request(
+                (service, index, _) => service == change.Name && change.Steps.Any(step => step.Index == index)
+            );
         InfoWrite[] done = oracle.HasJobSucceeded
             ? [new(IntentKeys.Jobs + "job1", JobCalendar.AsSucceeded("job1", intent, 1).ToByteArray())]
             : [];
-        world.TryWrite([.. done, new(IntentKeys.StoreHold, null), new(IntentKeys.NodeHold, null), new(IntentKeys.RolloutsLock, [])]);
+        world.TryWrite([
+            .. done,
+            new(IntentKeys.StoreHold, null),
+            new(IntentKeys.NodeHold, null),
+            new(IntentKeys.RolloutsLock, []),
+        ]);
     }
 
     // False if the list was refused, or the store is full.
@@ -151,10 +184,15 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         // Proctor does not always answer.
         var query = new StopQuery { Lists = { change.ChangedDocuments.Select(Document.BytesOf) } };
         var isAsked = !allowsStop && random.Next(2) == 0 && world.Leader is not null;
-        if (isAsked && StopCheck.Answer(query, world.Leader!.Snapshot.Situation, world.Leader.Snapshot.Table).Stops.Count > 0)
+        if (
+            isAsked
+            && StopCheck.Answer(query, world.Leader!.Snapshot.Situation, world.Leader.Snapshot.Table).Stops.Count > 0
+        )
             return false;
-        if ((allowsStop || !change.ChangesNothing(SimulatedFlock.Signatures))
-            && !world.TryWrite(change.ToTransaction(allowsStop, default).Writes))
+        if (
+            (allowsStop || !change.ChangesNothing(SimulatedFlock.Signatures))
+            && !world.TryWrite(change.ToTransaction(allowsStop, default).Writes)
+        )
             return false;
         // A revert also undoes the count that came with the failed version.
         if (wishes.Crashing is "web1" or "part1" && (wishes.Web, wishes.Percent) != (Wishes.Web, Wishes.Percent))

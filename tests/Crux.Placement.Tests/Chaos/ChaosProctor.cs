@@ -17,7 +17,8 @@ internal sealed class ChaosProctor
     private readonly SortedDictionary<NodeId, ChaosLink> _links = [];
     private readonly SortedDictionary<NodeId, (DeanReport? Report, bool IsFirst, bool IsGone)> _news = [];
     private readonly DelayLine<InfoBatch> _watch = new();
-    private ProctorStep? _unpublished, _last;
+    private ProctorStep? _unpublished,
+        _last;
     private Instant _busyUntil;
     private long _stored;
     private bool _isWriting;
@@ -26,7 +27,12 @@ internal sealed class ChaosProctor
     {
         _world = world;
         Store = store;
-        Machine = new ProctorMachine(IntentSnapshot.Of(store.List()), SimulatedFlock.Signatures, world.Now, ChaosWorld.UnixMsOf);
+        Machine = new ProctorMachine(
+            IntentSnapshot.Of(store.List()),
+            SimulatedFlock.Signatures,
+            world.Now,
+            ChaosWorld.UnixMsOf
+        );
         Snapshot = Machine.Snapshot;
         _leases = new LeaseBook(Machine.Epoch, world.Now);
     }
@@ -77,7 +83,10 @@ internal sealed class ChaosProctor
                 Machine.Disconnected(node, now);
         }
         _news.Clear();
-        var alive = _world.Nodes.Where(node => node is { IsPowered: true, IsConnected: true }).Select(node => node.Id).ToList();
+        var alive = _world
+            .Nodes.Where(node => node is { IsPowered: true, IsConnected: true })
+            .Select(node => node.Id)
+            .ToList();
         _unpublished = Machine.Step(now, alive.Count, alive.Contains);
         _busyUntil = _unpublished is null ? now : _world.EndOfStep();
         if (_busyUntil <= now)
@@ -123,7 +132,11 @@ internal sealed class ChaosProctor
 
     private void Write()
     {
-        if (_isWriting || _last is not { Transaction: { } transaction } || _last.Snapshot.Situation.Intent.Revision < _stored)
+        if (
+            _isWriting
+            || _last is not { Transaction: { } transaction }
+            || _last.Snapshot.Situation.Intent.Revision < _stored
+        )
             return;
         _isWriting = true;
         _world.Submit(this, transaction);

@@ -11,9 +11,11 @@ namespace Crux.Placement.Tests.Chaos;
 /// <summary>One seed: episodes of random faults and commands, each followed by the end of all faults and a check of what runs.</summary>
 internal sealed class ChaosRun
 {
-    private const int Episodes = 3, EventsPerEpisode = 8;
+    private const int Episodes = 3,
+        EventsPerEpisode = 8;
 
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(6), Look = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(6),
+        Look = TimeSpan.FromSeconds(2);
 
     private readonly Random _random;
     private readonly ChaosWorld _world;
@@ -41,7 +43,8 @@ internal sealed class ChaosRun
     /// <summary>How many serving instances the oracle has seen stop.</summary>
     public int Stops => _oracle.Stops;
 
-    private PlacementState State => _world.Leader is { } leader ? StateView.Of(leader.Snapshot, new()) : new() { Unavailable = "election" };
+    private PlacementState State =>
+        _world.Leader is { } leader ? StateView.Of(leader.Snapshot, new()) : new() { Unavailable = "election" };
 
     public void Play()
     {
@@ -66,11 +69,14 @@ internal sealed class ChaosRun
 
     private void Run(TimeSpan length)
     {
-        for (var end = _world.Now + length; _world.Now < end;)
+        for (var end = _world.Now + length; _world.Now < end; )
         {
             _world.Run(TimeSpan.FromMilliseconds(250));
-            if (_world.Leader is { } leader && leader.Store == _world.Store
-                && leader.Machine.Intent.Jobs.GetValueOrDefault("job1") is { Succeeded: true })
+            if (
+                _world.Leader is { } leader
+                && leader.Store == _world.Store
+                && leader.Machine.Intent.Jobs.GetValueOrDefault("job1") is { Succeeded: true }
+            )
                 _oracle.HasJobSucceeded = true;
         }
     }
@@ -89,7 +95,9 @@ internal sealed class ChaosRun
             ("slow steps", () => Suffer(() => _world.AreStepsSlow = true, () => _world.AreStepsSlow = false)),
             ($"flicker {node.Name}", () => Flicker([node])),
             ("flicker all", () => Flicker(_world.Nodes)),
-            ($"less memory {node.Name}", () => Suffer(() => node.MemoryBytes = 1 << 20, () => node.MemoryBytes = 1 << 30)),
+            ($"less memory {node.Name}", () =>
+                Suffer(() => node.MemoryBytes = 1 << 20, () => node.MemoryBytes = 1 << 30)
+            ),
             ("full store", () => Suffer(_world.Store.Fill, _world.Store.Free)),
             ("replace the store", _operator.Restore),
         ];
@@ -109,13 +117,19 @@ internal sealed class ChaosRun
     private void Flicker(List<SimulatedNode> nodes)
     {
         _operator.HaveAttributesFlickered = true;
-        Suffer(() => nodes.ForEach(node => node.Attributes.Remove("ready")), () => nodes.ForEach(node => node.Attributes["ready"] = ""));
+        Suffer(
+            () => nodes.ForEach(node => node.Attributes.Remove("ready")),
+            () => nodes.ForEach(node => node.Attributes["ready"] = "")
+        );
     }
 
     private void Partition()
     {
         var minority = _world.Nodes.Skip(_random.Next(2)).Take(_world.Nodes.Count / 2).ToList();
-        Suffer(() => minority.ForEach(node => node.IsConnected = false), () => minority.ForEach(node => node.IsConnected = true));
+        Suffer(
+            () => minority.ForEach(node => node.IsConnected = false),
+            () => minority.ForEach(node => node.IsConnected = true)
+        );
         if (_random.Next(2) == 0)
             _world.Elect(_world.Seconds(4));
     }
@@ -140,7 +154,10 @@ internal sealed class ChaosRun
         {
             var difference = _operator.TryCleanUp() ? FindDifference() : "the operator is not done";
             calm = difference is null ? calm + 1 : 0;
-            Assert.True(_world.Now < limit || difference is null, _world.Now < limit ? "" : $"After the faults, {difference}. {State}");
+            Assert.True(
+                _world.Now < limit || difference is null,
+                _world.Now < limit ? "" : $"After the faults, {difference}. {State}"
+            );
         }
         _oracle.ForgetRequests();
         _operator.Rest();
@@ -152,9 +169,13 @@ internal sealed class ChaosRun
         var wishes = _operator.Wishes;
         foreach (var service in Wishes.Services)
         {
-            var running = _world.Nodes.SelectMany(node => node.Programs.Where(it => ServiceNames.ApiOf(it.Status.Instance) == service))
+            var running = _world
+                .Nodes.SelectMany(node => node.Programs.Where(it => ServiceNames.ApiOf(it.Status.Instance) == service))
                 .ToList();
-            if (running.Count != wishes.CountOf(service) || running.Exists(it => it.Status.Phase != InstancePhase.Serving))
+            if (
+                running.Count != wishes.CountOf(service)
+                || running.Exists(it => it.Status.Phase != InstancePhase.Serving)
+            )
                 return $"{running.Count} of {service} run, and {wishes.CountOf(service)} should serve";
             if (running.Exists(it => it.Program != wishes.ProgramOf(service)))
                 return $"{service} does not run {wishes.ProgramOf(service)}";
@@ -162,8 +183,12 @@ internal sealed class ChaosRun
         if (wishes.HasJob && !_oracle.HasJobSucceeded)
             return "the job has not succeeded";
         var state = State;
-        var isBusy = state.Services.Any(service => service.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting)
-            || state.Instances.Any(instance => instance.Outdated) || state.Services.Any(service => service.Ready < service.Wanted);
+        var isBusy =
+            state.Services.Any(service =>
+                service.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting
+            )
+            || state.Instances.Any(instance => instance.Outdated)
+            || state.Services.Any(service => service.Ready < service.Wanted);
         var hasOrders = _world.Leader?.Machine.Intent.StopOrders.IsEmpty != true;
         return isBusy || hasOrders || state is not { Unavailable: "", Holding: "", Hold: null, Rebalancing: false }
             ? "proctor is not at rest"

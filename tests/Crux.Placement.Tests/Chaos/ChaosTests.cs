@@ -12,14 +12,19 @@ public sealed class ChaosTests
     {
         var usual = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? "0,1500" : "0,150";
         var range = (Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS") ?? usual).Split(',');
-        var seeds = Enumerable.Range(int.Parse(range[0], CultureInfo.InvariantCulture), int.Parse(range[1], CultureInfo.InvariantCulture));
+        var seeds = Enumerable.Range(
+            int.Parse(range[0], CultureInfo.InvariantCulture),
+            int.Parse(range[1], CultureInfo.InvariantCulture)
+        );
         var failures = new List<string>();
         var stops = 0;
         foreach (var seed in seeds.TakeWhile(_ => failures.Count < MaxFailures))
         {
             var run = new ChaosRun(seed);
             if (Record.Exception(run.Play) is { } failure)
-                failures.Add($"Seed {seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{run.Trace}");
+                failures.Add(
+                    $"Seed {seed}: {(failure is Xunit.Sdk.XunitException ? failure.Message : failure)}\n{run.Trace}"
+                );
             stops += run.Stops;
         }
 

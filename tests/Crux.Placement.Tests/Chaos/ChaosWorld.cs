@@ -100,7 +100,10 @@ internal sealed class ChaosWorld
             Now += Tick;
             while (_planned.TryPeek(out _, out var next) && next.Due <= Now)
                 _planned.Dequeue()();
-            var registry = Nodes.Where(node => node is { IsPowered: true, IsConnected: true }).SelectMany(node => node.Registered).ToList();
+            var registry = Nodes
+                .Where(node => node is { IsPowered: true, IsConnected: true })
+                .SelectMany(node => node.Registered)
+                .ToList();
             foreach (var node in Nodes)
                 RunNode(node, registry);
             _proctors.RemoveAll(proctor => Now > proctor.ActsUntil + TimeSpan.FromSeconds(30));
@@ -119,7 +122,8 @@ internal sealed class ChaosWorld
 
         // A dean needs some time to see that its proctor no longer leads, and to reach the next.
         var link = _links.GetValueOrDefault(node.Id);
-        link?.IsBroken |= !isUp || (link.Proctor != Leader && _random.Next(10) == 0) || (IsNetworkBad && _random.Next(80) == 0);
+        link?.IsBroken |=
+            !isUp || (link.Proctor != Leader && _random.Next(10) == 0) || (IsNetworkBad && _random.Next(80) == 0);
         if (isUp && link is null or { IsBroken: true } && Leader is not null && _random.Next(3) == 0)
             Leader.Attach(link = _links[node.Id] = new ChaosLink(node, Leader));
         if (link is { IsBroken: false })

@@ -26,7 +26,8 @@ internal sealed class HarmOracle
         foreach (var node in world.Nodes)
         {
             node.Stopping += status => CheckStop(node, status);
-            node.Starting += spec => Assert.False(spec.Job && HasJobSucceeded, $"The job ran again on {node.Name}: {spec.Id}.");
+            node.Starting += spec =>
+                Assert.False(spec.Job && HasJobSucceeded, $"The job ran again on {node.Name}: {spec.Id}.");
         }
     }
 
@@ -54,12 +55,16 @@ internal sealed class HarmOracle
 
     private void Check()
     {
-        var holders = _world.Nodes.SelectMany(node => node.LeaseHolders(_world.Now).Select(status => $"{status.Id} on {node.Name}"))
+        var holders = _world
+            .Nodes.SelectMany(node => node.LeaseHolders(_world.Now).Select(status => $"{status.Id} on {node.Name}"))
             .ToList();
         Assert.True(holders.Count <= 1, $"Two hold the lease: {string.Join(", ", holders)}.");
 
-        var running = _world.Nodes.SelectMany(
-            node => node.Running.Select(status => (Node: node, Status: status, Service: ServiceOf(status)))).ToList();
+        var running = _world
+            .Nodes.SelectMany(node =>
+                node.Running.Select(status => (Node: node, Status: status, Service: ServiceOf(status)))
+            )
+            .ToList();
         var users = running.Where(it => it.Service is "db1" or "kv1").CountBy(it => (it.Service, it.Status.Index));
         Assert.All(users, user => Assert.True(user.Value == 1, $"Two processes use the volume of {user.Key}."));
         var copies = _world.Nodes.SelectMany(node => node.Volumes).CountBy(id => id);
@@ -84,7 +89,8 @@ internal sealed class HarmOracle
         var since = service is "db1" or "kv1" or "ledger1" ? _world.Now : _world.Now - Memory;
         var isReplaced = others.Any(it => it.Value >= since);
         var isYoung = _world.Now - _servesSince.GetValueOrDefault((node.Id, status.Pid), _world.Now) < NewsDelay;
-        var isRequested = _requests.Exists(covers => covers(service, status.Index, node)) || (isYoung && _replaced.Contains(service));
+        var isRequested =
+            _requests.Exists(covers => covers(service, status.Index, node)) || (isYoung && _replaced.Contains(service));
         Assert.True(isReplaced || isRequested, $"{status.Id} on {node.Name} was stopped, and nobody asked for that.");
     }
 }

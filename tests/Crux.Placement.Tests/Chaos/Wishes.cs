@@ -26,19 +26,22 @@ internal sealed record Wishes(int Nodes)
 
     public Wishes Corrected => this with { Mistyped = "", Crashing = "", Dropped = "" };
 
-    public string Text => string.Join('\n', Services.Where(name => name != Dropped).Select(StatementOf))
+    public string Text =>
+        string.Join('\n', Services.Where(name => name != Dropped).Select(StatementOf))
         + (HasJob ? "\nonce job1 x100% { exec \"/quit\" }" : "");
 
-    public int CountOf(string service) => service switch
-    {
-        "web1" => Web,
-        "part1" => ((Nodes * Percent) + 99) / 100,
-        "agent1" or "db1" => Nodes,
-        "kv1" => 2,
-        _ => 1,
-    };
+    public int CountOf(string service) =>
+        service switch
+        {
+            "web1" => Web,
+            "part1" => ((Nodes * Percent) + 99) / 100,
+            "agent1" or "db1" => Nodes,
+            "kv1" => 2,
+            _ => 1,
+        };
 
-    public string ProgramOf(string service) => service == Crashing ? "/crash" : $"/v{Versions.GetValueOrDefault(service)}";
+    public string ProgramOf(string service) =>
+        service == Crashing ? "/crash" : $"/v{Versions.GetValueOrDefault(service)}";
 
     private string StatementOf(string service)
     {

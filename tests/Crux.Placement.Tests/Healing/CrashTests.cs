@@ -11,7 +11,8 @@ public sealed class CrashTests
 
     private int Starts => _flock.Nodes.Sum(node => node.StartRequests);
 
-    private string Why => string.Join(' ', StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0].Healing);
+    private string Why =>
+        string.Join(' ', StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0].Healing);
 
     [Theory]
     [InlineData("run web1")]
@@ -140,7 +141,11 @@ public sealed class CrashTests
     [Theory]
     [InlineData("", 0, 1)]
     [InlineData("volume data", 1, 0)]
-    public void A_lowered_count_stops_the_broken_instance_unless_volumes_bind_the_indexes(string block, int stopped, int kept)
+    public void A_lowered_count_stops_the_broken_instance_unless_volumes_bind_the_indexes(
+        string block,
+        int stopped,
+        int kept
+    )
     {
         var flock = new SimulatedFlock(2);
         flock.Apply($"run web1 x2 apart node {{ {block} }}");
@@ -160,17 +165,30 @@ public sealed class CrashTests
     }
 
     [Theory]
-    [InlineData(KernelActionKind.OomKill, true, "web1.0 on n1 had a process killed for lack of memory in the last ten minutes.")]
+    [InlineData(
+        KernelActionKind.OomKill,
+        true,
+        "web1.0 on n1 had a process killed for lack of memory in the last ten minutes."
+    )]
     [InlineData(KernelActionKind.OomKill, false, "")]
     [InlineData(KernelActionKind.Throttled, true, "")]
-    public void A_recent_kill_of_a_child_is_a_trouble_although_the_instance_serves(KernelActionKind kind, bool isRecent, string text)
+    public void A_recent_kill_of_a_child_is_a_trouble_although_the_instance_serves(
+        KernelActionKind kind,
+        bool isRecent,
+        string text
+    )
     {
         _flock.Apply("run web1");
         _flock.RunUntil("done");
         _flock.Running("web1")[0].Status.KernelActions.Add(new KernelAction { Kind = kind, Recent = isRecent });
         _flock.Run(2);
 
-        Assert.Equal(text, string.Concat(StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles.Select(it => it.Text)));
+        Assert.Equal(
+            text,
+            string.Concat(
+                StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles.Select(it => it.Text)
+            )
+        );
     }
 
     [Fact]

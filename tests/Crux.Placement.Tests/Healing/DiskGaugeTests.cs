@@ -13,7 +13,8 @@ public sealed class DiskGaugeTests
     public void Only_a_large_change_or_a_clear_change_of_state_is_reported(long[] free, long[] expected)
     {
         var reported = default(DiskSpace);
-        var figures = free.Select(bytes => reported = DiskGauge.Next(reported, new(TotalBytes: 10_000, bytes))).ToList();
+        var figures = free.Select(bytes => reported = DiskGauge.Next(reported, new(TotalBytes: 10_000, bytes)))
+            .ToList();
         Assert.Equal(expected, figures.Where((it, i) => i == 0 || it != figures[i - 1]).Select(it => it.FreeBytes));
     }
 }

@@ -16,7 +16,11 @@ public sealed class DiskTests
     [InlineData(9, "", "n2 n2 n2 n2")]
     [InlineData(9, "apart node", "n1 n2")]
     [InlineData(0.5, "apart node", "n2")]
-    public void A_low_disk_is_the_last_resort_and_a_full_one_gets_nothing(double freePercent, string rules, string nodes)
+    public void A_low_disk_is_the_last_resort_and_a_full_one_gets_nothing(
+        double freePercent,
+        string rules,
+        string nodes
+    )
     {
         _flock.Run(2);
         _flock.Nodes[0].FreeDiskPercent = freePercent;

@@ -11,7 +11,8 @@ public sealed class NamesakeTests
 {
     private readonly SimulatedFlock _flock = new(4);
 
-    private List<Scheduling.Trouble> Troubles => [.. StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles];
+    private List<Scheduling.Trouble> Troubles =>
+        [.. StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles];
 
     [Theory]
     [InlineData(1)]
@@ -29,7 +30,10 @@ public sealed class NamesakeTests
         _flock.Run(20);
 
         Assert.Equal((null, 0, 8), (_flock.State.Hold, _flock.State.Absent.Count, _flock.Serving("web1")));
-        Assert.Equal(_flock.Nodes.Where(node => node.IsPowered).Select(node => node.Id), _flock.Proctor.Intent.Nodes.Keys);
+        Assert.Equal(
+            _flock.Nodes.Where(node => node.IsPowered).Select(node => node.Id),
+            _flock.Proctor.Intent.Nodes.Keys
+        );
     }
 
     [Theory]

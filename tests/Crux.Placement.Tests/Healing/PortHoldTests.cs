@@ -8,7 +8,8 @@ public sealed class PortHoldTests
 
     private readonly SimulatedFlock _flock = new(1);
 
-    private static string Server(string name, string program = "/web") => $"run {name} {{\nexec \"{program}\"\nport http = 8080\n}}";
+    private static string Server(string name, string program = "/web") =>
+        $"run {name} {{\nexec \"{program}\"\nport http = 8080\n}}";
 
     [Fact]
     public void Another_service_gets_a_listed_fixed_port_only_when_templates_have_dropped_it()
@@ -17,7 +18,10 @@ public sealed class PortHoldTests
 
         _flock.Run(75);
         Assert.Empty(_flock.Running("bank1"));
-        Assert.Contains("port 8080, which a template may still list", _flock.State.Instances.Single(it => it.Name == "bank1").Status.Reason);
+        Assert.Contains(
+            "port 8080, which a template may still list",
+            _flock.State.Instances.Single(it => it.Name == "bank1").Status.Reason
+        );
         _flock.Run(20);
         Assert.Equal(1, _flock.Serving("bank1"));
     }

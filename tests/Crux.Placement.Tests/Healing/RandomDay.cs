@@ -31,12 +31,20 @@ internal sealed class RandomDay
         }
         """;
 
-    private const int Nodes = 8, MaxBadNodes = 2;
+    private const int Nodes = 8,
+        MaxBadNodes = 2;
 
     /// <summary>Longer than the pause before a sixth move.</summary>
     private static readonly TimeSpan QuietEnd = TimeSpan.FromMinutes(20);
 
-    private static readonly Dictionary<string, int> Wanted = new() { ["web1"] = 4, ["api1"] = 3, ["solo1"] = 1, ["ledger1"] = 1, ["db1"] = 1 };
+    private static readonly Dictionary<string, int> Wanted = new()
+    {
+        ["web1"] = 4,
+        ["api1"] = 3,
+        ["solo1"] = 1,
+        ["ledger1"] = 1,
+        ["db1"] = 1,
+    };
 
     /// <summary>Those without a volume.</summary>
     private static readonly string[] Movable = ["web1", "api1", "solo1", "ledger1"];
@@ -52,8 +60,13 @@ internal sealed class RandomDay
     {
         _random = new Random(seed);
         _flock.Nodes.ForEach(node => node.Stopping += status => NoteStop(node, status));
-        _flock.Invariant = () => _reportedServing =
-            [.. _flock.Nodes.SelectMany(node => node.Running).Where(it => it.Phase == InstancePhase.Serving).Select(it => it.Id)];
+        _flock.Invariant = () =>
+            _reportedServing = [
+                .. _flock
+                    .Nodes.SelectMany(node => node.Running)
+                    .Where(it => it.Phase == InstancePhase.Serving)
+                    .Select(it => it.Id),
+            ];
     }
 
     /// <summary>The serving instances that were stopped while no other instance of their index served.</summary>
@@ -122,7 +135,10 @@ internal sealed class RandomDay
 
     private string Freeze(SimulatedNode node)
     {
-        if (node.Running.Where(it => Wanted.ContainsKey(ServiceNames.ApiOf(it.Instance))).ToList() is not [_, ..] running)
+        if (
+            node.Running.Where(it => Wanted.ContainsKey(ServiceNames.ApiOf(it.Instance))).ToList()
+            is not [_, ..] running
+        )
             return $"nothing runs on {node.Name}";
         var status = running[_random.Next(running.Count)];
         node.Frozen.Add(status.Pid);
@@ -176,8 +192,11 @@ internal sealed class RandomDay
         var service = ServiceNames.ApiOf(status.Instance);
         // A broken build serves between its crashes, and a revert is right to stop it.
         var isBrokenBuild = service == "web1" && status.Instance != "web1_1";
-        var isReplaced = _flock.Running(service)
-            .Exists(it => it.Status != status && it.Status is { Phase: InstancePhase.Serving } && it.Status.Index == status.Index);
+        var isReplaced = _flock
+            .Running(service)
+            .Exists(it =>
+                it.Status != status && it.Status is { Phase: InstancePhase.Serving } && it.Status.Index == status.Index
+            );
         // An instance may recover in the very step in which the order to restart it arrives. No report could have told proctor.
         var isHealthy = status.Phase == InstancePhase.Serving && _reportedServing.Contains(status.Id);
         if (isHealthy && !isBrokenBuild && !isReplaced)

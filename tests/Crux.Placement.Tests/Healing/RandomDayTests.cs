@@ -13,7 +13,13 @@ public sealed class RandomDayTests
         {
             var usual = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? "0,20" : "0,2";
             var range = (Environment.GetEnvironmentVariable("CRUX_DAY_SEEDS") ?? usual).Split(',');
-            return [.. Enumerable.Range(int.Parse(range[0], CultureInfo.InvariantCulture), int.Parse(range[1], CultureInfo.InvariantCulture))];
+            return
+            [
+                .. Enumerable.Range(
+                    int.Parse(range[0], CultureInfo.InvariantCulture),
+                    int.Parse(range[1], CultureInfo.InvariantCulture)
+                ),
+            ];
         }
     }
 
@@ -24,6 +30,9 @@ public sealed class RandomDayTests
 
         day.Play(Faults);
 
-        Assert.True(day.Short.Count + day.HealthyStopped.Count == 0, $"{string.Join(", ", [.. day.Short, .. day.HealthyStopped])}\n{day.Trace}");
+        Assert.True(
+            day.Short.Count + day.HealthyStopped.Count == 0,
+            $"{string.Join(", ", [.. day.Short, .. day.HealthyStopped])}\n{day.Trace}"
+        );
     }
 }

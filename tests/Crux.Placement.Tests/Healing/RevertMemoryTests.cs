@@ -14,7 +14,10 @@ public sealed class RevertMemoryTests
     public void A_reverted_build_is_not_followed_after_its_list_was_deleted_and_applied_again()
     {
         RevertAndDelete();
-        Assert.Equal(("web1_2", "web1_1"), (Assert.Single(Intent.RevertsOf("web1").Reverted), Intent.RevertsOf("web1").Kept));
+        Assert.Equal(
+            ("web1_2", "web1_1"),
+            (Assert.Single(Intent.RevertsOf("web1").Reverted), Intent.RevertsOf("web1").Kept)
+        );
 
         _flock.Apply("run web1 { follow }");
         _flock.Run(30);
@@ -44,7 +47,9 @@ public sealed class RevertMemoryTests
         _flock.RunUntil("done");
         _flock.Publish(SimulatedFlock.Build(2, "crash"));
         _flock.RunUntil("reverted");
-        _flock.Commit(ListChange.Delete(Intent, "shop").ToTransaction(allowsStop: false, DateTimeOffset.UnixEpoch).Writes);
+        _flock.Commit(
+            ListChange.Delete(Intent, "shop").ToTransaction(allowsStop: false, DateTimeOffset.UnixEpoch).Writes
+        );
         _flock.Run(10);
         Assert.Empty(Intent.Rollouts);
     }

@@ -6,7 +6,8 @@ namespace Crux.Placement.Tests.Healing;
 /// <summary>The order of stops in a drain.</summary>
 public sealed class StopSequenceTests
 {
-    private const string Agents = "run agent1 on all { exec \"/agent\" }\nrun mesh1 on all after agent1 { exec \"/mesh\" }\n";
+    private const string Agents =
+        "run agent1 on all { exec \"/agent\" }\nrun mesh1 on all after agent1 { exec \"/mesh\" }\n";
 
     private readonly SimulatedFlock _flock = new(2);
 
@@ -33,7 +34,10 @@ public sealed class StopSequenceTests
         Drain(Agents + "run web1 { volume data }");
 
         Assert.Equal(3, Drained.Running.Count());
-        Assert.Equal("web1 to leave n1, before it stops there", _flock.State.Services.Single(it => it.Name == "mesh1").WaitsFor);
+        Assert.Equal(
+            "web1 to leave n1, before it stops there",
+            _flock.State.Services.Single(it => it.Name == "mesh1").WaitsFor
+        );
     }
 
     private void Drain(string list)

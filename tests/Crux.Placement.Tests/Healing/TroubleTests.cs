@@ -9,7 +9,9 @@ public sealed class TroubleTests
     private readonly SimulatedFlock _flock = new(3);
 
     private IEnumerable<string> Troubles =>
-        StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles.Select(it => $"{it.Kind}: {it.Text}");
+        StateView
+            .Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true })
+            .Troubles.Select(it => $"{it.Kind}: {it.Text}");
 
     [Fact]
     public void A_node_that_refuses_a_start_is_named_for_ten_minutes_although_another_takes_the_instance()
@@ -58,7 +60,10 @@ public sealed class TroubleTests
 
         Assert.Null(_flock.Control("revert"));
         _flock.RunUntil("reverted");
-        Assert.Equal(["manifest-stale: web1 still runs with its earlier manifest and secrets, because the change was reverted."], Troubles);
+        Assert.Equal(
+            ["manifest-stale: web1 still runs with its earlier manifest and secrets, because the change was reverted."],
+            Troubles
+        );
 
         _flock.SetManifest("pw=newer");
         _flock.RunUntil("done");
@@ -83,12 +88,18 @@ public sealed class TroubleTests
         _flock.Apply("every \"* * * * *\" run backup1 after db1 { exec \"/quit\" }");
         _flock.Run(70);
 
-        Assert.Equal(["job-failed: The job backup1 can't start: it waits for 1 of db1 to serve (no list runs it)."], Troubles);
+        Assert.Equal(
+            ["job-failed: The job backup1 can't start: it waits for 1 of db1 to serve (no list runs it)."],
+            Troubles
+        );
     }
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("port http", "service-short: web1 has 0 of 1 serving: web1.0 on n1 has exited with 0, and its 'restart' setting leaves it at that.")]
+    [InlineData(
+        "port http",
+        "service-short: web1 has 0 of 1 serving: web1.0 on n1 has exited with 0, and its 'restart' setting leaves it at that."
+    )]
     public void An_exit_with_0_makes_only_a_server_short(string setting, string trouble)
     {
         _flock.Apply($"run web1 {{\nexec \"/quit\"\nrestart on-failure\n{setting}\n}}");

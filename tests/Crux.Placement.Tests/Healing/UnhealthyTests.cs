@@ -12,7 +12,8 @@ public sealed class UnhealthyTests
 
     private int Starts => _flock.Nodes.Sum(node => node.StartRequests);
 
-    private string Why => string.Join(' ', StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0].Healing);
+    private string Why =>
+        string.Join(' ', StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0].Healing);
 
     [Theory]
     [InlineData("")]
@@ -97,7 +98,9 @@ public sealed class UnhealthyTests
         _flock.Run(300);
         Assert.Equal(pids, _flock.Pids("web1"));
         Assert.Equal(
-            "web1.0 is due for a restart, because it stayed unhealthy. It still runs, because n1 refuses a new one: No space left on device.", Why);
+            "web1.0 is due for a restart, because it stayed unhealthy. It still runs, because n1 refuses a new one: No space left on device.",
+            Why
+        );
 
         _flock.Invariant = () => { };
         _flock.Nodes[0].DiskProblem = null;
@@ -122,7 +125,11 @@ public sealed class UnhealthyTests
     [InlineData("x2 apart node", "", 2)]
     [InlineData("", "volume data", 1)]
     [InlineData("", "", 3)]
-    public void What_hangs_everywhere_stays_on_its_nodes_and_a_single_instance_tries_three(string count, string setting, int nodes)
+    public void What_hangs_everywhere_stays_on_its_nodes_and_a_single_instance_tries_three(
+        string count,
+        string setting,
+        int nodes
+    )
     {
         _flock.Nodes.ForEach(node => node.FailsChecks.Add("web1"));
         _flock.Apply($"run web1 {count} {{\n{Rule}\n{setting}\n}}");

@@ -56,7 +56,10 @@ public sealed class WatchTests
     [InlineData(Checked, 16.5)]
     [InlineData(Checked + " every 1s", 12.5)]
     [InlineData("watch 5m", 300)]
-    public void An_update_is_done_when_all_have_served_for_the_time_even_beyond_the_deadline(string block, double seconds)
+    public void An_update_is_done_when_all_have_served_for_the_time_even_beyond_the_deadline(
+        string block,
+        double seconds
+    )
     {
         Start($"run web1 x4 {{ {block} }}");
         _flock.Update(2);

@@ -10,11 +10,27 @@ public sealed class FileLedgerTests
     public void A_file_is_unchanged_only_if_a_finished_pass_has_seen_the_same_inode_and_ctime_at_its_path()
     {
         var ledger = new FileLedger();
-        Assert.Equal("", Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f"));
-        Assert.Equal("", Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f"));
+        Assert.Equal(
+            "",
+            Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f")
+        );
+        Assert.Equal(
+            "",
+            Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f")
+        );
         ledger.EndPass();
-        Assert.Equal("./a,./e ./f",
-            Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.1 ./b", "T 9 5.0 ./c", "T 4 5.0 ./d", "T 5 5.0 ./e ./f", "T 2 5.0 ./g"));
+        Assert.Equal(
+            "./a,./e ./f",
+            Unchanged(
+                ledger,
+                "T 1 5.0 ./a",
+                "T 2 5.1 ./b",
+                "T 9 5.0 ./c",
+                "T 4 5.0 ./d",
+                "T 5 5.0 ./e ./f",
+                "T 2 5.0 ./g"
+            )
+        );
     }
 
     [Fact]
@@ -26,11 +42,17 @@ public sealed class FileLedgerTests
             var entries = Enumerable.Range(0, 30).Select(_ => random.GetString("a\n /", random.Next(40))).ToList();
             var found = new List<string>();
             var splitter = new EntrySplitter(entry => found.Add(Encoding.UTF8.GetString(entry)));
-            foreach (var piece in Encoding.UTF8.GetBytes(string.Concat(entries.Select(entry => entry + '\0'))).Chunk(random.Next(1, 100)))
+            foreach (
+                var piece in Encoding
+                    .UTF8.GetBytes(string.Concat(entries.Select(entry => entry + '\0')))
+                    .Chunk(random.Next(1, 100))
+            )
                 splitter.Add(piece);
             Assert.Equal(entries, found);
         }
-        Assert.Throws<CopyException>(() => new EntrySplitter(_ => { }).Add(Encoding.UTF8.GetBytes(new string('a', 9_000))));
+        Assert.Throws<CopyException>(() =>
+            new EntrySplitter(_ => { }).Add(Encoding.UTF8.GetBytes(new string('a', 9_000)))
+        );
     }
 
     [Theory]
@@ -39,13 +61,24 @@ public sealed class FileLedgerTests
     [InlineData("--remove-source-files", false)]
     [InlineData("--files-from=/etc/passwd", false)]
     [InlineData("../other", false)]
-    public void The_old_node_allows_no_option_that_follows_a_link_names_a_path_or_changes_a_file(string option, bool isAllowed) =>
-        Assert.Equal(isAllowed, CopyCommands.Server(new MoveDuty(), new CopyRequest { Options = { option } }) is not null);
+    public void The_old_node_allows_no_option_that_follows_a_link_names_a_path_or_changes_a_file(
+        string option,
+        bool isAllowed
+    ) =>
+        Assert.Equal(
+            isAllowed,
+            CopyCommands.Server(new MoveDuty(), new CopyRequest { Options = { option } }) is not null
+        );
 
     private static string Unchanged(FileLedger ledger, params string[] entries)
     {
         ledger.BeginPass();
         Array.ForEach(entries, entry => ledger.Add(Encoding.UTF8.GetBytes(entry)));
-        return string.Join(',', entries.Select(entry => entry.Split(' ', 4)[3]).Where(path => ledger.IsUnchanged(Encoding.UTF8.GetBytes(path))));
+        return string.Join(
+            ',',
+            entries
+                .Select(entry => entry.Split(' ', 4)[3])
+                .Where(path => ledger.IsUnchanged(Encoding.UTF8.GetBytes(path)))
+        );
     }
 }

@@ -11,8 +11,17 @@ public sealed class MoveFaultTests
     private const int Steps = 20;
 
     private static readonly string[] Faults =
-        ["source dies", "target dies", "source is cut off", "target is cut off", "leader dies",
-         "disk fills", "store is down", "stale share", "cancel"];
+    [
+        "source dies",
+        "target dies",
+        "source is cut off",
+        "target is cut off",
+        "leader dies",
+        "disk fills",
+        "store is down",
+        "stale share",
+        "cancel",
+    ];
 
     public static TheoryData<string> AllFaults => [.. Faults];
 
@@ -120,8 +129,11 @@ public sealed class MoveFaultTests
     // Returns where the instances serve, once exactly one copy of each is open and no incoming one is left.
     private static string Settle(MovingFlock world, int count)
     {
-        world.Flock.RunUntil(() => world.Flock.Serving("web1") == count && world.Nodes.TrueForAll(node => node.Disk.IncomingCount == 0)
-            && !world.Flock.Proctor.Intent.Moves.Values.Any(move => move.IsUnderWay()));
+        world.Flock.RunUntil(() =>
+            world.Flock.Serving("web1") == count
+            && world.Nodes.TrueForAll(node => node.Disk.IncomingCount == 0)
+            && !world.Flock.Proctor.Intent.Moves.Values.Any(move => move.IsUnderWay())
+        );
         Assert.Equal(count, world.Nodes.Sum(node => node.Disk.Rows.Keys.Except(node.Disk.Seals.Keys).Count()));
         return world.Flock.Where("web1");
     }

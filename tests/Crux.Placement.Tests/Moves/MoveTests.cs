@@ -13,7 +13,10 @@ public sealed class MoveTests
         var world = new MovingFlock("run web1 { volume data\n volume logs }");
         world.Request("n3");
         Assert.Equal(("Done", "n3"), (world.Finish(), world.Flock.Where("web1")));
-        Assert.Equal("web1.0.data n1 moved, web1.0.data n3 in-use, web1.0.logs n1 moved, web1.0.logs n3 in-use", world.Volumes);
+        Assert.Equal(
+            "web1.0.data n1 moved, web1.0.data n3 in-use, web1.0.logs n1 moved, web1.0.logs n3 in-use",
+            world.Volumes
+        );
 
         world.Nodes[2].PowerOff();
         world.Flock.Skip(MoveStep.OldCopyLife);
@@ -48,7 +51,10 @@ public sealed class MoveTests
         world.Flock.Run(30);
         world.Flock.Skip(2 * MoveStep.OldCopyLife);
         world.Flock.Run(30);
-        Assert.Equal((MovePhase.Starting, "web1.0.data n1 moved, web1.0.data n3 in-use"), (world.MoveOf()!.Phase, world.Volumes));
+        Assert.Equal(
+            (MovePhase.Starting, "web1.0.data n1 moved, web1.0.data n3 in-use"),
+            (world.MoveOf()!.Phase, world.Volumes)
+        );
 
         world.Request("n1");
         Assert.Equal(("Done", "n1"), (world.Finish(), world.Flock.Where("web1")));
@@ -125,7 +131,10 @@ public sealed class MoveTests
         world.Flock.Run(10);
         world.Nodes[2].PowerOn();
         world.Flock.Run(10);
-        Assert.Equal(("n1", "web1.0.data n1 in-use", 0), (world.Flock.Where("web1"), world.Volumes, world.Nodes[2].Disk.IncomingCount));
+        Assert.Equal(
+            ("n1", "web1.0.data n1 in-use", 0),
+            (world.Flock.Where("web1"), world.Volumes, world.Nodes[2].Disk.IncomingCount)
+        );
     }
 
     [Fact]

@@ -23,9 +23,11 @@ internal sealed class MovingFlock
 
     public List<SimulatedNode> Nodes => Flock.Nodes;
 
-    public IEnumerable<VolumeState> States => StateView.Of(Flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes;
+    public IEnumerable<VolumeState> States =>
+        StateView.Of(Flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes;
 
-    public string Volumes => string.Join(", ", States.Select(it => $"{it.Id} {it.Node} {(it.IsOldCopy ? "moved" : it.State)}").Order());
+    public string Volumes =>
+        string.Join(", ", States.Select(it => $"{it.Id} {it.Node} {(it.IsOldCopy ? "moved" : it.State)}").Order());
 
     public VolumeMove? MoveOf(int index = 0) => Flock.Proctor.Intent.Moves.GetValueOrDefault($"web1.{index}");
 
@@ -53,12 +55,17 @@ internal sealed class MovingFlock
 
     private void Commit()
     {
-        var running = Flock.Running("web1").ConvertAll(it => (it.Node, Owner: SimulatedVolumes.OwnerOf(it.Status.Instance, it.Status.Index)));
+        var running = Flock
+            .Running("web1")
+            .ConvertAll(it => (it.Node, Owner: SimulatedVolumes.OwnerOf(it.Status.Instance, it.Status.Index)));
         Assert.Distinct(running.Select(it => it.Owner));
         foreach (var (node, owner) in running)
         {
             var rows = _committed.GetValueOrDefault(owner);
-            Assert.True(rows == node.Disk.Rows.GetValueOrDefault(owner), $"{owner} lacks rows on {node.Name}: {Volumes}");
+            Assert.True(
+                rows == node.Disk.Rows.GetValueOrDefault(owner),
+                $"{owner} lacks rows on {node.Name}: {Volumes}"
+            );
             _committed[owner] = node.Disk.Rows[owner] = rows + 1;
         }
     }

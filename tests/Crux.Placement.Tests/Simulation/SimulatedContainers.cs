@@ -11,7 +11,15 @@ internal static class SimulatedContainers
     public static SimulatedFlock NewFlock(int nodes)
     {
         var flock = new SimulatedFlock(nodes);
-        string[] attributes = ["crun", "launcher-0.4", "image-settings", "container-init", "private-networks", "consent mount \"/srv\""];
+        string[] attributes =
+        [
+            "crun",
+            "launcher-0.4",
+            "image-settings",
+            "container-init",
+            "private-networks",
+            "consent mount \"/srv\"",
+        ];
         foreach (var node in flock.Nodes)
         {
             foreach (var attribute in attributes)
@@ -32,7 +40,13 @@ internal static class SimulatedContainers
             Exec = ListFormat.ImageExec,
             Arch = "x64",
         });
-        return new() { Version = ListFormat.Version, Name = name, Source = text, Artifacts = { artifacts } };
+        return new()
+        {
+            Version = ListFormat.Version,
+            Name = name,
+            Source = text,
+            Artifacts = { artifacts },
+        };
     }
 
     /// <summary>Stores such a list, and lets the flock follow it.</summary>

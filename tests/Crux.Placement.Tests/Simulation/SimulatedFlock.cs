@@ -28,7 +28,8 @@ internal sealed class SimulatedFlock
     private readonly Dictionary<NodeId, SimulatedStream> _streams = [];
     private readonly HashSet<Id128> _removed = [];
     private LeaseBook _leases = null!;
-    private InfoTransaction? _sent, _wanted;
+    private InfoTransaction? _sent,
+        _wanted;
     private ulong _storeIds;
 
     public SimulatedFlock(int nodes)
@@ -64,10 +65,25 @@ internal sealed class SimulatedFlock
     public RolloutState Rollout => Proctor.Snapshot.Outcomes.GetValueOrDefault("web1")?.Rollout!;
 
     /// <summary>A statement for web1 with no absolute exec runs web1_1.</summary>
-    public static ListBody Body(string text) => new() { Version = ListFormat.Version, Name = "shop", Source = text, Artifacts = { ListFormat.ArtifactOf(Build(1)) } };
+    public static ListBody Body(string text) =>
+        new()
+        {
+            Version = ListFormat.Version,
+            Name = "shop",
+            Source = text,
+            Artifacts = { ListFormat.ArtifactOf(Build(1)) },
+        };
 
     /// <param name="program">How it behaves; see <see cref="SimulatedNode"/>.</param>
-    public static MusterRecord Build(int version, string program = "web") => new() { Horde = "mill", Api = "web1", Instance = $"web1_{version}", Checksum = $"sha256:{version:x64}", Exec = program };
+    public static MusterRecord Build(int version, string program = "web") =>
+        new()
+        {
+            Horde = "mill",
+            Api = "web1",
+            Instance = $"web1_{version}",
+            Checksum = $"sha256:{version:x64}",
+            Exec = program,
+        };
 
     /// <summary>Signs a list and its table.</summary>
     public static ListChange ChangeOf(IntentSnapshot intent, ListBody body, bool withTable = true)
@@ -85,7 +101,11 @@ internal sealed class SimulatedFlock
     public static byte[] Sign(string text, OperatorKey? key = null) => Sign(ListFormat.Kind, Body(text), key);
 
     /// <param name="template">The text of the template "t".</param>
-    public void Apply(string text, string template) => Write(IntentKeys.Lists + "shop", Sign(ListFormat.Kind, new ListBody(Body(text)) { Templates = { ["t"] = template } }, key: null));
+    public void Apply(string text, string template) =>
+        Write(
+            IntentKeys.Lists + "shop",
+            Sign(ListFormat.Kind, new ListBody(Body(text)) { Templates = { ["t"] = template } }, key: null)
+        );
 
     /// <summary>Stores the list as <c>crux apply</c> does, but without asking proctor first.</summary>
     /// <param name="withTable">False as for a list that is too large for one.</param>
@@ -100,9 +120,12 @@ internal sealed class SimulatedFlock
 
     /// <summary>What <c>crux apply</c> would be refused for.</summary>
     public StopReply Check(string text) =>
-        Check(new StopQuery { Lists = { ChangeOf(Proctor.Intent, Body(text)).ChangedDocuments.Select(Document.BytesOf) } });
+        Check(
+            new StopQuery { Lists = { ChangeOf(Proctor.Intent, Body(text)).ChangedDocuments.Select(Document.BytesOf) } }
+        );
 
-    public StopReply Check(StopQuery query) => StopCheck.Answer(query, Proctor.Snapshot.Situation, Proctor.Snapshot.Table);
+    public StopReply Check(StopQuery query) =>
+        StopCheck.Answer(query, Proctor.Snapshot.Situation, Proctor.Snapshot.Table);
 
     public PreviewReply Preview(PreviewRequest request) =>
         new PlanPreview(Proctor.Snapshot.Situation with { Catalog = Proctor.Catalog }, request).Compute();
@@ -119,26 +142,57 @@ internal sealed class SimulatedFlock
     {
         Store = new SimulatedStore(backup, backup is null ? 0 : Proctor.Intent.Generation + 1);
         if (holds)
-            Store.Commit([new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray())]);
+            Store.Commit([
+                new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray()),
+            ]);
         ReplaceProctor();
     }
 
-    public void AllowStop(params string[] services) => Commit([StopOrderRules.Write("test", new() { Services = { services } })]);
+    public void AllowStop(params string[] services) =>
+        Commit([StopOrderRules.Write("test", new() { Services = { services } })]);
 
     public void ReleaseHold() => Commit([new(IntentKeys.NodeHold, null), new(IntentKeys.StoreHold, null)]);
 
     public void Update(int version, string program = "web") => Update(Build(version, program));
 
-    public void Update(MusterRecord build, int newest = 1, string arch = "", OperatorKey? key = null) => Write(IntentKeys.Updates + "web1", Sign(
-        ListFormat.UpdateKind, new UpdateBody { Version = 1, List = Proctor.Catalog.Services["web1"].Listed.Sources.List!.Hash, Artifact = new(ListFormat.ArtifactOf(build)) { Arch = arch }, Newest = $"web1_{newest}" }, key));
+    public void Update(MusterRecord build, int newest = 1, string arch = "", OperatorKey? key = null) =>
+        Write(
+            IntentKeys.Updates + "web1",
+            Sign(
+                ListFormat.UpdateKind,
+                new UpdateBody
+                {
+                    Version = 1,
+                    List = Proctor.Catalog.Services["web1"].Listed.Sources.List!.Hash,
+                    Artifact = new(ListFormat.ArtifactOf(build)) { Arch = arch },
+                    Newest = $"web1_{newest}",
+                },
+                key
+            )
+        );
 
-    public void Publish(MusterRecord build, OperatorKey? key = null) => Write($"{IntentKeys.Muster}mill/web1/{build.Instance}", Sign(MusterRules.Kind, build, key));
+    public void Publish(MusterRecord build, OperatorKey? key = null) =>
+        Write($"{IntentKeys.Muster}mill/web1/{build.Instance}", Sign(MusterRules.Kind, build, key));
 
     /// <param name="values">KEY=VALUE, separated by spaces.</param>
     public void SetManifest(string values, string app = "web1")
     {
         lock (KeyGate)
-            Write(ManifestKeys.Current + "web1", Manifest.Sign(Key.Signer, FlockId, new() { App = app, Version = 1, Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) } }).Raw.ToArray());
+            Write(
+                ManifestKeys.Current + "web1",
+                Manifest
+                    .Sign(
+                        Key.Signer,
+                        FlockId,
+                        new()
+                        {
+                            App = app,
+                            Version = 1,
+                            Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) },
+                        }
+                    )
+                    .Raw.ToArray()
+            );
     }
 
     public string? Control(string action)
@@ -162,7 +216,8 @@ internal sealed class SimulatedFlock
         RunUntil(() => Proctor.Snapshot.TakenRevision == Proctor.Intent.Revision && Rollout?.State == state);
 
     /// <summary>The version of each running process of web1, such as "1112".</summary>
-    public string Versions => string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());
+    public string Versions =>
+        string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());
 
     /// <summary>Lets time pass without a step.</summary>
     public void Skip(TimeSpan time) => Now += time;
@@ -170,7 +225,12 @@ internal sealed class SimulatedFlock
     public void ReplaceProctor() => Begin(default);
 
     public List<(SimulatedNode Node, InstanceStatus Status)> Running(string service) =>
-        [.. Nodes.SelectMany(node => node.Running.Where(status => ServiceNames.ApiOf(status.Instance) == service).Select(status => (node, status)))];
+        [
+            .. Nodes.SelectMany(node =>
+                node.Running.Where(status => ServiceNames.ApiOf(status.Instance) == service)
+                    .Select(status => (node, status))
+            ),
+        ];
 
     public int Serving(string service) => Running(service).Count(it => it.Status.Phase == InstancePhase.Serving);
 
@@ -216,12 +276,17 @@ internal sealed class SimulatedFlock
             Proctor.Receive(node.Id, _streams[node.Id].LastReport!, isFirst, Now);
         }
         var planned = Proctor.Snapshot.Situation.Book.Nodes.GetValueOrDefault(node.Id);
-        _leases.Grant(node.Id, report, planned, isFenced: true, Now).ForEach(id => node.ExtendLease(id, Now + LeaseBook.Length));
+        _leases
+            .Grant(node.Id, report, planned, isFenced: true, Now)
+            .ForEach(id => node.ExtendLease(id, Now + LeaseBook.Length));
     }
 
     private void Plan(Func<SimulatedNode, bool>? delivers)
     {
-        var members = Nodes.Where(node => node.IsPowered && (node.IsConnected || node.IsStarting)).Select(node => node.Id).ToList();
+        var members = Nodes
+            .Where(node => node.IsPowered && (node.IsConnected || node.IsStarting))
+            .Select(node => node.Id)
+            .ToList();
         if (Proctor.End is { } end)
             Begin(end);
         if (Proctor.Step(Now, members.Count, members.Contains) is not { } step)
@@ -238,7 +303,10 @@ internal sealed class SimulatedFlock
                 continue;
             }
             SentBytes += _streams[id].Carry(share);
-            Assert.True(node.TryTake(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id }), "A dean refused a current share.");
+            Assert.True(
+                node.TryTake(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id }),
+                "A dean refused a current share."
+            );
         }
     }
 
@@ -252,7 +320,9 @@ internal sealed class SimulatedFlock
     {
         var intent = IntentSnapshot.Of(Store.List());
         var raise = EpochRules.Raise(intent, last, ++_storeIds, UnixMsOf(Now)).Transaction;
-        Assert.NotNull(Store.TryCommit(raise, out _) ?? Store.TryCommit(WritePlanner.FromReserve(raise, intent), out _));
+        Assert.NotNull(
+            Store.TryCommit(raise, out _) ?? Store.TryCommit(WritePlanner.FromReserve(raise, intent), out _)
+        );
         Proctor = new ProctorMachine(IntentSnapshot.Of(Store.List()), new(FlockId, PresentRoleOf), Now, UnixMsOf);
         _leases = new LeaseBook(Proctor.Epoch, Now);
         _wanted = null;

@@ -16,7 +16,8 @@ namespace Crux.Placement.Tests.Simulation;
 /// </remarks>
 internal sealed class SimulatedNode(int number)
 {
-    private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes =
+        new(StringComparer.Ordinal);
     private readonly Dictionary<string, CallReport> _calls = [];
     private readonly Dictionary<int, Instant> _startedAt = [];
     private int _pids;
@@ -90,7 +91,8 @@ internal sealed class SimulatedNode(int number)
     /// <summary>What its reeve offers; one step behind the other nodes.</summary>
     public List<(string Instance, Staging Staging)> Offers { get; set; } = [];
 
-    public IEnumerable<(string Instance, Staging Staging)> Registered => Dean.Stages().Where(it => _processes.GetValueOrDefault(it.Staging.Id).Status?.Phase == InstancePhase.Serving);
+    public IEnumerable<(string Instance, Staging Staging)> Registered =>
+        Dean.Stages().Where(it => _processes.GetValueOrDefault(it.Staging.Id).Status?.Phase == InstancePhase.Serving);
 
     public SortedSet<string> Volumes { get; } = new(StringComparer.Ordinal);
 
@@ -98,11 +100,13 @@ internal sealed class SimulatedNode(int number)
 
     public int StartRequests { get; private set; }
 
-    public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
+    public IEnumerable<InstanceStatus> Running =>
+        _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
 
     /// <summary>The instances that have not been stopped, each with its program.</summary>
     public IEnumerable<(InstanceStatus Status, string Program)> Programs =>
-        _processes.Values.Where(it => it.Status.Phase != InstancePhase.Stopped)
+        _processes
+            .Values.Where(it => it.Status.Phase != InstancePhase.Stopped)
             .Select(it => (it.Status, it.Spec.Command[0].Parts[0].Literal));
 
     public void PowerOff()
@@ -110,7 +114,11 @@ internal sealed class SimulatedNode(int number)
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
         Disk.Restart();
         // The launcher keeps the result of a job across a reboot.
-        foreach (var (id, _) in _processes.Where(it => !it.Value.Spec.Job || it.Value.Status.Phase != InstancePhase.Exited).ToList())
+        foreach (
+            var (id, _) in _processes
+                .Where(it => !it.Value.Spec.Job || it.Value.Status.Phase != InstancePhase.Exited)
+                .ToList()
+        )
             _processes.Remove(id);
     }
 
@@ -126,7 +134,13 @@ internal sealed class SimulatedNode(int number)
 
     public DeanReport Report(Instant now)
     {
-        var inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = MemoryBytes };
+        var inventory = new NodeInventory
+        {
+            Name = Name,
+            Rack = $"r{number % 2}",
+            CpuMillis = 4_000,
+            MemoryBytes = MemoryBytes,
+        };
         inventory.Attributes.Add(Attributes);
         inventory.DiskBytes = 100L << 30;
         inventory.DiskFreeBytes = (long)(FreeDiskPercent * (1L << 30));
@@ -135,18 +149,25 @@ internal sealed class SimulatedNode(int number)
         foreach (var instance in report.Instances)
             instance.Calls = _calls.GetValueOrDefault(instance.Status.Id)?.Clone();
         report.Views.AddRange(
-            Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
+            Dean.Duties.Watch.Select(service =>
+                RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)
+            )
+        );
         report.Volumes.AddRange(Volumes.Select(Disk.Describe));
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
         report.Moves = Disk.Report();
         report.Followed.AddRange(Calls);
         report.Surveyed.Add(Dean.Duties.Survey.ToDictionary(path => path, FilledPaths.Contains));
         report.Prepared.Add(
-            Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
+            Dean.Duties.Prepare.ToDictionary(
+                it => it.Key,
+                it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")
+            )
+        );
         return report;
 
-        IEnumerable<Staging> OffersOf(string service) => Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service)
-            .Select(it => it.Staging);
+        IEnumerable<Staging> OffersOf(string service) =>
+            Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging);
     }
 
     /// <summary>What the dean's driver does with a share. False if the share is outdated.</summary>
@@ -169,16 +190,24 @@ internal sealed class SimulatedNode(int number)
 
     /// <summary>The instances that may run under a lease now.</summary>
     public IEnumerable<InstanceStatus> LeaseHolders(Instant now) =>
-        _processes.Values.Where(it => it.Lease > now && it.Status.Phase != InstancePhase.Stopped).Select(it => it.Status);
+        _processes
+            .Values.Where(it => it.Lease > now && it.Status.Phase != InstancePhase.Stopped)
+            .Select(it => it.Status);
 
     public void Step(Instant now)
     {
         foreach (var (spec, status, lease) in _processes.Values)
         {
-            var (program, isCalled) = (ProgramOf(spec), Offers.Exists(it => it.Staging.Id == spec.Id && it.Staging.Stage is TrafficStage.Active or TrafficStage.Trial));
+            var (program, isCalled) = (
+                ProgramOf(spec),
+                Offers.Exists(it =>
+                    it.Staging.Id == spec.Id && it.Staging.Stage is TrafficStage.Active or TrafficStage.Trial
+                )
+            );
             status.Restarts += status.Phase == InstancePhase.Backoff ? 1 : 0;
             if (isCalled && program is "fail" or "freeze")
-                _calls[spec.Id] = program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Finished = 30, Open = 4 };
+                _calls[spec.Id] =
+                    program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Finished = 30, Open = 4 };
             var service = ServiceNames.ApiOf(spec.Instance);
             if (Crashes.Contains(service) || (program == "late" && HasRunFor(status.Pid, TimeSpan.FromSeconds(8), now)))
                 program = "crash";
@@ -186,26 +215,41 @@ internal sealed class SimulatedNode(int number)
             status.LastExit = program == "crash" ? "exit code 3" : status.LastExit;
             (status.Phase, status.Pid) = status.Phase switch
             {
-                InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (InstancePhase.Stopping, status.Pid),
+                InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (
+                    InstancePhase.Stopping,
+                    status.Pid
+                ),
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
                 _ when program == "quit" => (InstancePhase.Exited, 0),
                 _ when program == "crash" => (spec.Job ? InstancePhase.Failed : InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
-                _ when FailsChecks.Contains(service) =>
-                    (status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase, status.Pid),
+                _ when FailsChecks.Contains(service) => (
+                    status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase,
+                    status.Pid
+                ),
                 _ when spec.Id == Sick || Frozen.Contains(status.Pid) => (InstancePhase.Unhealthy, status.Pid),
-                _ when program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(26), now) => (InstancePhase.Unhealthy, status.Pid),
+                _ when program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(26), now) => (
+                    InstancePhase.Unhealthy,
+                    status.Pid
+                ),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
-                _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),
+                _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (
+                    InstancePhase.Unhealthy,
+                    status.Pid
+                ),
                 _ => (InstancePhase.Serving, status.Pid),
             };
-            var isSuspect = Suspects.Contains(service) || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));
+            var isSuspect =
+                Suspects.Contains(service)
+                || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));
             status.Suspect = isSuspect && status.Phase == InstancePhase.Serving;
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
         var (starts, stops) = Dean.Step(now);
-        var sidecars = _processes.Values.Select(it => it.Status).Where(it => stops.Contains(it.Beside) && it.Phase < InstancePhase.Stopping);
+        var sidecars = _processes
+            .Values.Select(it => it.Status)
+            .Where(it => stops.Contains(it.Beside) && it.Phase < InstancePhase.Stopping);
         foreach (var status in sidecars.Union(stops.Select(id => _processes[id].Status)).ToList())
         {
             Stopping?.Invoke(status);
@@ -215,24 +259,41 @@ internal sealed class SimulatedNode(int number)
         {
             StartRequests++;
             Starting?.Invoke(spec);
-            var refusal = ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal) ? "No such program." : Refusal;
+            var refusal =
+                ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal)
+                    ? "No such program."
+                    : Refusal;
             if (spec.Volumes.Count > 0 && Disk.Seals.ContainsKey(SimulatedVolumes.OwnerOf(spec.Instance, spec.Index)))
                 refusal = "Its volumes are sealed.";
             if (refusal.Length == 0)
-                _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
+                _processes[spec.Id] = (
+                    spec,
+                    new InstanceStatus
+                    {
+                        Id = spec.Id,
+                        Instance = spec.Instance,
+                        Index = spec.Index,
+                        Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) },
+                    },
+                    Instant.Zero
+                );
             if (refusal.Length == 0)
             {
                 _processes[spec.Id].Status.Beside = spec.Beside?.Id ?? "";
                 _processes[spec.Id].Status.WrittenPaths.AddRange(spec.WrittenPaths());
             }
-            Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
+            Volumes.UnionWith(
+                spec.Volumes.Where(_ => refusal.Length == 0)
+                    .Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}")
+            );
             Dean.Started(spec.Id, refusal, now);
         }
         foreach (var spec in Dean.WithNewFiles)
             _processes[spec.Id].Status.FilesDigest = spec.FilesDigest;
     }
 
-    private bool HasRunFor(int pid, TimeSpan time, Instant now) => pid != 0 && !_startedAt.TryAdd(pid, now) && now - _startedAt[pid] >= time;
+    private bool HasRunFor(int pid, TimeSpan time, Instant now) =>
+        pid != 0 && !_startedAt.TryAdd(pid, now) && now - _startedAt[pid] >= time;
 
     private static string ProgramOf(InstanceSpec spec) => spec.Command[0].Parts[0].Literal.TrimStart('/');
 }

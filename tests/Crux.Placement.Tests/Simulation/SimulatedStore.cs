@@ -21,8 +21,12 @@ internal sealed class SimulatedStore
     /// <param name="generation">0 unless it is restored.</param>
     public SimulatedStore(InfoListing? backup = null, long generation = 0)
     {
-        var items = (backup?.Entries ?? [])
-            .Select(it => new Item { Key = it.Key, Value = ByteString.CopyFrom(it.Value.Span), Revision = it.Revision });
+        var items = (backup?.Entries ?? []).Select(it => new Item
+        {
+            Key = it.Key,
+            Value = ByteString.CopyFrom(it.Value.Span),
+            Revision = it.Revision,
+        });
         var image = new StateImage { Revision = Generations.FirstRevisionOf(generation), Items = { items } };
         _state = new InfoState(image.ToByteString(), historyRevisions: 1);
     }
@@ -32,15 +36,24 @@ internal sealed class SimulatedStore
     public long Revision => _state.Revision;
 
     public InfoListing List() =>
-        new([.. _state.List(IntentKeys.All).Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision))], Revision);
+        new(
+            [.. _state.List(IntentKeys.All).Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision))],
+            Revision
+        );
 
     /// <summary>Null if a condition does not hold, or the store has no room.</summary>
     public InfoBatch? TryCommit(InfoTransaction transaction, out bool isFull)
     {
         var command = new Command
         {
-            Conditions = { transaction.Conditions.Select(it => new Condition { Key = it.Key, Revision = it.Revision }) },
-            Writes = { transaction.Writes.Select(it => it.Value is null ? new Write { Key = it.Key } : Put(it.Key, it.Value)) },
+            Conditions =
+            {
+                transaction.Conditions.Select(it => new Condition { Key = it.Key, Revision = it.Revision }),
+            },
+            Writes =
+            {
+                transaction.Writes.Select(it => it.Value is null ? new Write { Key = it.Key } : Put(it.Key, it.Value)),
+            },
         };
         Assert.Null(InfoLimits.FindProblem(command));
         var receipt = Apply(command);
@@ -54,14 +67,25 @@ internal sealed class SimulatedStore
     /// <summary>Takes up all room that is left, to the last byte if a key fits.</summary>
     public void Fill()
     {
-        while (InfoLimits.MaxStoreBytes - SizeBytes - InfoState.SizeOf($"{Filler}{_index}", ByteString.Empty) is >= 0 and var room)
-            Apply(new Command { Writes = { Put($"{Filler}{_index}", Zeros.AsMemory(0, (int)Math.Min(room, Zeros.Length))) } });
+        while (
+            InfoLimits.MaxStoreBytes - SizeBytes - InfoState.SizeOf($"{Filler}{_index}", ByteString.Empty)
+                is >= 0
+                    and var room
+        )
+            Apply(
+                new Command
+                {
+                    Writes = { Put($"{Filler}{_index}", Zeros.AsMemory(0, (int)Math.Min(room, Zeros.Length))) },
+                }
+            );
     }
 
     /// <summary>Undoes <see cref="Fill"/>.</summary>
-    public void Free() => Apply(new Command { Writes = { _state.List(Filler).Select(item => new Write { Key = item.Key }).ToList() } });
+    public void Free() =>
+        Apply(new Command { Writes = { _state.List(Filler).Select(item => new Write { Key = item.Key }).ToList() } });
 
-    private static Write Put(string key, ReadOnlyMemory<byte> value) => new() { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) };
+    private static Write Put(string key, ReadOnlyMemory<byte> value) =>
+        new() { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) };
 
     private Receipt Apply(Command command)
     {

@@ -10,8 +10,10 @@ internal sealed class SimulatedStream
     /// <summary>What a node's channel accepts.</summary>
     private const int MaxMessageBytes = 8 << 20;
 
-    private readonly ReportCodec _deanReports = new(), _proctorReports = new();
-    private readonly ShareCodec _proctorShares = new(), _deanShares = new();
+    private readonly ReportCodec _deanReports = new(),
+        _proctorReports = new();
+    private readonly ShareCodec _proctorShares = new(),
+        _deanShares = new();
 
     /// <summary>As proctor has decoded it.</summary>
     public DeanReport? LastReport { get; private set; }

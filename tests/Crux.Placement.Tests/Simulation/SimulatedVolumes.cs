@@ -42,24 +42,30 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
     /// <summary>Why its node can't move volumes; empty if it can.</summary>
     public string Obstacle { get; set; } = "";
 
-    public MoveReport Report() => new()
-    {
-        Obstacle = Obstacle,
-        Incoming =
+    public MoveReport Report() =>
+        new()
         {
-            _incoming.Select(it => new MoveProgress
+            Obstacle = Obstacle,
+            Incoming =
             {
-                Owner = it.Key.Owner,
-                Id = it.Key.Id,
-                Stage = _stages.GetValueOrDefault(it.Key, it.Value.IsComplete ? CopyStage.Complete : CopyStage.Copying),
-                Problem = _stages.GetValueOrDefault(it.Key) == CopyStage.Failed ? "The copy has failed." : "",
-            }),
-        },
-    };
+                _incoming.Select(it => new MoveProgress
+                {
+                    Owner = it.Key.Owner,
+                    Id = it.Key.Id,
+                    Stage = _stages.GetValueOrDefault(
+                        it.Key,
+                        it.Value.IsComplete ? CopyStage.Complete : CopyStage.Copying
+                    ),
+                    Problem = _stages.GetValueOrDefault(it.Key) == CopyStage.Failed ? "The copy has failed." : "",
+                }),
+            },
+        };
 
     public void Step(IReadOnlyList<SimulatedNode> nodes)
     {
-        var receiving = Duties.Where(duty => duty.Task is MoveTask.Receive or MoveTask.Finish).Select(duty => (duty.Owner, duty.Id));
+        var receiving = Duties
+            .Where(duty => duty.Task is MoveTask.Receive or MoveTask.Finish)
+            .Select(duty => (duty.Owner, duty.Id));
         foreach (var key in _stages.Keys.Except(receiving).ToList())
             _stages.Remove(key);
         foreach (var duty in Duties)
@@ -83,8 +89,11 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
     {
         var key = (duty.Owner, duty.Id);
         var isLast = duty.Task == MoveTask.Finish;
-        if (_incoming.TryAdd(key, new Copy(duty.Volumes, 0, false)) || _incoming[key].IsComplete
-            || _stages.GetValueOrDefault(key) == CopyStage.Failed)
+        if (
+            _incoming.TryAdd(key, new Copy(duty.Volumes, 0, false))
+            || _incoming[key].IsComplete
+            || _stages.GetValueOrDefault(key) == CopyStage.Failed
+        )
             return;
         var from = source.Disk;
         if (IsFull || !source.IsPowered)
@@ -106,7 +115,10 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
 
     private void Activate(string owner, Copy copy)
     {
-        Assert.True(copy.IsComplete && (Seals.ContainsKey(owner) || !Rows.ContainsKey(owner)), $"{node.Name} can't activate {owner}.");
+        Assert.True(
+            copy.IsComplete && (Seals.ContainsKey(owner) || !Rows.ContainsKey(owner)),
+            $"{node.Name} can't activate {owner}."
+        );
         Remove(owner);
         Rows[owner] = copy.Rows;
         node.Volumes.UnionWith(copy.Names.Select(name => $"{owner}.{name}"));

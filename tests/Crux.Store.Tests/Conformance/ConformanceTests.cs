@@ -22,13 +22,28 @@ public abstract class ConformanceTests(KeeperSite site)
     {
         var large = new byte[InfoLimits.MaxValueBytes];
         new Random(1).NextBytes(large);
-        InfoWrite[] writes = [new("list/", []), new("list/B", large), new("list/a", [0]), new("list/😀", [1]), new("list/\uFF21", [2])];
-        var outcome = await Flock.Info(1).CommitAsync(new([], [new("list", [3]), new("list0", [4]), .. Enumerable.Reverse(writes)]), Cancel);
+        InfoWrite[] writes =
+        [
+            new("list/", []),
+            new("list/B", large),
+            new("list/a", [0]),
+            new("list/😀", [1]),
+            new("list/\uFF21", [2]),
+        ];
+        var outcome = await Flock
+            .Info(1)
+            .CommitAsync(new([], [new("list", [3]), new("list0", [4]), .. Enumerable.Reverse(writes)]), Cancel);
 
         var listing = await Flock.Info(2).ListAsync("list/", Cancel);
-        Assert.Equal(writes.Select(it => (it.Key, Convert.ToBase64String(it.Value!), outcome.Revision)), listing.Entries.Select(it => (it.Key, Convert.ToBase64String(it.Value.Span), it.Revision)));
+        Assert.Equal(
+            writes.Select(it => (it.Key, Convert.ToBase64String(it.Value!), outcome.Revision)),
+            listing.Entries.Select(it => (it.Key, Convert.ToBase64String(it.Value.Span), it.Revision))
+        );
         Assert.Null(await Flock.Info(3).GetAsync("list/c", Cancel));
-        Assert.Equal(InfoFault.Refused, await FaultOfAsync(Flock.Info(1).CommitAsync(new([], [new("list/c", [.. large, 0])]), Cancel)));
+        Assert.Equal(
+            InfoFault.Refused,
+            await FaultOfAsync(Flock.Info(1).CommitAsync(new([], [new("list/c", [.. large, 0])]), Cancel))
+        );
     }
 
     [Fact]
@@ -50,32 +65,62 @@ public abstract class ConformanceTests(KeeperSite site)
         var info = Flock.Info(1);
         var start = (await info.PutAsync("watch/a", "before")).Revision;
         var past = await info.PutAsync("watch/a", "past");
-        var watched = Flock.Info(3).WatchAsync("watch/", start, Cancel).Take(3).Select(Describe).ToListAsync(Cancel).AsTask();
+        var watched = Flock
+            .Info(3)
+            .WatchAsync("watch/", start, Cancel)
+            .Take(3)
+            .Select(Describe)
+            .ToListAsync(Cancel)
+            .AsTask();
         await info.PutAsync("watched", "outside");
-        var both = await info.CommitAsync(new([], [new("watch/a", null), new("watcher", []), new("watch/b", [])]), Cancel);
+        var both = await info.CommitAsync(
+            new([], [new("watch/a", null), new("watcher", []), new("watch/b", [])]),
+            Cancel
+        );
         var last = await info.PutAsync("watch/b", "last");
 
-        Assert.Equal([$"{past.Revision} watch/a=past", $"{both.Revision} -watch/a watch/b=", $"{last.Revision} watch/b=last"], await watched.WaitAsync(InfoFlock.Limit, Cancel));
-        Assert.Equal(InfoFault.Compacted, await FaultOfAsync(info.WatchAsync("", last.Revision + 1000, Cancel).FirstAsync(Cancel).AsTask()));
+        Assert.Equal(
+            [$"{past.Revision} watch/a=past", $"{both.Revision} -watch/a watch/b=", $"{last.Revision} watch/b=last"],
+            await watched.WaitAsync(InfoFlock.Limit, Cancel)
+        );
+        Assert.Equal(
+            InfoFault.Compacted,
+            await FaultOfAsync(info.WatchAsync("", last.Revision + 1000, Cancel).FirstAsync(Cancel).AsTask())
+        );
     }
 
     [Fact]
     public async Task Instances_of_an_application_share_a_counter_that_no_other_application_sees()
     {
-        using CruxGroupInfo shop = new("shop4", Flock[1].SocketPath), other = new("shop", Flock[1].SocketPath);
+        using CruxGroupInfo shop = new("shop4", Flock[1].SocketPath),
+            other = new("shop", Flock[1].SocketPath);
         await shop.PutAsync("count", "0", Cancel);
         // More watches than a node may have on the store.
-        var watches = Enumerable.Range(0, GroupInfoSystem.MaxWatches + 1).Select(_ => shop.WatchAsync("", Cancel).GetAsyncEnumerator(Cancel)).ToList();
+        var watches = Enumerable
+            .Range(0, GroupInfoSystem.MaxWatches + 1)
+            .Select(_ => shop.WatchAsync("", Cancel).GetAsyncEnumerator(Cancel))
+            .ToList();
         foreach (var watch in watches)
             Assert.True(await NextAsync(watch) is { IsSnapshot: true, Entries: [{ Key: "count", Text: "0" }] });
         Assert.Empty(await other.ListAsync("", Cancel));
         await other.PutAsync("4/count", "other", Cancel);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(async number =>
-        {
-            using var instance = new CruxGroupInfo($"shop4_{number}", Flock[number].SocketPath);
-            for (var added = 0; added < 4 && await instance.GetAsync("count", Cancel) is { } count;)
-                added += await instance.CompareAndSetAsync("count", count.Revision, $"{int.Parse(count.Text, null) + 1}", Cancel) ? 1 : 0;
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(1, 3)
+                .Select(async number =>
+                {
+                    using var instance = new CruxGroupInfo($"shop4_{number}", Flock[number].SocketPath);
+                    for (var added = 0; added < 4 && await instance.GetAsync("count", Cancel) is { } count; )
+                        added += await instance.CompareAndSetAsync(
+                            "count",
+                            count.Revision,
+                            $"{int.Parse(count.Text, null) + 1}",
+                            Cancel
+                        )
+                            ? 1
+                            : 0;
+                })
+        );
 
         Assert.Equal("12", await Flock.Info(2).ReadAsync("apps/shop4/count"));
         Assert.False(await shop.DeleteAsync("count", revision: 0, Cancel));
@@ -87,7 +132,10 @@ public abstract class ConformanceTests(KeeperSite site)
             Assert.Equal(["count"], (await NextAsync(watch)).DeletedKeys);
             await watch.DisposeAsync();
         }
-        Assert.Equal(StatusCode.InvalidArgument, (await Assert.ThrowsAsync<RpcException>(() => shop.PutAsync("", "x", Cancel))).StatusCode);
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (await Assert.ThrowsAsync<RpcException>(() => shop.PutAsync("", "x", Cancel))).StatusCode
+        );
     }
 
     [Fact]
@@ -95,7 +143,9 @@ public abstract class ConformanceTests(KeeperSite site)
     {
         using var app = new CruxGroupInfo("mail1", Flock[3].SocketPath);
         var kept = await app.PutAsync("kept", "old", Cancel);
-        await Flock.Info(1).CommitAsync(new([], [.. Enumerable.Range(0, 120).Select(i => new InfoWrite($"many/{i}", [1]))]), Cancel);
+        await Flock
+            .Info(1)
+            .CommitAsync(new([], [.. Enumerable.Range(0, 120).Select(i => new InfoWrite($"many/{i}", [1]))]), Cancel);
         var listing = await Flock.Info(1).AskAsync(new Request { List = "" }, Cancel);
         var lost = await app.PutAsync("kept", "lost", Cancel);
         var watch = Flock.Info(2).WatchAsync("", lost, Cancel).FirstAsync(Cancel).AsTask();
@@ -107,7 +157,10 @@ public abstract class ConformanceTests(KeeperSite site)
         await RestoreAsync(Flock.Key, listing);
 
         Assert.Equal(InfoFault.Compacted, await FaultOfAsync(watch));
-        Assert.Equal(InfoFault.Compacted, await FaultOfAsync(Flock.Info(1).WatchAsync("", lost, Cancel).FirstAsync(Cancel).AsTask()));
+        Assert.Equal(
+            InfoFault.Compacted,
+            await FaultOfAsync(Flock.Info(1).WatchAsync("", lost, Cancel).FirstAsync(Cancel).AsTask())
+        );
         Assert.True(await NextAsync(updates) is { IsSnapshot: true, Entries: [{ Text: "old" }] });
         Assert.Equal(listing.Items, (await Flock.Info(2).AskAsync(new Request { List = "" }, Cancel)).Items);
         Assert.False(await app.CompareAndSetAsync("kept", lost, "stale", Cancel));
@@ -118,7 +171,8 @@ public abstract class ConformanceTests(KeeperSite site)
     private protected static string Describe(InfoBatch batch) =>
         $"{batch.Revision} {string.Join(' ', batch.Writes.Select(write => write.Value is null ? $"-{write.Key}" : $"{write.Key}={Encoding.UTF8.GetString(write.Value)}"))}";
 
-    private protected static async Task<InfoFault> FaultOfAsync(Task call) => (await Assert.ThrowsAsync<GroupInfoException>(() => call.WaitAsync(InfoFlock.Limit, Cancel))).Fault;
+    private protected static async Task<InfoFault> FaultOfAsync(Task call) =>
+        (await Assert.ThrowsAsync<GroupInfoException>(() => call.WaitAsync(InfoFlock.Limit, Cancel))).Fault;
 
     private protected static async Task<T> NextAsync<T>(IAsyncEnumerator<T> watch)
     {
@@ -129,8 +183,25 @@ public abstract class ConformanceTests(KeeperSite site)
     // The clock stands at 1970, so it is not what keeps revisions apart here.
     private Task<long> RestoreAsync(OperatorKey key, Reply listing)
     {
-        var (backend, backup) = (Flock.Info(1).Backend!, new Backup { FlockId = SystemsFlock.FlockId, Revision = listing.Revision });
-        var order = RestoreOrders.Sign(key, ByteString.CopyFrom(Convert.FromHexString($"{backend.Uuid}")), backup, backend.Describe(), DateTimeOffset.UnixEpoch);
-        return Flock.Info(1).Restorer.RestoreAsync(new[] { new RestorePart { Order = order, Items = { listing.Items } } }.ToAsyncEnumerable(), Cancel);
+        var (backend, backup) = (
+            Flock.Info(1).Backend!,
+            new Backup { FlockId = SystemsFlock.FlockId, Revision = listing.Revision }
+        );
+        var order = RestoreOrders.Sign(
+            key,
+            ByteString.CopyFrom(Convert.FromHexString($"{backend.Uuid}")),
+            backup,
+            backend.Describe(),
+            DateTimeOffset.UnixEpoch
+        );
+        return Flock
+            .Info(1)
+            .Restorer.RestoreAsync(
+                new[]
+                {
+                    new RestorePart { Order = order, Items = { listing.Items } },
+                }.ToAsyncEnumerable(),
+                Cancel
+            );
     }
 }

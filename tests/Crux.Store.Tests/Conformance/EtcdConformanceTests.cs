@@ -17,7 +17,10 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
     public async Task A_write_and_a_watch_outlast_a_crash_of_etcd()
     {
         var first = await Flock.Info(1).PutAsync("crash/a", "one");
-        await using var watch = Flock.Info(2).WatchAsync("crash/", first.Revision - 1, Cancel).GetAsyncEnumerator(Cancel);
+        await using var watch = Flock
+            .Info(2)
+            .WatchAsync("crash/", first.Revision - 1, Cancel)
+            .GetAsyncEnumerator(Cancel);
         await NextAsync(watch);
         _etcd.Kill();
         var write = Flock.Info(1).PutAsync("crash/a", "two");
@@ -38,18 +41,28 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
         var request = new Int64Value { Value = (await etcd.TxnAsync(new(), Cancel)).Header.Revision }.ToByteArray();
         var raw = Marshallers.Create(bytes => bytes, bytes => bytes);
         var compact = new Method<byte[], byte[]>(MethodType.Unary, "etcdserverpb.KV", "Compact", raw, raw);
-        await etcd.UseAsync(channel => channel.CreateCallInvoker().AsyncUnaryCall(compact, null, default, request).ResponseAsync, Cancel);
+        await etcd.UseAsync(
+            channel => channel.CreateCallInvoker().AsyncUnaryCall(compact, null, default, request).ResponseAsync,
+            Cancel
+        );
 
-        Assert.Equal(InfoFault.Compacted, await FaultOfAsync(Flock.Info(2).WatchAsync("compact/", put.Revision, Cancel).FirstAsync(Cancel).AsTask()));
+        Assert.Equal(
+            InfoFault.Compacted,
+            await FaultOfAsync(Flock.Info(2).WatchAsync("compact/", put.Revision, Cancel).FirstAsync(Cancel).AsTask())
+        );
     }
 
     [Fact]
     public async Task A_write_that_is_sent_twice_takes_effect_once()
     {
         await Flock.Info(1).ReadAsync("twice");
-        var request = new Request { Commit = new() { Id = ByteString.CopyFromUtf8("twice"), Conditions = { new Condition { Key = "twice" } } } };
+        var request = new Request
+        {
+            Commit = new() { Id = ByteString.CopyFromUtf8("twice"), Conditions = { new Condition { Key = "twice" } } },
+        };
         request.Commit.Writes.Add(new Write { Key = "twice", Value = ByteString.Empty });
-        Task<Reply> SendAsync() => Flock.Info(1).Backend!.CallAsync(request, _site.Clock.Now() + InfoFlock.Limit, Cancel);
+        Task<Reply> SendAsync() =>
+            Flock.Info(1).Backend!.CallAsync(request, _site.Clock.Now() + InfoFlock.Limit, Cancel);
 
         var first = await SendAsync();
         await Flock.Info(1).PutAsync("twice", "later");
@@ -61,10 +74,30 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
     [Fact]
     public async Task An_untrusted_server_plaintext_and_a_transaction_over_etcds_limit_are_refused()
     {
-        Assert.Equal(InfoFault.Refused, await FaultOfAsync(Flock.Info(1).CommitAsync(new([], [.. Enumerable.Range(0, 200).Select(i => new InfoWrite($"over/{i}", []))]), Cancel)));
+        Assert.Equal(
+            InfoFault.Refused,
+            await FaultOfAsync(
+                Flock
+                    .Info(1)
+                    .CommitAsync(
+                        new([], [.. Enumerable.Range(0, 200).Select(i => new InfoWrite($"over/{i}", []))]),
+                        Cancel
+                    )
+            )
+        );
         using var doubting = Connect(authority: "other-ca.pem");
-        Assert.Contains("certificate chain", doubting.Describe(await Assert.ThrowsAsync<RpcException>(() => doubting.TxnAsync(new(), Cancel))), StringComparison.Ordinal);
-        Assert.Contains("without TLS", new EtcdOptions { Endpoints = "http://127.0.0.1:2379" }.Problems().Single(), StringComparison.Ordinal);
+        Assert.Contains(
+            "certificate chain",
+            doubting.Describe(await Assert.ThrowsAsync<RpcException>(() => doubting.TxnAsync(new(), Cancel))),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "without TLS",
+            new EtcdOptions { Endpoints = "http://127.0.0.1:2379" }
+                .Problems()
+                .Single(),
+            StringComparison.Ordinal
+        );
     }
 
     private EtcdConnection Connect(string authority = "ca.pem")

@@ -6,7 +6,8 @@ namespace Crux.Store.Tests.Conformance;
 /// <summary>A sealed flock of three that the tests of one class share.</summary>
 public class KeeperSite : IAsyncLifetime
 {
-    public KeeperSite() => Flock = new(new SystemEntry("info", Create)) { Configure = (_, options) => options.Etcd = EtcdOptions };
+    public KeeperSite() =>
+        Flock = new(new SystemEntry("info", Create)) { Configure = (_, options) => options.Etcd = EtcdOptions };
 
     internal SystemsFlock Flock { get; }
 

@@ -7,18 +7,23 @@ namespace Crux.Store.Tests.Simulation;
 /// <summary>One seeded run: clients and a watcher work under random faults, then all is repaired and every call must finish.</summary>
 internal sealed class FaultRun
 {
-    private const int FaultySteps = 3000, Nodes = SimulatedCluster.Size;
+    private const int FaultySteps = 3000,
+        Nodes = SimulatedCluster.Size;
 
     private readonly SeededRandom _random;
     private Instant _pollAt;
-    private long _stamp, _poll;
+    private long _stamp,
+        _poll;
     private int _usableNodes = Nodes;
 
     public FaultRun(ulong seed, bool readsLocally = false)
     {
         _random = new SeededRandom(seed);
         Cluster = new SimulatedCluster(_random) { FaultPercent = 3 };
-        var clients = Enumerable.Range(0, 5).Select(_ => new SimulatedClient(Cluster, _random, () => ++_stamp, History, readsLocally)).ToList();
+        var clients = Enumerable
+            .Range(0, 5)
+            .Select(_ => new SimulatedClient(Cluster, _random, () => ++_stamp, History, readsLocally))
+            .ToList();
         for (var step = 0; step < FaultySteps; step++)
         {
             if (_random.Next(20) == 0)
@@ -77,12 +82,25 @@ internal sealed class FaultRun
     {
         var keepers = leader.Describe(Cluster.Now).Keepers;
         foreach (var it in keepers)
-            it.Lost = Cluster.NodeOf(it.Keeper.Replica) is var node && (node < 0 || (node >= _usableNodes && !it.Leads));
-        var candidates = Enumerable.Range(0, _usableNodes).Where(node => Cluster.Replicas[node] is { } replica && keepers.All(it => it.Keeper.Replica != replica.Raft.Self))
-            .Select(node => new Member { Id = new NodeId(0, (ulong)node), Name = $"{node}", Address = default, Incarnation = 1 });
+            it.Lost =
+                Cluster.NodeOf(it.Keeper.Replica) is var node && (node < 0 || (node >= _usableNodes && !it.Leads));
+        var candidates = Enumerable
+            .Range(0, _usableNodes)
+            .Where(node =>
+                Cluster.Replicas[node] is { } replica && keepers.All(it => it.Keeper.Replica != replica.Raft.Self)
+            )
+            .Select(node => new Member
+            {
+                Id = new NodeId(0, (ulong)node),
+                Name = $"{node}",
+                Address = default,
+                Incarnation = 1,
+            });
         if (KeeperChoice.Next(keepers, [.. candidates], SimulatedCluster.Options) is not { } step)
             return;
-        var roster = leader.Raft.Log.Roster.Keepers.Where(it => it.Replica != (step.Promote ?? step.Remove)?.Replica).ToList();
+        var roster = leader
+            .Raft.Log.Roster.Keepers.Where(it => it.Replica != (step.Promote ?? step.Remove)?.Replica)
+            .ToList();
         if (step.Add is not null)
             roster.Add(new Keeper(Cluster.KeeperOf((int)step.Add.Id.Low)) { Learner = true });
         if (step.Promote is not null)
@@ -95,7 +113,10 @@ internal sealed class FaultRun
 
     private void Disturb()
     {
-        var node = _random.Next(2) == 0 && Cluster.Leader is { } leader ? Cluster.NodeOf(leader.Raft.Self) : _random.Next(Nodes);
+        var node =
+            _random.Next(2) == 0 && Cluster.Leader is { } leader
+                ? Cluster.NodeOf(leader.Raft.Self)
+                : _random.Next(Nodes);
         switch (_random.Next(20))
         {
             case 0 or 1:
@@ -137,8 +158,14 @@ internal sealed class FaultRun
     }
 
     // The store tolerates the loss of a minority, so a disk is wiped only after the last loss was made good.
-    private bool CanLoseADisk() => Cluster.Leader?.Raft.Log.Roster is { } roster && Cluster.Replicas.All(replica => replica is not null)
-        && roster.Keepers.All(keeper => !keeper.Learner && Cluster.NodeOf(keeper.Replica) is >= 0 and var node && Cluster.Replicas[node]!.Raft.Log.Roster.Equals(roster));
+    private bool CanLoseADisk() =>
+        Cluster.Leader?.Raft.Log.Roster is { } roster
+        && Cluster.Replicas.All(replica => replica is not null)
+        && roster.Keepers.All(keeper =>
+            !keeper.Learner
+            && Cluster.NodeOf(keeper.Replica) is >= 0 and var node
+            && Cluster.Replicas[node]!.Raft.Log.Roster.Equals(roster)
+        );
 
     private void Repair()
     {

@@ -26,7 +26,11 @@ public sealed class KeeperHealthTests
 
         _cluster.RunFor(TimeSpan.FromSeconds(2));
         Assert.Equal("info", Examine().Code);
-        Assert.Contains($"from 2 of 3 keepers, and is 0 % full. {Follower} is stalled", Examine().What, StringComparison.Ordinal);
+        Assert.Contains(
+            $"from 2 of 3 keepers, and is 0 % full. {Follower} is stalled",
+            Examine().What,
+            StringComparison.Ordinal
+        );
 
         _cluster.RunFor(TimeSpan.FromSeconds(10));
         Assert.Equal("info-keeper-unhealthy", Examine().Code);
@@ -64,14 +68,21 @@ public sealed class KeeperHealthTests
     [InlineData(16, 1500, null)]
     [InlineData(17, 0, KeeperFault.Behind)]
     [InlineData(0, 1501, KeeperFault.Silent)]
-    public void The_figures_of_an_older_leader_are_enough_for_a_judgement(long behind, long silentMs, KeeperFault? expected) =>
-        Assert.Equal(expected, KeeperHealth.FaultOf(new KeeperStatus { Behind = behind, SilentMs = silentMs }));
+    public void The_figures_of_an_older_leader_are_enough_for_a_judgement(
+        long behind,
+        long silentMs,
+        KeeperFault? expected
+    ) => Assert.Equal(expected, KeeperHealth.FaultOf(new KeeperStatus { Behind = behind, SilentMs = silentMs }));
 
     private Finding Examine() => InfoFindings.Of(Status, []).Single();
 
     private void Put()
     {
-        var command = new Command { Id = ByteString.CopyFromUtf8($"{_writes++}"), Writes = { new Write { Key = "absent" } } };
+        var command = new Command
+        {
+            Id = ByteString.CopyFromUtf8($"{_writes++}"),
+            Writes = { new Write { Key = "absent" } },
+        };
         _cluster.Leader!.Ask(_cluster.Now, new Request { Commit = command }, _ => { });
     }
 }

@@ -20,9 +20,27 @@ public sealed class LearnerTests
     public LearnerTests()
     {
         var value = ByteString.CopyFrom(new byte[SnapshotParts * SimulatedCluster.Options.MessageBytes]);
-        var image = new StateImage { Revision = 1, Items = { new Item { Key = "restored", Value = value, Revision = 1 } } };
+        var image = new StateImage
+        {
+            Revision = 1,
+            Items =
+            {
+                new Item
+                {
+                    Key = "restored",
+                    Value = value,
+                    Revision = 1,
+                },
+            },
+        };
         var roster = new Roster { Keepers = { _cluster.KeeperOf(0) } };
-        var snapshot = new Snapshot { Index = 1, Term = 1, Roster = roster, Data = image.ToByteString() };
+        var snapshot = new Snapshot
+        {
+            Index = 1,
+            Term = 1,
+            Roster = roster,
+            Data = image.ToByteString(),
+        };
         LogStore.Create(_cluster.Files[0], _cluster.KeeperOf(0).Replica, snapshot);
         _cluster.Replicas[0] = null;
         _cluster.Start(0);
@@ -86,7 +104,11 @@ public sealed class LearnerTests
         var writes = 0;
         void Write()
         {
-            var command = new Command { Id = ByteString.CopyFromUtf8($"{writes++}"), Writes = { new Write { Key = "absent" } } };
+            var command = new Command
+            {
+                Id = ByteString.CopyFromUtf8($"{writes++}"),
+                Writes = { new Write { Key = "absent" } },
+            };
             if (writes % 5 == 0 && _steps.Count < 3)
                 _cluster.Leader!.Ask(_cluster.Now, new Request { Commit = command }, _ => { });
         }
@@ -137,23 +159,39 @@ public sealed class LearnerTests
     private void ChangeRoster(Replica leader, int freeNodes)
     {
         var keepers = leader.Describe(_cluster.Now).Keepers;
-        var free = Enumerable.Range(1, freeNodes).Select(MemberOf).Where(member => keepers.All(it => it.Keeper.Name != member.Name));
+        var free = Enumerable
+            .Range(1, freeNodes)
+            .Select(MemberOf)
+            .Where(member => keepers.All(it => it.Keeper.Name != member.Name));
         if (KeeperChoice.Next(keepers, _pauses.Filter(free, _cluster.Now), SimulatedCluster.Options) is not { } step)
             return;
-        var roster = leader.Raft.Log.Roster.Keepers.Where(it => it.Replica != (step.Promote ?? step.Remove)?.Replica).ToList();
+        var roster = leader
+            .Raft.Log.Roster.Keepers.Where(it => it.Replica != (step.Promote ?? step.Remove)?.Replica)
+            .ToList();
         if (step.Add is not null)
             roster.Add(new Keeper(_cluster.KeeperOf((int)step.Add.Id.Low)) { Learner = true });
         if (step.Promote is not null)
             roster.Add(new Keeper(step.Promote) { Learner = false });
         if (step.GivesUp)
-            _pauses.Pause(MemberOf(_cluster.NodeOf(step.Remove!.Replica)), _cluster.Now + CandidatePauses.AfterGivingUp);
+            _pauses.Pause(
+                MemberOf(_cluster.NodeOf(step.Remove!.Replica)),
+                _cluster.Now + CandidatePauses.AfterGivingUp
+            );
         if (leader.Raft.TryChangeRoster(_cluster.Now, roster))
             _steps.Add(WordOf(step));
     }
 
     private static string WordOf(RosterStep step) =>
-        step.Add is { } added ? $"+{added.Name}" : step.Promote is { } promoted ? $"^{promoted.Name}" : $"-{step.Remove!.Name}";
+        step.Add is { } added ? $"+{added.Name}"
+        : step.Promote is { } promoted ? $"^{promoted.Name}"
+        : $"-{step.Remove!.Name}";
 
     private static Member MemberOf(int node) =>
-        new() { Id = new NodeId(0, (ulong)node), Name = $"{node}", Address = default, Incarnation = 1 };
+        new()
+        {
+            Id = new NodeId(0, (ulong)node),
+            Name = $"{node}",
+            Address = default,
+            Incarnation = 1,
+        };
 }

@@ -4,7 +4,8 @@ namespace Crux.Store.Tests.Simulation;
 internal static class Linearizability
 {
     /// <summary>Linearizability is local, so each key is checked alone.</summary>
-    public static bool Holds(IEnumerable<Operation> history) => history.GroupBy(call => call.Key).All(calls => HoldsForKey([.. calls.OrderBy(call => call.Start)]));
+    public static bool Holds(IEnumerable<Operation> history) =>
+        history.GroupBy(call => call.Key).All(calls => HoldsForKey([.. calls.OrderBy(call => call.Start)]));
 
     private static bool HoldsForKey(List<Operation> calls)
     {

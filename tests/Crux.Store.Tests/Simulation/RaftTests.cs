@@ -18,7 +18,9 @@ public sealed class RaftTests
         cluster.Heal();
         RunFor(cluster, 50);
 
-        Assert.All(cluster.Replicas[..3], replica => Assert.Equal((term, leader.Raft.Self), (replica!.Raft.Log.Term, replica.Raft.Leader)));
+        Assert.All(cluster.Replicas[..3], replica =>
+            Assert.Equal((term, leader.Raft.Self), (replica!.Raft.Log.Term, replica.Raft.Leader))
+        );
     }
 
     [Fact]
@@ -54,27 +56,69 @@ public sealed class RaftTests
     [Fact]
     public void An_entry_of_an_earlier_term_is_not_committed_by_counting_replicas()
     {
-        var roster = new Roster { Keepers = { new Keeper { Replica = 1 }, new Keeper { Replica = 2 }, new Keeper { Replica = 3 } } };
-        var log = new RaftLog(new LogRecord { Term = 1, Entries = { new LogEntry { Index = 1, Term = 1 } } }, roster);
+        var roster = new Roster
+        {
+            Keepers =
+            {
+                new Keeper { Replica = 1 },
+                new Keeper { Replica = 2 },
+                new Keeper { Replica = 3 },
+            },
+        };
+        var log = new RaftLog(
+            new LogRecord
+            {
+                Term = 1,
+                Entries =
+                {
+                    new LogEntry { Index = 1, Term = 1 },
+                },
+            },
+            roster
+        );
         var raft = new RaftMachine(1, log, SimulatedCluster.Options, seed: 1, Instant.Zero);
         raft.Tick(raft.NextDeadline);
         long CommitAfter(RaftKind kind, long index)
         {
-            raft.Receive(Instant.Zero, new RaftMessage { Kind = kind, From = 2, To = 1, Term = 2, Ok = true, Index = index });
+            raft.Receive(
+                Instant.Zero,
+                new RaftMessage
+                {
+                    Kind = kind,
+                    From = 2,
+                    To = 1,
+                    Term = 2,
+                    Ok = true,
+                    Index = index,
+                }
+            );
             raft.TakeMessages();
             return raft.Commit;
         }
 
-        Assert.Equal([0, 0, 0, 2], [CommitAfter(RaftKind.PreVoteReply, 0), CommitAfter(RaftKind.VoteReply, 0), CommitAfter(RaftKind.AppendReply, 1), CommitAfter(RaftKind.AppendReply, 2)]);
+        Assert.Equal(
+            [0, 0, 0, 2],
+            [
+                CommitAfter(RaftKind.PreVoteReply, 0),
+                CommitAfter(RaftKind.VoteReply, 0),
+                CommitAfter(RaftKind.AppendReply, 1),
+                CommitAfter(RaftKind.AppendReply, 2),
+            ]
+        );
     }
 
     [Theory]
     [InlineData(3, 2)]
     [InlineData(1, 0)]
-    public void Entries_leave_before_the_leaders_write_unless_that_write_alone_commits_them(int voters, int earlyMessages)
+    public void Entries_leave_before_the_leaders_write_unless_that_write_alone_commits_them(
+        int voters,
+        int earlyMessages
+    )
     {
         var (cluster, leader) = Start(voters);
-        var keepers = Enumerable.Range(0, 3).Select(node => new Keeper(cluster.KeeperOf(node)) { Learner = node >= voters });
+        var keepers = Enumerable
+            .Range(0, 3)
+            .Select(node => new Keeper(cluster.KeeperOf(node)) { Learner = node >= voters });
         Assert.True(leader.Raft.TryChangeRoster(cluster.Now, keepers));
         Assert.True(Ask(cluster, leader, Put("kept", 1)).Succeeded);
         RunFor(cluster, 50);
@@ -101,7 +145,16 @@ public sealed class RaftTests
         bool Grants(int candidate)
         {
             var replica = cluster.Replicas[0]!;
-            replica.Raft.Receive(cluster.Now, new RaftMessage { Kind = RaftKind.Vote, From = cluster.KeeperOf(candidate).Replica, To = replica.Raft.Self, Term = 1 });
+            replica.Raft.Receive(
+                cluster.Now,
+                new RaftMessage
+                {
+                    Kind = RaftKind.Vote,
+                    From = cluster.KeeperOf(candidate).Replica,
+                    To = replica.Raft.Self,
+                    Term = 1,
+                }
+            );
             return replica.Flush(cluster.Now).Single(message => message.Kind == RaftKind.VoteReply).Ok;
         }
 
@@ -174,7 +227,17 @@ public sealed class RaftTests
     private static void RunFor(SimulatedCluster cluster, int steps) => cluster.RunUntil(() => steps-- == 0);
 
     private static Request Put(string key, int bytes) =>
-        new() { Commit = new Command { Id = ByteString.CopyFromUtf8(key), Writes = { new Write { Key = key, Value = ByteString.CopyFrom(new byte[bytes]) } } } };
+        new()
+        {
+            Commit = new Command
+            {
+                Id = ByteString.CopyFromUtf8(key),
+                Writes =
+                {
+                    new Write { Key = key, Value = ByteString.CopyFrom(new byte[bytes]) },
+                },
+            },
+        };
 
     private static Reply Ask(SimulatedCluster cluster, Replica replica, Request request)
     {

@@ -6,7 +6,13 @@ namespace Crux.Store.Tests.Simulation;
 
 /// <summary>Makes one random call after another, and retries each with the same id until it is answered.</summary>
 /// <param name="readsLocally">The planted bug: reads come from any replica's state, with no read index.</param>
-internal sealed class SimulatedClient(SimulatedCluster cluster, SeededRandom random, Func<long> nextStamp, List<Operation> history, bool readsLocally)
+internal sealed class SimulatedClient(
+    SimulatedCluster cluster,
+    SeededRandom random,
+    Func<long> nextStamp,
+    List<Operation> history,
+    bool readsLocally
+)
 {
     private readonly Dictionary<string, long> _revisions = [];
     private (Request Request, long Start)? _call;
@@ -38,7 +44,16 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, SeededRandom ran
         var (key, kind, id) = ($"k{random.Next(3)}", random.Next(10), $"{nextStamp()}");
         if (kind < 5)
             return new Request { Get = key };
-        var command = new Command { Id = ByteString.CopyFromUtf8(id), Writes = { kind == 5 ? new Write { Key = key } : new Write { Key = key, Value = ByteString.CopyFromUtf8(id) } } };
+        var command = new Command
+        {
+            Id = ByteString.CopyFromUtf8(id),
+            Writes =
+            {
+                kind == 5
+                    ? new Write { Key = key }
+                    : new Write { Key = key, Value = ByteString.CopyFromUtf8(id) },
+            },
+        };
         if (kind >= 8)
             command.Conditions.Add(new Condition { Key = key, Revision = _revisions.GetValueOrDefault(key) });
         return new Request { Commit = command };
@@ -50,17 +65,42 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, SeededRandom ran
             return;
         if (reply.Code != ReplyCode.Ok)
         {
-            (_retryAt, _node) = (cluster.Now, cluster.NodeOf(reply.Leader?.Replica ?? 0) is >= 0 and var leader ? leader : random.Next(SimulatedCluster.Size));
+            (_retryAt, _node) = (
+                cluster.Now,
+                cluster.NodeOf(reply.Leader?.Replica ?? 0) is >= 0 and var leader
+                    ? leader
+                    : random.Next(SimulatedCluster.Size)
+            );
             return;
         }
         _call = null;
         if (request.Commit is { Writes: [var write] } command)
         {
             var value = write.HasValue ? write.Value.ToStringUtf8() : null;
-            history.Add(new Operation(write.Key, start, nextStamp(), true, value, reply.Revision, command.Conditions.SingleOrDefault()?.Revision, reply.Succeeded));
+            history.Add(
+                new Operation(
+                    write.Key,
+                    start,
+                    nextStamp(),
+                    true,
+                    value,
+                    reply.Revision,
+                    command.Conditions.SingleOrDefault()?.Revision,
+                    reply.Succeeded
+                )
+            );
             return;
         }
         var item = reply.Items.SingleOrDefault();
-        history.Add(new Operation(request.Get, start, nextStamp(), false, item?.Value.ToStringUtf8(), _revisions[request.Get] = item?.Revision ?? 0));
+        history.Add(
+            new Operation(
+                request.Get,
+                start,
+                nextStamp(),
+                false,
+                item?.Value.ToStringUtf8(),
+                _revisions[request.Get] = item?.Revision ?? 0
+            )
+        );
     }
 }

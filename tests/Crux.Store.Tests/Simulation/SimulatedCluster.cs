@@ -68,7 +68,8 @@ internal sealed class SimulatedCluster
     public int RosterChanges => _committed.Values.Count(entry => entry.Roster is not null);
 
     /// <summary>The established leader of the highest term.</summary>
-    public Replica? Leader => Replicas.Where(replica => replica is { Raft.IsEstablished: true }).MaxBy(replica => replica!.Raft.Log.Term);
+    public Replica? Leader =>
+        Replicas.Where(replica => replica is { Raft.IsEstablished: true }).MaxBy(replica => replica!.Raft.Log.Term);
 
     /// <summary>The node that has this replica; -1 if it was wiped.</summary>
     public int NodeOf(ulong replica) => Array.IndexOf(_ids, replica);
@@ -90,7 +91,12 @@ internal sealed class SimulatedCluster
 
     public void Wipe(int node)
     {
-        (Replicas[node], _ids[node], Files[node].IsFull, Files[node].TearsNextWrite) = (null, _random.NextUInt64(), false, false);
+        (Replicas[node], _ids[node], Files[node].IsFull, Files[node].TearsNextWrite) = (
+            null,
+            _random.NextUInt64(),
+            false,
+            false
+        );
         LogStore.Create(Files[node], _ids[node]);
     }
 
@@ -105,11 +111,12 @@ internal sealed class SimulatedCluster
     /// <summary>Lets only heartbeats reach a node, so that it answers and appends nothing.</summary>
     public void Stall(int node) => Drops = (to, message) => to == node && HasData(message);
 
-    public static bool HasData(RaftMessage message) => message.Entries.Count > 0 || message.Snapshot is { Data.IsEmpty: false };
+    public static bool HasData(RaftMessage message) =>
+        message.Entries.Count > 0 || message.Snapshot is { Data.IsEmpty: false };
 
     public void RunFor(TimeSpan span)
     {
-        for (var end = Now + span; Now < end;)
+        for (var end = Now + span; Now < end; )
             Step();
     }
 
@@ -151,16 +158,29 @@ internal sealed class SimulatedCluster
         }
         var log = replica.Raft.Log;
         if (replica.Raft.Leader == replica.Raft.Self)
-            Assert.Equal(_leaders[log.Term] = _leaders.GetValueOrDefault(log.Term, replica.Raft.Self), replica.Raft.Self);
+            Assert.Equal(
+                _leaders[log.Term] = _leaders.GetValueOrDefault(log.Term, replica.Raft.Self),
+                replica.Raft.Self
+            );
         for (var index = Math.Max(applied, log.BaseIndex) + 1; index <= replica.Applied; index++)
-            Assert.True(_committed.TryAdd(index, log[index]) || _committed[index].Equals(log[index]), $"Two entries were applied at index {index}.");
+            Assert.True(
+                _committed.TryAdd(index, log[index]) || _committed[index].Equals(log[index]),
+                $"Two entries were applied at index {index}."
+            );
     }
 
     private void Send(int from, RaftMessage message)
     {
         SnapshotParts += message.Snapshot is { Data.IsEmpty: false } ? 1 : 0;
         var copy = RaftMessage.Parser.ParseFrom(message.ToByteArray());
-        for (var copies = IsFaulty() ? 0 : IsFaulty() ? 2 : 1; copies > 0; copies--)
+        for (
+            var copies =
+                IsFaulty() ? 0
+                : IsFaulty() ? 2
+                : 1;
+            copies > 0;
+            copies--
+        )
             _network.Enqueue((from, copy), (Now + _random.Next((IsFaulty() ? 50 : 2) * StepTime), _sent++));
     }
 

@@ -31,7 +31,9 @@ internal sealed class SimulatedFile(SeededRandom random) : ILogFile
         for (var at = 0; at < bytes.Length && offset + at < content.Length; at += SectorBytes)
         {
             if (!TearsNextWrite || random.Next(4) > 0)
-                bytes.Slice(at, Math.Min(SectorBytes, Math.Min(end, content.Length) - (int)offset - at)).CopyTo(content.AsSpan((int)offset + at));
+                bytes
+                    .Slice(at, Math.Min(SectorBytes, Math.Min(end, content.Length) - (int)offset - at))
+                    .CopyTo(content.AsSpan((int)offset + at));
         }
         ThrowIfTorn();
     }

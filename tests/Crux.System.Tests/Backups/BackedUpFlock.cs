@@ -20,7 +20,8 @@ internal sealed class BackedUpFlock(RunningFlock flock, string? minio) : IAsyncD
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>The MinIO server that <c>./test</c> has found; null if there is none.</summary>
-    public static string? Minio => Environment.GetEnvironmentVariable("CRUX_TEST_MINIO") is { Length: > 0 } path ? path : null;
+    public static string? Minio =>
+        Environment.GetEnvironmentVariable("CRUX_TEST_MINIO") is { Length: > 0 } path ? path : null;
 
     public static async Task<BackedUpFlock> CreateAsync(string? minio = null)
     {
@@ -42,7 +43,10 @@ internal sealed class BackedUpFlock(RunningFlock flock, string? minio) : IAsyncD
         await RunAsync($"mkdir -p {Folder}");
         await StartBucketAsync();
         await flock.UntilAsync(["lists"], _ => true);
-        Assert.Contains("may be lost together with the flock", await RunAsync($"crux backup target set {Url} --every '0 0 29 2 *'"));
+        Assert.Contains(
+            "may be lost together with the flock",
+            await RunAsync($"crux backup target set {Url} --every '0 0 29 2 *'")
+        );
     }
 
     public async Task StartBucketAsync()
@@ -58,7 +62,9 @@ internal sealed class BackedUpFlock(RunningFlock flock, string? minio) : IAsyncD
             ["MINIO_CI_CD"] = "on",
             ["HOME"] = flock.Flock.Lab.Directory.FullName,
         };
-        _bucket = flock.Nodes[0].Host.Start($"minio{Environment.TickCount64}", minio, ["server", Folder, "--address", ":9100"], variables);
+        _bucket = flock
+            .Nodes[0]
+            .Host.Start($"minio{Environment.TickCount64}", minio, ["server", Folder, "--address", ":9100"], variables);
         await UntilAsync($"curl -sf http://{flock.Nodes[0].Host.Address}:9100/minio/health/cluster");
     }
 
@@ -70,11 +76,15 @@ internal sealed class BackedUpFlock(RunningFlock flock, string? minio) : IAsyncD
 
     /// <summary>Runs a script on the asked node, in the lab's folder and with the bucket's keys. Line breaks of warnings are undone.</summary>
     public async Task<string> RunAsync(string script, int expected = 0) =>
-        (await Shell().RunAsync($"export AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY={SecretKey}\n{script}", expected)).Replace("\n  ", " ");
+        (
+            await Shell()
+                .RunAsync($"export AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY={SecretKey}\n{script}", expected)
+        ).Replace("\n  ", " ");
 
     public Task UntilAsync(string command) => Shell().UntilAsync(command);
 
-    public OperatorShell Shell(FulcrumHost? node = null) => new(flock, node ?? flock.Asked, flock.Flock.Lab.Directory.FullName);
+    public OperatorShell Shell(FulcrumHost? node = null) =>
+        new(flock, node ?? flock.Asked, flock.Flock.Lab.Directory.FullName);
 
     public ValueTask DisposeAsync() => flock.DisposeAsync();
 }

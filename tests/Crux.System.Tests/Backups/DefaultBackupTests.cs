@@ -88,33 +88,57 @@ public sealed class DefaultBackupTests
         await using var flock = await RunningFlock.CreateAsync(2);
         var shell = await StartAsync(flock);
         await shell.RunAsync($"crux apply compose.yaml --wait\n{Sql}sql 'create table guests as select 7 as n'");
-        Assert.Matches("The data of shop-\\w+.0, shop-\\w+.0 has no backup", Unwrap(await shell.RunAsync("crux doctor || true")));
+        Assert.Matches(
+            "The data of shop-\\w+.0, shop-\\w+.0 has no backup",
+            Unwrap(await shell.RunAsync("crux doctor || true"))
+        );
 
         await shell.RunAsync(SetTarget);
         await shell.RunAsync(AddOddEntries);
         var taken = Unwrap(await shell.RunAsync("crux backup now", expected: 1));
         Assert.Matches(@"The path mount-pgdata-\w+/deep/d+\.\.\.d+ has over", taken);
-        Assert.Matches(@"(?s)shop-named\.0 +rows.*shop-bound\.0 \(lacks files\) +mount-pgdata.*site.*Unprotected: /\S+/films", taken);
+        Assert.Matches(
+            @"(?s)shop-named\.0 +rows.*shop-bound\.0 \(lacks files\) +mount-pgdata.*site.*Unprotected: /\S+/films",
+            taken
+        );
         Assert.Matches(@"shop-named /\S+/films +unprotected", await shell.RunAsync("crux backup status", expected: 1));
 
         shell.Start($"exec python3 {flock.Write("staller.py", Staller)}");
         await shell.UntilAsync("test -e ready");
         await shell.RunAsync("crux volume snapshot shop-bound.0", expected: 5);
-        Assert.Matches(@"(?s)\b5\s+s,.*x-crux:\s+\[snapshot\s+freeze\s+1m\]", await shell.RunAsync("crux status || true"));
+        Assert.Matches(
+            @"(?s)\b5\s+s,.*x-crux:\s+\[snapshot\s+freeze\s+1m\]",
+            await shell.RunAsync("crux status || true")
+        );
 
         await shell.RunAsync($"{Sql}sql 'drop table guests'; echo damage >pgdata/stray");
-        Assert.Contains("Stop it first", Unwrap(await shell.RunAsync("crux volume restore shop-bound.0 --overwrite", expected: 5)));
+        Assert.Contains(
+            "Stop it first",
+            Unwrap(await shell.RunAsync("crux volume restore shop-bound.0 --overwrite", expected: 5))
+        );
         await shell.RunAsync("crux delete compose.yaml --wait");
-        Assert.Matches("pgdata. Add --overwrite", Unwrap(await shell.RunAsync("crux volume restore shop-bound.0", expected: 5)));
+        Assert.Matches(
+            "pgdata. Add --overwrite",
+            Unwrap(await shell.RunAsync("crux volume restore shop-bound.0", expected: 5))
+        );
         await shell.RunAsync("crux volume restore shop-named.0 --overwrite");
-        Assert.Contains("lacks 1 of the entries", await shell.RunAsync("crux volume restore shop-bound.0 --overwrite", expected: 1));
+        Assert.Contains(
+            "lacks 1 of the entries",
+            await shell.RunAsync("crux volume restore shop-bound.0 --overwrite", expected: 1)
+        );
         await shell.RunAsync("crux apply compose.yaml --wait");
 
         Assert.Equal("7\n7\n", await shell.RunAsync($"{Sql}sql 'select n from guests'"));
-        Assert.Equal("70:71 db deep link password\n", await shell.RunAsync("echo $(stat -c %u:%g pgdata) $(ls -A pgdata)"));
+        Assert.Equal(
+            "70:71 db deep link password\n",
+            await shell.RunAsync("echo $(stat -c %u:%g pgdata) $(ls -A pgdata)")
+        );
         Assert.Equal(
             " 63 61 66 e9 63 61 66 e9\n",
-            await shell.RunAsync("readlink -z pgdata/link node?.state/launcher/volumes/*/rows/link | tr -d '\\0' | od -An -tx1"));
+            await shell.RunAsync(
+                "readlink -z pgdata/link node?.state/launcher/volumes/*/rows/link | tr -d '\\0' | od -An -tx1"
+            )
+        );
         await shell.RunAsync("rm -r pgdata/deep");
     }
 
@@ -126,7 +150,8 @@ public sealed class DefaultBackupTests
         await using var flock = await RunningFlock.CreateAsync(2);
         var shell = await StartAsync(flock);
         var home = flock.Nodes.Single(node => node != flock.Asked);
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             mkdir uploads; echo good | tee app.db >uploads/picture
             sed -i 's|/[^ ]*/films:/films|./app.db:/app.db, ./uploads:/uploads|' compose.yaml
             crux apply compose.yaml --wait
@@ -135,7 +160,8 @@ public sealed class DefaultBackupTests
             crux backup now
             {Psql} 'drop table guests'; echo damaged | tee app.db uploads/picture >uploads/stray
             crux scale shop-named 0 --wait
-            """);
+            """
+        );
 
         var killer = shell.Start($"exec python3 {flock.Write("killer.py", Killer)} {home.Process.Pid}");
         await shell.UntilAsync("test -e ready");
@@ -157,15 +183,22 @@ public sealed class DefaultBackupTests
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
         await using var flock = await RunningFlock.CreateAsync(2);
         var shell = await StartAsync(flock);
-        await shell.RunAsync($$"""
+        await shell.RunAsync(
+            $$"""
             sed 's|./pgdata:\([^]]*\)|{type: bind, source: ./pgdata, target: \1, x-crux: no-snapshot}|' compose.yaml >first.yaml
             mv compose.yaml second.yaml; mv first.yaml compose.yaml; crux apply compose.yaml --wait
             {{Sql}}sql 'create table guests as select 7 as n'
             mkdir plain; crux backup target set $LAB/plain
-            """);
+            """
+        );
         var started = await shell.RunAsync(Started);
         Assert.DoesNotContain("pgdata", await shell.RunAsync("crux backup now"));
-        Assert.Contains("mount-pgdata", await shell.RunAsync("mv second.yaml compose.yaml; crux apply compose.yaml --wait >/dev/null; crux backup now"));
+        Assert.Contains(
+            "mount-pgdata",
+            await shell.RunAsync(
+                "mv second.yaml compose.yaml; crux apply compose.yaml --wait >/dev/null; crux backup now"
+            )
+        );
         Assert.Equal(started, await shell.RunAsync(Started));
 
         await flock.PowerOffAsync([.. flock.Nodes]);
@@ -174,7 +207,10 @@ public sealed class DefaultBackupTests
             node.Start("--consent", flock.Flock.Lab.Directory.In("consent"));
         await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
         await flock.CruxAsync("flock", "seal", "--expect", "2");
-        Assert.Matches(@"(?s)shop-bound.0 is not restored, and waits.*/pgdata", Unwrap(await shell.RunAsync(Restore, expected: 1)));
+        Assert.Matches(
+            @"(?s)shop-bound.0 is not restored, and waits.*/pgdata",
+            Unwrap(await shell.RunAsync(Restore, expected: 1))
+        );
         Assert.Contains("The site is restored.", await shell.RunAsync($"mkdir pgdata; {Restore}"));
 
         await shell.UntilAsync($"{Sql}test \"$(echo $(sql 'select n from guests'))\" = '7 7'");
@@ -188,11 +224,14 @@ public sealed class DefaultBackupTests
         var lab = flock.Flock.Lab.Directory;
         var consent = flock.Write("consent", $"mount \"{lab.FullName}\"\n");
         OperatorShell On(FulcrumHost node) => new(flock, node, lab.FullName);
-        await On(flock.Asked).RunAsync("""
-            mkdir certs bucket films pgdata; touch pgdata/password; chown -R 70:71 pgdata
-            openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bucket -addext subjectAltName=IP:127.0.0.1 \
-              -keyout certs/private.key -out certs/public.crt
-            """);
+        await On(flock.Asked)
+            .RunAsync(
+                """
+                mkdir certs bucket films pgdata; touch pgdata/password; chown -R 70:71 pgdata
+                openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bucket -addext subjectAltName=IP:127.0.0.1 \
+                  -keyout certs/private.key -out certs/public.crt
+                """
+            );
         foreach (var node in flock.Nodes)
         {
             await On(node).RunAsync(TrustBucket);
@@ -205,8 +244,14 @@ public sealed class DefaultBackupTests
 
         var leader = flock.Asked = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         var shell = On(leader);
-        flock.Write("compose.yaml", Project.Replace("NODE", flock.Nodes.Single(node => node != leader).Name).Replace("LAB", lab.FullName));
-        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n");
+        flock.Write(
+            "compose.yaml",
+            Project.Replace("NODE", flock.Nodes.Single(node => node != leader).Name).Replace("LAB", lab.FullName)
+        );
+        flock.Write(
+            "registry.yml",
+            $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n"
+        );
         shell.Start("exec docker-registry serve registry.yml");
         await StartTargetAsync(shell);
         await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:postgres-1 docker://{Registry}/postgres:1");
@@ -223,11 +268,13 @@ public sealed class DefaultBackupTests
             return;
         }
 
-        shell.Start($"""
+        shell.Start(
+            $"""
             export MINIO_ROOT_USER=backup MINIO_ROOT_PASSWORD={BackedUpFlock.SecretKey} MINIO_SITE_REGION=far-away-1 HOME=$LAB
             export MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CI_CD=on
             exec {minio} server bucket --address 127.0.0.1:9100 --certs-dir certs
-            """);
+            """
+        );
         await shell.UntilAsync("curl -sf --cacert certs/public.crt https://127.0.0.1:9100/minio/health/cluster");
         await shell.RunAsync("echo https://127.0.0.1:9100/backups/lab >target");
     }

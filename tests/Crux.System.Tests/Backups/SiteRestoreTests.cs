@@ -45,12 +45,14 @@ public sealed class SiteRestoreTests
 
         """;
 
-    private const string Describe = S3 + """
-        crux lists db; crux lists shop; crux operator list; crux trust rules --json | grep -o '"\(rules\|modes\)":\[[^{]*\({[^}]*},\?\)*'
-        crux node list --json | grep -o '"admission":"[a-z]*"'; crux info get shop/motd; s3 http://127.0.0.1:9000/things/one
-        crux files get sha256:$(sha256sum <file | cut -c1-64) --out got >/dev/null; cat got; rm got
-        s3 'http://127.0.0.1:9000/things/two?tagging='; s3 -I -H 'x-amz-checksum-mode: ENABLED' http://127.0.0.1:9000/things/two | grep crc32c
-        """;
+    private const string Describe =
+        S3
+        + """
+            crux lists db; crux lists shop; crux operator list; crux trust rules --json | grep -o '"\(rules\|modes\)":\[[^{]*\({[^}]*},\?\)*'
+            crux node list --json | grep -o '"admission":"[a-z]*"'; crux info get shop/motd; s3 http://127.0.0.1:9000/things/one
+            crux files get sha256:$(sha256sum <file | cut -c1-64) --out got >/dev/null; cat got; rm got
+            s3 'http://127.0.0.1:9000/things/two?tagging='; s3 -I -H 'x-amz-checksum-mode: ENABLED' http://127.0.0.1:9000/things/two | grep crc32c
+            """;
 
     // As docs/guides/backup.md shows it.
     private const string WithoutCrux = """
@@ -64,10 +66,12 @@ public sealed class SiteRestoreTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact, Trait("Length", "Long")]
-    public Task A_database_survives_its_node_and_a_site_all_nodes_with_a_directory_as_the_target() => LoseAndRestoreAsync(minio: null);
+    public Task A_database_survives_its_node_and_a_site_all_nodes_with_a_directory_as_the_target() =>
+        LoseAndRestoreAsync(minio: null);
 
     [Fact]
-    public Task A_database_survives_its_node_and_a_site_all_nodes_with_a_real_bucket_if_there_is_one() => LoseAndRestoreAsync(BackedUpFlock.Minio);
+    public Task A_database_survives_its_node_and_a_site_all_nodes_with_a_real_bucket_if_there_is_one() =>
+        LoseAndRestoreAsync(BackedUpFlock.Minio);
 
     private static async Task LoseAndRestoreAsync(string? minio)
     {
@@ -79,10 +83,16 @@ public sealed class SiteRestoreTests
         await database.StartAsync();
         flock.Write("shop.khan", Shop);
         flock.Write("run.sh", Program);
-        await site.RunAsync($"{Build}\n{S3}s3 -X PUT http://127.0.0.1:9000/things; s3 -X PUT -d a-plain-object http://127.0.0.1:9000/things/one");
         await site.RunAsync(
-            S3 + "s3 -X PUT -d 123456789 -H 'x-amz-tagging: a-tag=1' -H 'x-amz-checksum-crc32c: 4waSgw==' http://127.0.0.1:9000/things/two");
-        await site.RunAsync("cd node?.state/launcher/volumes/shop1.0/notes; echo a-plain-note >note; truncate -s 9M holes; chown --reference . *");
+            $"{Build}\n{S3}s3 -X PUT http://127.0.0.1:9000/things; s3 -X PUT -d a-plain-object http://127.0.0.1:9000/things/one"
+        );
+        await site.RunAsync(
+            S3
+                + "s3 -X PUT -d 123456789 -H 'x-amz-tagging: a-tag=1' -H 'x-amz-checksum-crc32c: 4waSgw==' http://127.0.0.1:9000/things/two"
+        );
+        await site.RunAsync(
+            "cd node?.state/launcher/volumes/shop1.0/notes; echo a-plain-note >note; truncate -s 9M holes; chown --reference . *"
+        );
         await site.UntilAsync("crux ingress ca >flock.pem");
         await site.UntilAsync("crux backup status | grep 'shop1.0 *pending'");
 
@@ -91,13 +101,22 @@ public sealed class SiteRestoreTests
         Assert.Matches("(?s)db1.0 +data.*shop1.0 +notes.*site", await site.RunAsync("crux backup now"));
         await database.CheckAsync();
         var before = await site.RunAsync(Describe);
-        Assert.Matches("(?s)run db1.*run shop1.*night.*batch.*approve.*a-plain-value.*a-plain-object.*a-plain-file.*a-tag.*4waSgw==", before);
+        Assert.Matches(
+            "(?s)run db1.*run shop1.*night.*batch.*approve.*a-plain-value.*a-plain-object.*a-plain-file.*a-tag.*4waSgw==",
+            before
+        );
         Assert.Empty(await site.RunAsync($"grep -rlsF -e a-plain- -e pg_class -e shop1.0 {site.Folder} || true"));
-        Assert.Empty(await site.RunAsync($"grep -rlsF -D skip -e {BackedUpFlock.SecretKey} -e $(crux backup password) . || true"));
+        Assert.Empty(
+            await site.RunAsync($"grep -rlsF -D skip -e {BackedUpFlock.SecretKey} -e $(crux backup password) . || true")
+        );
 
-        var homeId = Convert.ToHexStringLower((await home.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span);
+        var homeId = Convert.ToHexStringLower(
+            (await home.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span
+        );
         await LoseNodeAsync(site, home, rows);
-        await site.RunAsync($"crux backup ls | awk '$2 == \"site\" {{ print $1 }}' >first; crux s3 key rm leaked; crux node revoke {homeId} || true");
+        await site.RunAsync(
+            $"crux backup ls | awk '$2 == \"site\" {{ print $1 }}' >first; crux s3 key rm leaked; crux node revoke {homeId} || true"
+        );
         await site.UntilAsync("test $(crux backup ls | grep -c ' site ') = 2");
         await flock.PowerOffAsync([.. flock.Nodes.Where(node => node != home)]);
         // A restic of the killed leader may still write to its cache.
@@ -106,10 +125,14 @@ public sealed class SiteRestoreTests
         Assert.EndsWith("a-plain-note\n", await site.RunAsync($"export RESTIC_REPOSITORY={repository}\n{WithoutCrux}"));
 
         await site.StartAndSealAsync("new");
-        Assert.Matches("(?s)night trust.*db1.0 gets the snapshot.*Add --yes", await site.RunAsync($"crux backup restore {site.Url}", expected: 1));
+        Assert.Matches(
+            "(?s)night trust.*db1.0 gets the snapshot.*Add --yes",
+            await site.RunAsync($"crux backup restore {site.Url}", expected: 1)
+        );
         Assert.Matches(
             "(?s)stay revoked.*the S3 key leaked.*Revoked or denied nodes: 1",
-            await site.RunAsync($"crux backup restore {site.Url} --snapshot $(cat first)", expected: 1));
+            await site.RunAsync($"crux backup restore {site.Url} --snapshot $(cat first)", expected: 1)
+        );
         Assert.DoesNotContain("night", await site.RunAsync("crux operator list"));
         Assert.Contains("The site is restored.", await site.RunAsync($"crux backup restore {site.Url} --yes"));
         Assert.Equal(before, await site.RunAsync(Describe));
@@ -122,11 +145,18 @@ public sealed class SiteRestoreTests
         // Repeating it changes nothing, and it is refused once the site is in use.
         await site.RunAsync($"crux backup restore {site.Url} --yes; crux hold release; crux backup verify");
         await DemandClaimAsync(site);
-        Assert.Contains("This flock is in use", await site.RunAsync($"crux backup restore {site.Url} --yes", expected: 5));
-        var parts = JsonElement.Parse(await site.RunAsync("crux backup status --json", expected: 1)).GetProperty("parts").EnumerateArray();
+        Assert.Contains(
+            "This flock is in use",
+            await site.RunAsync($"crux backup restore {site.Url} --yes", expected: 5)
+        );
+        var parts = JsonElement
+            .Parse(await site.RunAsync("crux backup status --json", expected: 1))
+            .GetProperty("parts")
+            .EnumerateArray();
         Assert.Equal(["db1.0 ok 1", "shop1.0 ok 2", "site ok 2"], parts.Select(Summarize));
 
-        static string Summarize(JsonElement part) => $"{part.GetProperty("subject")} {part.GetProperty("state")} {part.GetProperty("snapshots")}";
+        static string Summarize(JsonElement part) =>
+            $"{part.GetProperty("subject")} {part.GetProperty("state")} {part.GetProperty("snapshots")}";
     }
 
     // It may be a trial, so no command writes to the repository, not even after the target is set again.
@@ -143,12 +173,16 @@ public sealed class SiteRestoreTests
     private static async Task DemandNodesAndRoutesAsync(BackedUpFlock site, string revokedId)
     {
         var shown = await site.RunAsync("crux node list --json; crux trust rules; crux node assign; crux audit");
-        Assert.Matches($"(?s){revokedId}[^}}]*\"revoked\":true.*Revoked: keys of web.*name=new. pool=web.*root +volume restore db1.0", shown);
+        Assert.Matches(
+            $"(?s){revokedId}[^}}]*\"revoked\":true.*Revoked: keys of web.*name=new. pool=web.*root +volume restore db1.0",
+            shown
+        );
         Assert.DoesNotContain("name=node1", await site.RunAsync("crux node assign"));
         await site.RunAsync("test $(stat -c %b node?.state/launcher/volumes/shop1.0/notes/holes) -lt 100");
         // The ingress needs the attribute 'edge', and the client the flock's old authority.
-        var calls = site.Flock.Nodes
-            .Select(node => $"curl -s --cacert flock.pem --resolve shop.internal:443:{node.Host.Address} https://shop.internal/");
+        var calls = site.Flock.Nodes.Select(node =>
+            $"curl -s --cacert flock.pem --resolve shop.internal:443:{node.Host.Address} https://shop.internal/"
+        );
         await site.UntilAsync(string.Join(" || ", calls));
     }
 
@@ -157,8 +191,13 @@ public sealed class SiteRestoreTests
         var flock = site.Flock;
         var other = flock.Asked = flock.Nodes.First(node => node != home);
         await flock.PowerOffAsync(home);
-        await site.UntilAsync("crux why db1 --json | grep 'is the snapshot .* old.*crux volume restore db1.0 --lost --to NODE'");
-        Assert.Contains("add --lost", await site.RunAsync($"crux volume restore db1.0.data --to {other.Name}", expected: 5));
+        await site.UntilAsync(
+            "crux why db1 --json | grep 'is the snapshot .* old.*crux volume restore db1.0 --lost --to NODE'"
+        );
+        Assert.Contains(
+            "add --lost",
+            await site.RunAsync($"crux volume restore db1.0.data --to {other.Name}", expected: 5)
+        );
         await site.RunAsync($"crux volume restore db1.0.data --lost --to {other.Name}");
         await DemandRowsAsync(site, other, rows);
     }
@@ -171,6 +210,11 @@ public sealed class SiteRestoreTests
     }
 
     private static async Task<string[]> ReadRowsAsync(BackedUpFlock site, FulcrumHost node) =>
-        (await site.RunAsync($"psql -XAt -h {node.Host.Address} postgres shop -c 'select string_agg(id::text, chr(32)) from orders'"))
-            .Trim().Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        (
+            await site.RunAsync(
+                $"psql -XAt -h {node.Host.Address} postgres shop -c 'select string_agg(id::text, chr(32)) from orders'"
+            )
+        )
+            .Trim()
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -75,15 +75,27 @@ public sealed class SnapshotTests
     {
         await using var site = await BackedUpFlock.CreateAsync();
         await StartAsync(site);
-        Assert.Contains("can't read /volumes/data/odd", await site.RunAsync($"touch {Data}/odd; chmod 0 {Data}/odd; {Take}", expected: 5));
+        Assert.Contains(
+            "can't read /volumes/data/odd",
+            await site.RunAsync($"touch {Data}/odd; chmod 0 {Data}/odd; {Take}", expected: 5)
+        );
         Assert.Empty(await ListAsync(site));
-        await site.RunAsync($"cd {Data}; echo x >odd; chown $(($(stat -c %u .) + 70)):$(stat -c %u .) odd; chmod 4750 odd; touch -d @5000 odd");
-        Assert.DoesNotContain("no staging copy", await site.RunAsync($"{Take}; crux volume restore ledger1.0.data --as trial1.0 --to node3"));
-        var trial = (await site.RunAsync("""
-            cd node3.state/launcher/volumes/trial1.0/data
-            echo $(cat mapped) $(cat plain) $(cat dump) $(($(stat -c %u odd) - $(stat -c %u .))) $(stat -c '%a %Y' odd) $(find . -name secret | wc -l)
-            test -L link
-            """)).Trim().Split(' ');
+        await site.RunAsync(
+            $"cd {Data}; echo x >odd; chown $(($(stat -c %u .) + 70)):$(stat -c %u .) odd; chmod 4750 odd; touch -d @5000 odd"
+        );
+        Assert.DoesNotContain(
+            "no staging copy",
+            await site.RunAsync($"{Take}; crux volume restore ledger1.0.data --as trial1.0 --to node3")
+        );
+        var trial = (
+            await site.RunAsync(
+                """
+                cd node3.state/launcher/volumes/trial1.0/data
+                echo $(cat mapped) $(cat plain) $(cat dump) $(($(stat -c %u odd) - $(stat -c %u .))) $(stat -c '%a %Y' odd) $(find . -name secret | wc -l)
+                test -L link
+                """
+            )
+        ).Trim().Split(' ');
         Assert.InRange(long.Parse(trial[0], null) - long.Parse(trial[1], null), 0, 1);
         Assert.Equal(["dumped", "70", "4750", "5000", "0"], trial[2..]);
 
@@ -92,16 +104,25 @@ public sealed class SnapshotTests
         Assert.Contains("Add --overwrite", await site.RunAsync(Again, expected: 5));
         Assert.Contains("Add --overwrite", await site.RunAsync($"{Again} --to node1 --lost", expected: 5));
         Assert.Contains("Stop it first", await site.RunAsync("crux volume restore ledger1.0 --overwrite", expected: 5));
-        Assert.Contains("Stop it first", await site.RunAsync("crux volume restore ledger1.0 --overwrite --to node1", expected: 5));
-        await site.RunAsync($"grep mine node3.state/*/volumes/trial1.0/data/dump; {Again} --overwrite; grep dumped node3.state/*/volumes/trial1.0/data/dump");
+        Assert.Contains(
+            "Stop it first",
+            await site.RunAsync("crux volume restore ledger1.0 --overwrite --to node1", expected: 5)
+        );
+        await site.RunAsync(
+            $"grep mine node3.state/*/volumes/trial1.0/data/dump; {Again} --overwrite; grep dumped node3.state/*/volumes/trial1.0/data/dump"
+        );
 
         // A new schedule restarts nothing, and takes snapshots by itself.
         var pid = PidOf(site);
         var first = (await ListAsync(site))[0];
         await site.RunAsync("sed -i 's/@yearly/*\\/10 * * * * */' ledger.khan; crux apply ledger.khan --wait");
-        await site.UntilAsync("crux volume snapshots ledger1.0 | awk '/schedule$/ { print $1; exit }' | grep . >oldest");
+        await site.UntilAsync(
+            "crux volume snapshots ledger1.0 | awk '/schedule$/ { print $1; exit }' | grep . >oldest"
+        );
         await site.UntilAsync("crux volume snapshots ledger1.0 >listed && ! grep -qf oldest listed");
-        await site.RunAsync("sed -i 's/every \".*\" keep/every \"@yearly\" keep/' ledger.khan; crux apply ledger.khan --wait");
+        await site.RunAsync(
+            "sed -i 's/every \".*\" keep/every \"@yearly\" keep/' ledger.khan; crux apply ledger.khan --wait"
+        );
         await WhenTidyAsync(site, count: 3);
         Assert.Contains(first, await ListAsync(site));
         Assert.Equal(pid, PidOf(site));
@@ -110,7 +131,9 @@ public sealed class SnapshotTests
         await UseHordeAsync(site);
 
         await site.RunAsync("crux backup verify");
-        await site.RunAsync("pack=$(find bucket/data -type f | head -1); chmod u+w $pack; printf damaged | dd of=$pack conv=notrunc");
+        await site.RunAsync(
+            "pack=$(find bucket/data -type f | head -1); chmod u+w $pack; printf damaged | dd of=$pack conv=notrunc"
+        );
         await site.RunAsync("crux backup verify", expected: 5);
         Assert.Contains("The last verification of the backups failed", await site.RunAsync("crux status || true"));
     }
@@ -124,18 +147,25 @@ public sealed class SnapshotTests
         await site.RunAsync($"{Take}; {Take}; {Take}");
         await WhenTidyAsync(site, count: 3);
         var (kept, pid) = (await ListAsync(site), PidOf(site));
-        var wrong = await site.RunAsync($"AWS_SECRET_ACCESS_KEY=another-secret crux backup target set {site.Url}", expected: 5);
+        var wrong = await site.RunAsync(
+            $"AWS_SECRET_ACCESS_KEY=another-secret crux backup target set {site.Url}",
+            expected: 5
+        );
         Assert.Contains("signature", wrong);
 
         await FailAsync($"touch {Data}/fail", "exited with 3: the dump failed");
         await FailAsync($"mv {Data}/fail {Data}/hang", "did not end within 3 s");
         await site.Flock.WhenRunningAsync("sleep 7420", 0);
         var leader = await site.Flock.Flock.LeaderAsync(site.Flock.Asked, TestContext.Current.CancellationToken);
-        await site.Shell(leader).UntilAsync("curl -s 127.0.0.1:9464/metrics | grep 'crux_backup_behind.*ledger1.0.* 1'");
+        await site.Shell(leader)
+            .UntilAsync("curl -s 127.0.0.1:9464/metrics | grep 'crux_backup_behind.*ledger1.0.* 1'");
         await site.StopBucketAsync();
         await FailAsync($"rm {Data}/hang", "can't use s3:");
         await site.StartBucketAsync();
-        await FailAsync($"head -c 150M /dev/urandom >{Data}/large; chown --reference {Data} {Data}/large", "can't use s3:");
+        await FailAsync(
+            $"head -c 150M /dev/urandom >{Data}/large; chown --reference {Data} {Data}/large",
+            "can't use s3:"
+        );
         await site.RunAsync($"rm {Data}/large; mount -o remount,size=2g bucket");
 
         var node = site.Flock.Nodes[1];
@@ -175,8 +205,13 @@ public sealed class SnapshotTests
     private static async Task KillWhileFrozenAsync(BackedUpFlock site, int instance, int victim)
     {
         var cancel = TestContext.Current.CancellationToken;
-        var killer = site.Shell().Start($"exec python3 {site.Flock.Write("killer.py", Killer)} {Data} {instance} {victim}");
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => killer.Out.Contains("ready") ? null : killer.Story, cancel);
+        var killer = site.Shell()
+            .Start($"exec python3 {site.Flock.Write("killer.py", Killer)} {Data} {instance} {victim}");
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => killer.Out.Contains("ready") ? null : killer.Story,
+            cancel
+        );
         await site.RunAsync($"! {Take}");
         Assert.Equal(0, await killer.WaitForExitAsync(RunningFlock.Limit, cancel));
         await WhenCountingAsync(site);
@@ -185,8 +220,13 @@ public sealed class SnapshotTests
     private static async Task UseSmallDiskAsync(BackedUpFlock site)
     {
         const string Volumes = "node1.state/launcher/volumes";
-        site.Flock.Write("tight.khan", "run tight1 where name == \"node1\" {\n exec \"/bin/sleep\" \"7422\"\n volume data\n}");
-        await site.RunAsync($"mkdir -p {Volumes}; mount -t tmpfs -o size=20m,mode=711 small {Volumes}; crux apply tight.khan --wait");
+        site.Flock.Write(
+            "tight.khan",
+            "run tight1 where name == \"node1\" {\n exec \"/bin/sleep\" \"7422\"\n volume data\n}"
+        );
+        await site.RunAsync(
+            $"mkdir -p {Volumes}; mount -t tmpfs -o size=20m,mode=711 small {Volumes}; crux apply tight.khan --wait"
+        );
         await site.RunAsync($"head -c 12M /dev/urandom >{Volumes}/tight1.0/data/rows");
         const string Note = "could make no staging copy of tight1.0.*Its disk has .* free";
         Assert.Matches(Note, await site.RunAsync("crux volume snapshot tight1.0"));
@@ -198,13 +238,22 @@ public sealed class SnapshotTests
     private static async Task UseHordeAsync(BackedUpFlock site)
     {
         site.Flock.Write("own.khan", "run own1 {\n exec \"/bin/sleep\" \"7421\"\n volume data\n}");
-        await site.RunAsync("crux horde create shop --nodes all; crux horde operator add dan --role deploy --horde shop");
+        await site.RunAsync(
+            "crux horde create shop --nodes all; crux horde operator add dan --role deploy --horde shop"
+        );
         var asked = site.Flock.Asked;
-        var id = Convert.ToHexStringLower((await asked.InsistAsync(node => node.StatusAsync(), TestContext.Current.CancellationToken)).Node.NodeId.Span);
+        var id = Convert.ToHexStringLower(
+            (await asked.InsistAsync(node => node.StatusAsync(), TestContext.Current.CancellationToken))
+                .Node
+                .NodeId
+                .Span
+        );
         var dan = $"export CRUX__HORDE=shop CRUX__OPERATOR_KEY=dan.operator CRUX__HOST={asked.Host.Address}\n";
         await site.UntilAsync($"({dan}crux apply own.khan --wait --node-id {id})");
         await site.UntilAsync($"({dan}crux volume snapshot own1.0)");
-        var seen = await site.RunAsync($"{dan}crux volume restore own1.0 --as copy1.0 --to node3; crux volume snapshots; crux backup status || true");
+        var seen = await site.RunAsync(
+            $"{dan}crux volume restore own1.0 --as copy1.0 --to node3; crux volume snapshots; crux backup status || true"
+        );
         Assert.Matches("(?s)Restored .* as copy1.0.*own1.0", seen);
         Assert.DoesNotMatch("ledger1|trial1|site|bucket", seen);
         await site.RunAsync($"{dan}crux volume restore ledger1.0 --as stolen1.0 --to node3", expected: 1);
@@ -216,10 +265,17 @@ public sealed class SnapshotTests
         site.Shell().UntilAsync($"(before=$(cat {Data}/plain); sleep 0.1; test $before != $(cat {Data}/plain))");
 
     private static Task WhenTidyAsync(BackedUpFlock site, int count) =>
-        site.UntilAsync($"""crux backup status --json | grep -q '"ledger1.0","state":"ok","running":false,"snapshots":{count},'""");
+        site.UntilAsync(
+            $"""crux backup status --json | grep -q '"ledger1.0","state":"ok","running":false,"snapshots":{count},'"""
+        );
 
     private static int PidOf(BackedUpFlock site) => Assert.Single(site.Flock.Pids("/usr/bin/python3 ledger.py"));
 
     private static async Task<List<string>> ListAsync(BackedUpFlock site) =>
-        [.. (await site.Flock.JsonAsync("volume", "snapshots", "ledger1.0")).GetProperty("snapshots").EnumerateArray().Select(it => $"{it.GetProperty("id")}")];
+        [
+            .. (await site.Flock.JsonAsync("volume", "snapshots", "ledger1.0"))
+                .GetProperty("snapshots")
+                .EnumerateArray()
+                .Select(it => $"{it.GetProperty("id")}"),
+        ];
 }

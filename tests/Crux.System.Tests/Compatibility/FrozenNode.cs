@@ -15,16 +15,22 @@ internal sealed class FrozenNode(NetLab lab) : IAsyncDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public Task UnpackAsync(string version) => RunAsync($"""
-        mkdir -m 755 $LAB/mnt
-        mount --bind $LAB/mnt /mnt
-        tar --extract --numeric-owner --xattrs --xattrs-include='*' --file '{Folder}/{version}/files.tar.xz' --directory /mnt
-        """);
+    public Task UnpackAsync(string version) =>
+        RunAsync(
+            $"""
+            mkdir -m 755 $LAB/mnt
+            mount --bind $LAB/mnt /mnt
+            tar --extract --numeric-owner --xattrs --xattrs-include='*' --file '{Folder}/{version}/files.tar.xz' --directory /mnt
+            """
+        );
 
-    public void Start() => _daemon = StartScript("""
-        exec fulcrum run --flock lab --bloc tests --flock-file /mnt/lab.flock --name node1 --state /mnt/state \
-            --socket $CRUX__SOCKET --s3 127.0.0.1:9000 --consent /mnt/consent
-        """);
+    public void Start() =>
+        _daemon = StartScript(
+            """
+            exec fulcrum run --flock lab --bloc tests --flock-file /mnt/lab.flock --name node1 --state /mnt/state \
+                --socket $CRUX__SOCKET --s3 127.0.0.1:9000 --consent /mnt/consent
+            """
+        );
 
     /// <summary>Runs a script with the functions of <c>steps.sh</c> until its first failure, and returns its standard output.</summary>
     public async Task<string> RunAsync(string script)
@@ -61,13 +67,19 @@ internal sealed class FrozenNode(NetLab lab) : IAsyncDisposable
 
     private LabProcess StartScript(string script)
     {
-        string?[] path = [Path.GetDirectoryName(Programs.CruxCli), Path.GetDirectoryName(Programs.Fulcrum), Environment.GetEnvironmentVariable("PATH")];
+        string?[] path =
+        [
+            Path.GetDirectoryName(Programs.CruxCli),
+            Path.GetDirectoryName(Programs.Fulcrum),
+            Environment.GetEnvironmentVariable("PATH"),
+        ];
         var variables = new Dictionary<string, string>
         {
             ["PATH"] = string.Join(':', path),
             ["LAB"] = lab.Directory.FullName,
             ["CRUX__SOCKET"] = lab.Directory.In("node1.sock"),
         };
-        return lab.Hosts[0].Start($"script{++_scripts}", "sh", ["-ec", $". '{Folder}/steps.sh'\ncd /mnt\n{script}"], variables);
+        return lab.Hosts[0]
+            .Start($"script{++_scripts}", "sh", ["-ec", $". '{Folder}/steps.sh'\ncd /mnt\n{script}"], variables);
     }
 }

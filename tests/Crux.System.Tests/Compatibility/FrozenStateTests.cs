@@ -16,12 +16,14 @@ public sealed class FrozenStateTests
         await using var node = await CreateAsync();
         var described = await OpenAsync(node, "0.2.0");
 
-        await node.RunAsync("""
+        await node.RunAsync(
+            """
             crux info delete shop/motd
             crux manifest set vault1 colour=green
             crux info restore info.backup --force
             retry crux hold release
-            """);
+            """
+        );
 
         Assert.Equal(described, await node.RunAsync(Describe));
     }
@@ -36,12 +38,14 @@ public sealed class FrozenStateTests
         await node.PowerOffAsync();
         await node.RunAsync("rm -rf state repository *.operator.*; mv $LAB/repository .");
         node.Start();
-        await node.RunAsync("""
+        await node.RunAsync(
+            """
             retry crux flock seal --solo
             retry crux lists
             crux backup restore /mnt/repository --yes
             crux hold release
-            """);
+            """
+        );
 
         Assert.Equal(described, await node.RunAsync(Describe));
     }
@@ -56,7 +60,10 @@ public sealed class FrozenStateTests
     /// <summary>Starts a node on the release's state. Returns the release's description, which today's must equal.</summary>
     private static async Task<string> OpenAsync(FrozenNode node, string version, string before = "")
     {
-        var described = await File.ReadAllTextAsync(Path.Combine(FrozenNode.Folder, version, "described.txt"), TestContext.Current.CancellationToken);
+        var described = await File.ReadAllTextAsync(
+            Path.Combine(FrozenNode.Folder, version, "described.txt"),
+            TestContext.Current.CancellationToken
+        );
         await node.UnpackAsync(version);
         await node.RunAsync(before);
         node.Start();

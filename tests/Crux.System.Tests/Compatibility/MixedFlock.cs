@@ -60,9 +60,11 @@ internal sealed class MixedFlock(RunningFlock flock)
     }
 
     // A new proctor changes nothing at first. Only after that wait can a test see whether it stops something.
-    public Task<string> WhenSettledAsync() => Shell(Release.Old).UntilAsync("""crux ps --json | grep -q '"complete":true'""");
+    public Task<string> WhenSettledAsync() =>
+        Shell(Release.Old).UntilAsync("""crux ps --json | grep -q '"complete":true'""");
 
-    public List<int> LaunchersOf(Release release, FulcrumHost? node = null) => flock.Pids(Programs.LauncherOf(release.Fulcrum), node);
+    public List<int> LaunchersOf(Release release, FulcrumHost? node = null) =>
+        flock.Pids(Programs.LauncherOf(release.Fulcrum), node);
 
     private void Start(FulcrumHost node, Release release)
     {
@@ -79,7 +81,11 @@ internal sealed class MixedFlock(RunningFlock flock)
         if (withLauncher)
         {
             await Shell(Release.Old, node).RunAsync($"kill {Assert.Single(LaunchersOf(Release.Old, node))}");
-            await Eventually.HoldsAsync(RunningFlock.Limit, () => LaunchersOf(Release.Old, node) is [] ? null : "The launcher still runs.", Cancel);
+            await Eventually.HoldsAsync(
+                RunningFlock.Limit,
+                () => LaunchersOf(Release.Old, node) is [] ? null : "The launcher still runs.",
+                Cancel
+            );
         }
         // A leader that returned before the election could win it.
         await WhenElectedAsync([.. Nodes.Where(other => other != node)]);
@@ -91,13 +97,19 @@ internal sealed class MixedFlock(RunningFlock flock)
     private async Task<FulcrumHost> WhenElectedAsync(IReadOnlyList<FulcrumHost> nodes)
     {
         FulcrumHost? leader = null;
-        await Eventually.HoldsAsync(RunningFlock.Limit, async () =>
-        {
-            var statuses = await Task.WhenAll(nodes.Select(node => node.StatusAsync()));
-            var names = statuses.Select(status => status is { LeaderFenced: true } ? status.LeaderName : "nobody").ToList();
-            leader = nodes.FirstOrDefault(node => names.TrueForAll(name => name == node.Name));
-            return leader is null ? $"The nodes follow {string.Join(", ", names)}." : null;
-        }, Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            async () =>
+            {
+                var statuses = await Task.WhenAll(nodes.Select(node => node.StatusAsync()));
+                var names = statuses
+                    .Select(status => status is { LeaderFenced: true } ? status.LeaderName : "nobody")
+                    .ToList();
+                leader = nodes.FirstOrDefault(node => names.TrueForAll(name => name == node.Name));
+                return leader is null ? $"The nodes follow {string.Join(", ", names)}." : null;
+            },
+            Cancel
+        );
         return leader!;
     }
 }

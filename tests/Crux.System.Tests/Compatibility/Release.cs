@@ -17,6 +17,8 @@ internal sealed record Release(string Fulcrum, string Cli)
     private static string FindOld(string program)
     {
         var path = Path.Combine(Programs.Root, "artifacts", "released", OldCommit, program, program);
-        return File.Exists(path) ? path : throw new FileNotFoundException($"{path} is not there. Build it: tests/build-release {OldCommit}");
+        return File.Exists(path)
+            ? path
+            : throw new FileNotFoundException($"{path} is not there. Build it: tests/build-release {OldCommit}");
     }
 }

@@ -21,34 +21,60 @@ public sealed class ReleasedFilesTests
     {
         await using var lab = await NetLab.CreateAsync(1, Stopping);
         using var node = new FulcrumHost(lab, lab.Hosts[0], lab.Directory.In("fixture.flock"));
-        CopyPrivately(Path.Combine(Programs.Root, "tests", "Crux.System.Tests", "Compatibility", "0.1.0"), lab.Directory.FullName);
+        CopyPrivately(
+            Path.Combine(Programs.Root, "tests", "Crux.System.Tests", "Compatibility", "0.1.0"),
+            lab.Directory.FullName
+        );
         Directory.Move(lab.Directory.In("state"), node.StateDirectory);
 
         node.StartIn("tests", "fixture", "old1", "--address", "127.89.1.1", "--range", "127.89.1.0/28");
-        await Eventually.HoldsAsync(LabFlock.Patience, async () => await node.StatusAsync() is { LeaderFenced: true } ? null : node.Process.Story, Stopping);
+        await Eventually.HoldsAsync(
+            LabFlock.Patience,
+            async () => await node.StatusAsync() is { LeaderFenced: true } ? null : node.Process.Story,
+            Stopping
+        );
         // It leads before it has fully started, and 'crux status' exits with 1 until then.
         await Eventually.HoldsAsync(
             LabFlock.Patience,
-            async () => await node.Crux(["status"]).WaitForExitAsync(LabFlock.Patience, Stopping) == 0 ? null : node.Process.Story,
-            Stopping);
+            async () =>
+                await node.Crux(["status"]).WaitForExitAsync(LabFlock.Patience, Stopping) == 0
+                    ? null
+                    : node.Process.Story,
+            Stopping
+        );
 
         var status = await AskAsync(node, "status");
         Assert.Equal(NodeId, status.GetProperty("node").GetProperty("id").GetString());
         Assert.Equal(FlockUuid, status.GetProperty("sealedAs").GetString());
-        Assert.True(status.GetProperty("token").GetProperty("term").GetInt64() > 1, "The node forgot that it led in term 1.");
+        Assert.True(
+            status.GetProperty("token").GetProperty("term").GetInt64() > 1,
+            "The node forgot that it led in term 1."
+        );
         Assert.Equal(["alice trust"], Rows(await AskAsync(node, "operator", "list"), "operators", "name", "role"));
         Assert.Equal(
             ["seal root True", "operators root True", "rules root True", "rules alice True", "rules root True"],
-            Rows(await AskAsync(node, "audit"), "orders", "kind", "signedBy", "verified"));
+            Rows(await AskAsync(node, "audit"), "orders", "kind", "signedBy", "verified")
+        );
 
-        await AskAsync(node, "trust", "allow", "batch", "galumph2", "--operator-key", lab.Directory.In("fixture.operator"));
+        await AskAsync(
+            node,
+            "trust",
+            "allow",
+            "batch",
+            "galumph2",
+            "--operator-key",
+            lab.Directory.In("fixture.operator")
+        );
         await AskAsync(node, "trust", "deny", "spy", "galumph2", "--operator-key", lab.Directory.In("alice.operator"));
 
         var rules = await AskAsync(node, "trust", "rules");
         Assert.Equal(("strict", 5), (rules.GetProperty("mode").GetString(), rules.GetProperty("revision").GetInt32()));
         Assert.Equal(
             ["allow fixture/batch", "allow fixture/web", "deny fixture/spy", "deny fixture/thief"],
-            Rows(rules, "rules", "effect", "from").Where(rule => rule.Contains(" fixture/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+            Rows(rules, "rules", "effect", "from")
+                .Where(rule => rule.Contains(" fixture/", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+        );
 
         // That release had no group info.
         await AskAsync(node, "info", "put", "greeting", "hello");
@@ -77,5 +103,10 @@ public sealed class ReleasedFilesTests
     }
 
     private static List<string> Rows(JsonElement answer, string list, params string[] keys) =>
-        [.. answer.GetProperty(list).EnumerateArray().Select(item => string.Join(' ', keys.Select(key => item.GetProperty(key))))];
+        [
+            .. answer
+                .GetProperty(list)
+                .EnumerateArray()
+                .Select(item => string.Join(' ', keys.Select(key => item.GetProperty(key)))),
+        ];
 }

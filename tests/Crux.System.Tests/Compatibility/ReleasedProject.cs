@@ -42,7 +42,8 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
         crux apply box.khan --wait
         """;
 
-    private const string EachService = "for service in blog-db blog-web blog-worker; do crux exec $service -- /bin/sh -c";
+    private const string EachService =
+        "for service in blog-db blog-web blog-worker; do crux exec $service -- /bin/sh -c";
 
     // Containers have networks of their own, so only this number tells their processes from those of another lab.
     private readonly int _seconds = Random.Shared.Next(1_000_000, int.MaxValue);
@@ -51,16 +52,27 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
     /// <summary>The shell of the node that has the registry.</summary>
     private OperatorShell Shell(Release release) => mixed.Shell(release, flock.Nodes[0]);
 
-    public static bool Has(string service) => service.StartsWith("blog-", StringComparison.Ordinal) || service == "box1";
+    public static bool Has(string service) =>
+        service.StartsWith("blog-", StringComparison.Ordinal) || service == "box1";
 
     public async Task WriteAsync()
     {
         var lab = flock.Flock.Lab.Directory;
         var shell = Shell(Release.Old);
-        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n");
+        flock.Write(
+            "registry.yml",
+            $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n"
+        );
         shell.Start("exec docker-registry serve registry.yml");
-        var settings = $$"""{"Cmd": ["/bin/busybox", "sleep", "{{_seconds}}"], "StopSignal": "SIGKILL", "Volumes": {"/cache": {} } }""";
-        var image = new TestImage(lab.In("app"), settings, [["cache/", "data/"]]);
+        var settings =
+            $$"""{"Cmd": ["/bin/busybox", "sleep", "{{_seconds}}"], "StopSignal": "SIGKILL", "Volumes": {"/cache": {} } }""";
+        var image = new TestImage(
+            lab.In("app"),
+            settings,
+            [
+                ["cache/", "data/"],
+            ]
+        );
         await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:{image.Folder} docker://{Registry}/app:1");
 
         // A folder that holds files is mounted, and a missing one becomes a volume.
@@ -68,10 +80,12 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
         flock.Write("blog/.env", "DB_PASSWORD=pear\nZONE=CET\n");
         flock.Write("blog/compose.yaml", Project);
         flock.Write("box.khan", """run box1 { image "./app" }""");
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             {Apply}
             {EachService} "echo $service-data >/data/note; echo $service-cache >/cache/note"; done
-            """);
+            """
+        );
         _pids = await ReadPidsAsync();
     }
 
@@ -106,11 +120,17 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
 
     private async Task AssertDataAsync(Release release)
     {
-        var read = await Shell(release).RunAsync($"""
-            {EachService} 'echo $DB_PASSWORD $ZONE $(/bin/busybox cat /data/note /cache/note)'; done
-            crux exec blog-web -- /bin/busybox cat /etc/web.conf
-            """);
-        Assert.Equal("pear CET blog-db-data blog-db-cache\nblog-web-data blog-web-cache\nblog-worker-data blog-worker-cache\na-setting\n", read);
+        var read = await Shell(release)
+            .RunAsync(
+                $"""
+                {EachService} 'echo $DB_PASSWORD $ZONE $(/bin/busybox cat /data/note /cache/note)'; done
+                crux exec blog-web -- /bin/busybox cat /etc/web.conf
+                """
+            );
+        Assert.Equal(
+            "pear CET blog-db-data blog-db-cache\nblog-web-data blog-web-cache\nblog-worker-data blog-worker-cache\na-setting\n",
+            read
+        );
     }
 
     private async Task<string> ReadPidsAsync()

@@ -17,7 +17,8 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
     private const string VolumeData = "old-data";
     private const string ObjectData = "old-object";
 
-    private const string Curl = "curl -sSf -K s3.curl --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'";
+    private const string Curl =
+        "curl -sSf -K s3.curl --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'";
     private const string Bucket = $"http://{MixedFlock.S3Address}/builds";
 
     // This list is never applied again: that would end the choices of 'crux update', and try the reverted version again.
@@ -33,25 +34,33 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
     public ReleasedProject Project { get; } = new(flock, mixed);
 
     /// <summary>Holds the job, and an exclusive service for each node, so that each dean needs leases from each proctor.</summary>
-    public GrowingList Ledgers { get; } = new(flock, programs, "ledgers", $$"""
-        once migrate1 { exec "{{programs.Job}}" }
-        {{string.Join('\n', flock.Nodes.Select(node => ExclusiveOn(node, programs)))}}
-        """);
+    public GrowingList Ledgers { get; } =
+        new(
+            flock,
+            programs,
+            "ledgers",
+            $$"""
+            once migrate1 { exec "{{programs.Job}}" }
+            {{string.Join('\n', flock.Nodes.Select(node => ExclusiveOn(node, programs)))}}
+            """
+        );
 
     /// <summary>Holds <c>vault1</c>, which has a volume and a secret.</summary>
     public GrowingList Vaults { get; } = new(flock, programs, "vaults", WithVolumeAndSecret("vault1", programs));
 
     /// <summary>The list of the horde <c>bank</c>. Applying it needs <c>--horde bank</c>.</summary>
-    public string BankList(int count) => flock.Write("bank.khan", $"run teller1 x{count} {{ exec \"{programs.Service}\" }}");
+    public string BankList(int count) =>
+        flock.Write("bank.khan", $"run teller1 x{count} {{ exec \"{programs.Service}\" }}");
 
-    public static string WithVolumeAndSecret(string service, TracedPrograms programs) => $$"""
-        run {{service}} {
-          exec "{{programs.Service}}"
-          volume data
-          env DATA = "${volume.data}"
-          env PASSWORD = "${secret.password}"
-        }
-        """;
+    public static string WithVolumeAndSecret(string service, TracedPrograms programs) =>
+        $$"""
+            run {{service}} {
+              exec "{{programs.Service}}"
+              volume data
+              env DATA = "${volume.data}"
+              env PASSWORD = "${secret.password}"
+            }
+            """;
 
     public async Task WriteAsync()
     {
@@ -75,30 +84,48 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
         Assert.Equal(_starts, FirstStarts());
         var pids = flock.Pids(TracedPrograms.ServiceCommand);
         var ended = _pids.Except(pids).ToList();
-        Assert.True(ended.Count == 0, $"These processes have ended: {string.Join(", ", ended)}. 'crux ps' in the output names them.");
+        Assert.True(
+            ended.Count == 0,
+            $"These processes have ended: {string.Join(", ", ended)}. 'crux ps' in the output names them."
+        );
         _pids = pids;
     }
 
     public void AssertNotStartedAgain(string instance) =>
-        Assert.Equal(_starts.Count(start => start == instance), programs.ReadStarts().Count(start => start == instance));
+        Assert.Equal(
+            _starts.Count(start => start == instance),
+            programs.ReadStarts().Count(start => start == instance)
+        );
 
     /// <summary>Waits until <c>crux ps</c> shows exactly the scripts that the kernel lists, all serving.</summary>
-    public Task WhenPsShowsAllAsync(OperatorShell shell) => Eventually.HoldsAsync(RunningFlock.Limit, async () =>
-    {
-        var answer = await JsonAsync(shell, "crux ps");
-        var instances = answer.GetProperty("instances").Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!;
-        var serving = instances.Where(instance => instance.State == "serving" && !ReleasedProject.Has(instance.Name))
-            .Select(instance => instance.Pid ?? 0).Order();
-        var running = flock.Pids(TracedPrograms.ServiceCommand);
-        return serving.SequenceEqual(running) ? null : $"The pids are {string.Join(", ", running)}, but 'crux ps' shows {answer}";
-    }, TestContext.Current.CancellationToken);
+    public Task WhenPsShowsAllAsync(OperatorShell shell) =>
+        Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            async () =>
+            {
+                var answer = await JsonAsync(shell, "crux ps");
+                var instances = answer
+                    .GetProperty("instances")
+                    .Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!;
+                var serving = instances
+                    .Where(instance => instance.State == "serving" && !ReleasedProject.Has(instance.Name))
+                    .Select(instance => instance.Pid ?? 0)
+                    .Order();
+                var running = flock.Pids(TracedPrograms.ServiceCommand);
+                return serving.SequenceEqual(running)
+                    ? null
+                    : $"The pids are {string.Join(", ", running)}, but 'crux ps' shows {answer}";
+            },
+            TestContext.Current.CancellationToken
+        );
 
-    private static string ExclusiveOn(FulcrumHost node, TracedPrograms programs) => $$"""
-        run ledger-{{node.Name}} where name == "{{node.Name}}" {
-          exec "{{programs.Service}}"
-          exclusive
-        }
-        """;
+    private static string ExclusiveOn(FulcrumHost node, TracedPrograms programs) =>
+        $$"""
+            run ledger-{{node.Name}} where name == "{{node.Name}}" {
+              exec "{{programs.Service}}"
+              exclusive
+            }
+            """;
 
     // Warnings go to standard error, which the shell would mix into the answer.
     private static async Task<JsonElement> JsonAsync(OperatorShell shell, string command) =>
@@ -106,15 +133,20 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
 
     private async Task WriteRolloutsAsync(OperatorShell shell)
     {
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             for api in done1 reverted1 canary1; do crux publish {programs.Service} --as "$api"_1; done
             crux apply {flock.Write("shop.khan", Shop)} --wait
             crux publish {programs.Service} --as done1_2
             crux publish {programs.Crash} --as reverted1_2
             crux publish {programs.Service} --as canary1_2
             crux update canary1
-            """);
-        await Task.WhenAll(shell.RunAsync("crux update done1 --wait"), shell.RunAsync("crux update reverted1 --wait", expected: 1));
+            """
+        );
+        await Task.WhenAll(
+            shell.RunAsync("crux update done1 --wait"),
+            shell.RunAsync("crux update reverted1 --wait", expected: 1)
+        );
         await shell.UntilAsync("crux update status canary1 | grep -q 'update promote'");
     }
 
@@ -122,17 +154,21 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
     {
         await shell.RunAsync($"echo {Secret} | crux secret set vault1 password");
         await Task.WhenAll(Ledgers.GrowAsync(shell), Vaults.GrowAsync(shell));
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             crux exec vault1 -- sh -c 'echo {VolumeData} >"$DATA/file"'
             crux horde create bank --nodes all --instances 2
             crux apply {BankList(1)} --horde bank --wait
-            """);
+            """
+        );
         var key = await JsonAsync(shell, "crux s3 key new ci");
         flock.Write("s3.curl", $"user = \"{key.GetProperty("accessKey")}:{key.GetProperty("secretKey")}\"\n");
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             {Curl} -X PUT {Bucket}
             {Curl} -T {flock.Write("object", ObjectData)} {Bucket}/object
-            """);
+            """
+        );
     }
 
     private async Task AssertRecordsAsync(OperatorShell shell)
@@ -146,7 +182,10 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
         Assert.Contains("canary1_2 rolling", rollouts);
 
         var job = (await JsonAsync(shell, "crux jobs migrate1")).GetProperty("jobs")[0];
-        Assert.Equal("succeeded", Assert.Single(job.GetProperty("runs").EnumerateArray()).GetProperty("state").GetString());
+        Assert.Equal(
+            "succeeded",
+            Assert.Single(job.GetProperty("runs").EnumerateArray()).GetProperty("state").GetString()
+        );
 
         Assert.Contains(VaultSecretAndData, await shell.RunAsync($"crux exec vault1 -- {PrintSecretAndData}"));
     }

@@ -46,7 +46,10 @@ public sealed class UpgradeTests
         await mixed.StartOldAsync();
         var shell = mixed.Shell(old);
         await shell.UntilAsync("crux lists");
-        await Task.WhenAll(state.WriteAsync(), shell.RunAsync($"crux publish {Path.GetDirectoryName(today.Fulcrum)} --as fulcrum_1"));
+        await Task.WhenAll(
+            state.WriteAsync(),
+            shell.RunAsync($"crux publish {Path.GetDirectoryName(today.Fulcrum)} --as fulcrum_1")
+        );
         var launchers = mixed.LaunchersOf(old);
 
         await shell.RunAsync("crux update fulcrum --wait");
@@ -66,12 +69,17 @@ public sealed class UpgradeTests
         await mixed.ElectAsync(leading);
         await Task.WhenAll(
             state.Ledgers.GrowAsync(mixed.Shell(Release.Old, mixed.NodesOf(Release.Old)[0])),
-            state.Vaults.GrowAsync(mixed.Shell(Release.Old, mixed.NodesOf(Release.Today)[0])));
+            state.Vaults.GrowAsync(mixed.Shell(Release.Old, mixed.NodesOf(Release.Today)[0]))
+        );
         await state.AssertIntactAsync(Release.Old);
     }
 
     /// <summary>A node of the last release would take a list without today's checks.</summary>
-    private static async Task AssertOldNodeIsRefusedAsync(RunningFlock flock, OperatorShell shell, TracedPrograms programs)
+    private static async Task AssertOldNodeIsRefusedAsync(
+        RunningFlock flock,
+        OperatorShell shell,
+        TracedPrograms programs
+    )
     {
         var list = flock.Write("vaults.khan", $"run other1 {{ exec \"{programs.Service}\" }}");
         Assert.Contains("too old", await shell.RunAsync($"crux apply {list}", expected: 5));
@@ -80,14 +88,20 @@ public sealed class UpgradeTests
 
     /// <summary>Goes on with what the last release has begun, and applies the same files again.</summary>
     private static async Task CarryOnAsync(
-        RunningFlock flock, MixedFlock mixed, TracedPrograms programs, ReleasedState state, Func<Task> applyProject)
+        RunningFlock flock,
+        MixedFlock mixed,
+        TracedPrograms programs,
+        ReleasedState state,
+        Func<Task> applyProject
+    )
     {
         var today = mixed.Shell(Release.Today);
         await Task.WhenAll(
             FinishRolloutsAsync(today, programs),
             StartProcessesAsync(flock, today, programs, state),
             applyProject(),
-            state.Ledgers.GrowAsync(today));
+            state.Ledgers.GrowAsync(today)
+        );
         await state.WhenPsShowsAllAsync(today);
         state.AssertNotStartedAgain("migrate1_0");
         state.AssertNotStartedAgain("reverted1_2");
@@ -106,20 +120,35 @@ public sealed class UpgradeTests
     }
 
     /// <summary>Starts processes with volumes and secrets, and in a horde.</summary>
-    private static async Task StartProcessesAsync(RunningFlock flock, OperatorShell today, TracedPrograms programs, ReleasedState state)
+    private static async Task StartProcessesAsync(
+        RunningFlock flock,
+        OperatorShell today,
+        TracedPrograms programs,
+        ReleasedState state
+    )
     {
         // Only a new process shows that the stored secret and the volume's binding are still there.
-        Assert.Contains(ReleasedState.VaultSecretAndData, await today.RunAsync($"""
-            crux restart vault1 --wait
-            crux exec vault1 -- {ReleasedState.PrintSecretAndData}
-            """));
+        Assert.Contains(
+            ReleasedState.VaultSecretAndData,
+            await today.RunAsync(
+                $"""
+                crux restart vault1 --wait
+                crux exec vault1 -- {ReleasedState.PrintSecretAndData}
+                """
+            )
+        );
         Assert.Equal(2, programs.ReadStarts().Count(start => start == "vault1_0"));
-        Assert.Contains("new-secret new-data", await today.RunAsync($"""
-            echo new-secret | crux secret set safe1 password
-            crux apply {flock.Write("safe.khan", ReleasedState.WithVolumeAndSecret("safe1", programs))} --wait
-            echo new-data | crux exec -i safe1 -- sh -c 'cat >"$DATA/file"'
-            crux exec safe1 -- {ReleasedState.PrintSecretAndData}
-            """));
+        Assert.Contains(
+            "new-secret new-data",
+            await today.RunAsync(
+                $"""
+                echo new-secret | crux secret set safe1 password
+                crux apply {flock.Write("safe.khan", ReleasedState.WithVolumeAndSecret("safe1", programs))} --wait
+                echo new-data | crux exec -i safe1 -- sh -c 'cat >"$DATA/file"'
+                crux exec safe1 -- {ReleasedState.PrintSecretAndData}
+                """
+            )
+        );
         // The horde still has its quota of two instances.
         Assert.Contains("over-quota", await today.RunAsync($"crux plan {state.BankList(3)} --horde bank", expected: 1));
         Assert.Contains("2 of 2 serving", await today.RunAsync($"crux apply {state.BankList(2)} --horde bank --wait"));

@@ -5,7 +5,9 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>The day of <c>bench/run datacenter</c> on a small site. It asserts counts, and no times.</summary>
 public sealed class DatacenterTests
 {
-    private const int FewNodes = 40, AllNodes = 200, Lines = 5;
+    private const int FewNodes = 40,
+        AllNodes = 200,
+        Lines = 5;
 
     /// <summary>How reports fall into steps varies from run to run. Work that grows with the site would be five times as much.</summary>
     private const double MaxGrowth = 1.5;
@@ -33,7 +35,9 @@ public sealed class DatacenterTests
         await day.RollOutAsync();
         await watch.DuringAsync("a rack is lost", day.LoseRackAsync);
         var leader = site.Real.Leader.Process;
-        await watch.DuringAsync("the leader is killed", () => day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill)));
+        await watch.DuringAsync("the leader is killed", () =>
+            day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill))
+        );
         await day.CutPowerAsync();
         await site.RestartAsync();
         await watch.DuringAsync("power returns", () => day.ReturnAsync(ReturnTime));

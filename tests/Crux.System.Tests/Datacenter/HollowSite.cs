@@ -6,7 +6,8 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>Real nodes and hollow ones, on the hosts of one lab. tests/Crux.Hollow/README.md says what is real in each.</summary>
 internal sealed class HollowSite : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5), LookPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5),
+        LookPeriod = TimeSpan.FromMilliseconds(100);
 
     private static readonly Dictionary<string, string> HollowRuntime = new()
     {
@@ -20,7 +21,8 @@ internal sealed class HollowSite : IAsyncDisposable
     private readonly LabFlock _flock;
     private readonly SiteEtcd? _etcd;
     private readonly CancellationToken _cancellationToken;
-    private readonly byte[] _power, _incarnations;
+    private readonly byte[] _power,
+        _incarnations;
     private readonly List<SharedFile<Tally>> _tallies;
     private List<LabProcess> _hollow = [];
 
@@ -50,14 +52,18 @@ internal sealed class HollowSite : IAsyncDisposable
 
     /// <summary>Of the keepers that run and don't lead the flock, or of etcd.</summary>
     public double StoreCpuSeconds =>
-        _etcd?.Process.CpuSeconds ?? Real.All.Where(node => node != Real.Leader && !node.Process.HasExited).Sum(node => node.Process.CpuSeconds);
+        _etcd?.Process.CpuSeconds
+        ?? Real.All.Where(node => node != Real.Leader && !node.Process.HasExited).Sum(node => node.Process.CpuSeconds);
 
     private IEnumerable<LabHost> HollowHosts => _flock.Lab.Hosts.Skip(RealNodes.Count).Take(SiteLayout.Processes);
 
     /// <summary>Returns when the real nodes are sealed. The hollow ones are ready, and switched off.</summary>
     public static async Task<HollowSite> StartAsync(int nodes, bool usesEtcd, CancellationToken cancellationToken)
     {
-        var flock = await LabFlock.CreateAsync(RealNodes.Count + SiteLayout.Processes + (usesEtcd ? 1 : 0), cancellationToken);
+        var flock = await LabFlock.CreateAsync(
+            RealNodes.Count + SiteLayout.Processes + (usesEtcd ? 1 : 0),
+            cancellationToken
+        );
         var site = new HollowSite(flock, nodes, usesEtcd, cancellationToken);
         try
         {
@@ -85,7 +91,10 @@ internal sealed class HollowSite : IAsyncDisposable
     /// <summary>Kills every process of the site.</summary>
     public async Task CutPowerAsync()
     {
-        var processes = _hollow.Concat(Real.All.Select(node => node.Process)).Concat(_etcd is null ? [] : [_etcd.Process]).ToList();
+        var processes = _hollow
+            .Concat(Real.All.Select(node => node.Process))
+            .Concat(_etcd is null ? [] : [_etcd.Process])
+            .ToList();
         // All stop before any closes its sockets, so that none sees another fail.
         processes.ForEach(process => process.Signal(LabSignal.Stop));
         processes.ForEach(process => process.Signal(LabSignal.Kill));
@@ -111,12 +120,18 @@ internal sealed class HollowSite : IAsyncDisposable
     public async Task<Tally> WhenAsync(string what, Func<Tally, bool> holds)
     {
         using var limit = new CancellationTokenSource(Limit);
-        for (; !limit.IsCancellationRequested && !_hollow.Exists(process => process.HasExited); await Task.Delay(LookPeriod, _cancellationToken))
+        for (
+            ;
+            !limit.IsCancellationRequested && !_hollow.Exists(process => process.HasExited);
+            await Task.Delay(LookPeriod, _cancellationToken)
+        )
         {
             if (Tally is var tally && holds(tally))
                 return tally;
         }
-        throw new TimeoutException($"Waited in vain until {what}: {Tally}\n{Real.Stories}\n{string.Join('\n', _hollow.Select(it => it.Story))}");
+        throw new TimeoutException(
+            $"Waited in vain until {what}: {Tally}\n{Real.Stories}\n{string.Join('\n', _hollow.Select(it => it.Story))}"
+        );
     }
 
     public ValueTask DisposeAsync() => _flock.DisposeAsync();
@@ -124,12 +139,17 @@ internal sealed class HollowSite : IAsyncDisposable
     private async Task PrepareAsync()
     {
         Directory.CreateDirectory(Files.States);
-        await RunAsync(_flock.Lab.Start("keys", Programs.Hollow, "keys", "--site", Files.Folder, "--nodes", $"{Layout.Nodes}"));
+        await RunAsync(
+            _flock.Lab.Start("keys", Programs.Hollow, "keys", "--site", Files.Folder, "--nodes", $"{Layout.Nodes}")
+        );
         foreach (var host in _flock.Lab.Hosts)
         {
-            var routes = HollowHosts.Select((owner, process) => owner == host
-                ? $"ip route add local {SiteLayout.RangeOf(process)} dev lo; mount -t tmpfs hollow {Files.States}"
-                : $"ip route add {SiteLayout.RangeOf(process)} via {owner.Address}");
+            var routes = HollowHosts.Select(
+                (owner, process) =>
+                    owner == host
+                        ? $"ip route add local {SiteLayout.RangeOf(process)} dev lo; mount -t tmpfs hollow {Files.States}"
+                        : $"ip route add {SiteLayout.RangeOf(process)} via {owner.Address}"
+            );
             await RunAsync(host.Start("routes", "sh", ["-ec", string.Join('\n', routes)]));
         }
 
@@ -143,15 +163,27 @@ internal sealed class HollowSite : IAsyncDisposable
     private void StartHollow()
     {
         string[] flags =
-            ["--site", Files.Folder, "--flock", "lab", "--bloc", "tests", "--flock-file", Real.All[0].FlockFile, .. _etcd?.Flags ?? []];
+        [
+            "--site",
+            Files.Folder,
+            "--flock",
+            "lab",
+            "--bloc",
+            "tests",
+            "--flock-file",
+            Real.All[0].FlockFile,
+            .. _etcd?.Flags ?? [],
+        ];
         _hollow = [.. HollowHosts.Select(Start)];
 
         // The large ones stand for other machines, so they get only the CPU that the real nodes leave.
-        LabProcess Start(LabHost host, int process) => host.Start(
-            $"hollow{process}",
-            "nice",
-            ["-n", process == 0 ? "0" : "19", Programs.Hollow, "nodes", "--process", $"{process}", .. flags],
-            HollowRuntime);
+        LabProcess Start(LabHost host, int process) =>
+            host.Start(
+                $"hollow{process}",
+                "nice",
+                ["-n", process == 0 ? "0" : "19", Programs.Hollow, "nodes", "--process", $"{process}", .. flags],
+                HollowRuntime
+            );
     }
 
     private Task<Tally> WhenHollowReadyAsync() =>

@@ -5,9 +5,13 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>Real daemons with real processes, and one large list.</summary>
 public sealed class ManyServicesTests
 {
-    private const int Nodes = 20, Services = 1_000, Instances = 2 * Services;
+    private const int Nodes = 20,
+        Services = 1_000,
+        Instances = 2 * Services;
 
-    private const string First = "/bin/sleep 7301", OneChanged = "/bin/sleep 7302", AllChanged = "/bin/sleep 7303";
+    private const string First = "/bin/sleep 7301",
+        OneChanged = "/bin/sleep 7302",
+        AllChanged = "/bin/sleep 7303";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
@@ -40,5 +44,6 @@ public sealed class ManyServicesTests
         TestContext.Current.TestOutputHelper?.WriteLine($"{DateTime.UtcNow:T} {crux.LastLine}");
     }
 
-    private static string Line(int number, string command) => $"run many{number} x2 {{ exec \"{command.Replace(" ", "\" \"")}\" }}\n";
+    private static string Line(int number, string command) =>
+        $"run many{number} x2 {{ exec \"{command.Replace(" ", "\" \"")}\" }}\n";
 }

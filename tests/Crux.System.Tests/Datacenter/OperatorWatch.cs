@@ -9,7 +9,12 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>An operator who keeps asking <c>ps</c>, <c>why</c>, <c>status</c>, <c>top</c> and the dashboard, one question at a time.</summary>
 /// <param name="timeout">The value of <c>--timeout</c>.</param>
 /// <param name="pause">Between two questions.</param>
-internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, TimeSpan pause, CancellationToken cancellationToken)
+internal sealed partial class OperatorWatch(
+    RealNodes nodes,
+    string timeout,
+    TimeSpan pause,
+    CancellationToken cancellationToken
+)
 {
     public const string PsOfOne = $"ps {SiteLists.Exclusive}";
 
@@ -20,13 +25,25 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Tim
     /// <summary>The dashboard's first page needs these.</summary>
     private static readonly string[] Routes = ["status", "members", "overview"];
 
-    private static readonly string[] Commands = [PsOfOne, "ps", PsOfOne, $"why {SiteLists.Exclusive}", "status", PsOfOne, "top", Dashboard];
+    private static readonly string[] Commands =
+    [
+        PsOfOne,
+        "ps",
+        PsOfOne,
+        $"why {SiteLists.Exclusive}",
+        "status",
+        PsOfOne,
+        "top",
+        Dashboard,
+    ];
 
     public ConcurrentQueue<Answer> Answers { get; } = [];
 
     /// <summary>A sentence with which a command says that its answer is incomplete.</summary>
-    [GeneratedRegex(@"Proctor (did not answer|is not running|stopped in the middle)|(leader|\d+ nodes?) did not answer"
-        + "|no elected leader|has yet to plan|No applied list")]
+    [GeneratedRegex(
+        @"Proctor (did not answer|is not running|stopped in the middle)|(leader|\d+ nodes?) did not answer"
+            + "|no elected leader|has yet to plan|No applied list"
+    )]
     private static partial Regex Lack { get; }
 
     /// <summary>Asks while <paramref name="work"/> runs, and every question at least once.</summary>
@@ -48,7 +65,15 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Tim
         var watch = Stopwatch.StartNew();
         var (isAnswered, text) = command == Dashboard ? await OpenDashboardAsync() : await RunAsync(command);
         var lack = Lack.Match(string.Join(' ', text.Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries)));
-        Answers.Enqueue(new Answer(part, command, watch.Elapsed, lack.Success ? lack.Value : null, isAnswered || lack.Success ? null : text));
+        Answers.Enqueue(
+            new Answer(
+                part,
+                command,
+                watch.Elapsed,
+                lack.Success ? lack.Value : null,
+                isAnswered || lack.Success ? null : text
+            )
+        );
     }
 
     private async Task<(bool IsAnswered, string Text)> RunAsync(string command)
@@ -66,8 +91,14 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Tim
         var crux = nodes.StartCrux(nodes.Asked, "dashboard", "--json", "--timeout", timeout);
         try
         {
-            await Eventually.HoldsAsync(Limit, () => crux.HasExited || crux.LastLine.Contains("#token=") ? null : crux.Story, cancellationToken);
-            return crux.HasExited ? (false, crux.Story) : await ReadFirstPageAsync(JsonElement.Parse(crux.LastLine).GetProperty("url").GetString()!);
+            await Eventually.HoldsAsync(
+                Limit,
+                () => crux.HasExited || crux.LastLine.Contains("#token=") ? null : crux.Story,
+                cancellationToken
+            );
+            return crux.HasExited
+                ? (false, crux.Story)
+                : await ReadFirstPageAsync(JsonElement.Parse(crux.LastLine).GetProperty("url").GetString()!);
         }
         finally
         {
@@ -78,10 +109,17 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Tim
     private async Task<(bool IsAnswered, string Text)> ReadFirstPageAsync(string link)
     {
         var parts = link.Split("#token=");
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(parts[0]), Timeout = Limit };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            BaseAddress = new Uri(parts[0]),
+            Timeout = Limit,
+        };
         http.DefaultRequestHeaders.Authorization = new("Bearer", parts[1]);
         using var signIn = await http.PostAsync("api/session", null, cancellationToken);
-        var session = JsonElement.Parse(await signIn.Content.ReadAsStringAsync(cancellationToken)).GetProperty("session").GetString();
+        var session = JsonElement
+            .Parse(await signIn.Content.ReadAsStringAsync(cancellationToken))
+            .GetProperty("session")
+            .GetString();
         http.DefaultRequestHeaders.Authorization = new("Bearer", session);
         var text = "";
         foreach (var route in Routes)

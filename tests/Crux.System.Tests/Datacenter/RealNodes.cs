@@ -45,7 +45,10 @@ internal sealed class RealNodes(LabFlock flock, SiteFiles files, string[] flags,
             return;
 
         // Chosen keepers, because the store would otherwise ask hollow nodes to become keepers.
-        var keepers = (await JsonAsync("info", "status")).GetProperty("keepers").EnumerateArray().Select(it => $"{it.GetProperty("name")}");
+        var keepers = (await JsonAsync("info", "status"))
+            .GetProperty("keepers")
+            .EnumerateArray()
+            .Select(it => $"{it.GetProperty("name")}");
         await CruxAsync("info", "keepers", "--add", All.Select(node => node.Name).Except(keepers).First());
         await CruxAsync("info", "keepers", "--remove", Leader.Name);
     }
@@ -66,15 +69,25 @@ internal sealed class RealNodes(LabFlock flock, SiteFiles files, string[] flags,
 
     public LabProcess StartCrux(FulcrumHost asked, params string[] arguments)
     {
-        string[] command = [Programs.CruxCli, "--socket", asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments];
+        string[] command =
+        [
+            Programs.CruxCli,
+            "--socket",
+            asked.Socket,
+            "--operator-key",
+            flock.Lab.Directory.In("lab.operator"),
+            .. arguments,
+        ];
         lock (_starting)
             return flock.Lab.Own(LabProcess.Start(files.Folder, $"crux{++_commands}", command));
     }
 
     /// <summary>Runs <c>crux</c>, demands exit code 0, and returns its output.</summary>
-    public Task<string> CruxAsync(params string[] arguments) => DemandAsync(StartCrux(Asked, [.. arguments, "--timeout", "2m"]));
+    public Task<string> CruxAsync(params string[] arguments) =>
+        DemandAsync(StartCrux(Asked, [.. arguments, "--timeout", "2m"]));
 
-    public async Task<JsonElement> JsonAsync(params string[] arguments) => JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
+    public async Task<JsonElement> JsonAsync(params string[] arguments) =>
+        JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
 
     public string Stories => string.Join('\n', All.Select(node => node.Process.Story));
 
@@ -84,11 +97,16 @@ internal sealed class RealNodes(LabFlock flock, SiteFiles files, string[] flags,
         var path = flock.Lab.Directory.In("real-node");
         var dotnet = Path.Join(RuntimeEnvironment.GetRuntimeDirectory(), "../../../dotnet");
         var settings = Programs.Built("src/Crux.Daemon", "fulcrum.runtimeconfig.json");
-        File.WriteAllText(path, $"#!/bin/sh\nexec '{dotnet}' exec --runtimeconfig '{settings}' '{Programs.Hollow}.dll' \"$@\"\n");
+        File.WriteAllText(
+            path,
+            $"#!/bin/sh\nexec '{dotnet}' exec --runtimeconfig '{settings}' '{Programs.Hollow}.dll' \"$@\"\n"
+        );
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return path;
     }
 
     private async Task<string> DemandAsync(LabProcess crux) =>
-        await crux.WaitForExitAsync(Limit, cancellationToken) == 0 ? crux.Out : throw new InvalidOperationException($"{crux.Story}\n{Stories}");
+        await crux.WaitForExitAsync(Limit, cancellationToken) == 0
+            ? crux.Out
+            : throw new InvalidOperationException($"{crux.Story}\n{Stories}");
 }

@@ -8,7 +8,9 @@ namespace Crux.System.Tests.Datacenter;
 internal sealed class SiteEtcd
 {
     private readonly LabHost _host;
-    private readonly string _certificatePath, _keyPath, _url;
+    private readonly string _certificatePath,
+        _keyPath,
+        _url;
     private LabProcess? _process;
 
     public SiteEtcd(LabHost host, LabDirectory directory)
@@ -20,8 +22,14 @@ internal sealed class SiteEtcd
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(host.Address);
-        var request = new CertificateRequest("CN=etcd", key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var request = new CertificateRequest("CN=etcd", key, HashAlgorithmName.SHA256)
+        {
+            CertificateExtensions = { names.Build() },
+        };
+        using var certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
         File.WriteAllText(_certificatePath, certificate.ExportCertificatePem());
         File.WriteAllText(_keyPath, key.ExportPkcs8PrivateKeyPem());
     }
@@ -31,6 +39,19 @@ internal sealed class SiteEtcd
 
     public LabProcess Process => _process ?? throw new InvalidOperationException("etcd was never started.");
 
-    public void Start() => _process = _host.Start(
-        "etcd", "etcd", ["--listen-client-urls", _url, "--advertise-client-urls", _url, "--cert-file", _certificatePath, "--key-file", _keyPath]);
+    public void Start() =>
+        _process = _host.Start(
+            "etcd",
+            "etcd",
+            [
+                "--listen-client-urls",
+                _url,
+                "--advertise-client-urls",
+                _url,
+                "--cert-file",
+                _certificatePath,
+                "--key-file",
+                _keyPath,
+            ]
+        );
 }

@@ -9,13 +9,15 @@ namespace Crux.System.Tests.Datacenter;
 /// </summary>
 internal sealed class SiteLists(string folder, int nodesPerTeam)
 {
-    public const int InstancesPerNode = 20, AgentsPerNode = 2;
+    public const int InstancesPerNode = 20,
+        AgentsPerNode = 2;
     public const string Exclusive = "ledger1";
 
     /// <summary>The rack that the day loses. The exclusive service is not in it.</summary>
     public const int SpareRack = 1;
 
-    private const int MediumCount = 50, LargeServices = 3;
+    private const int MediumCount = 50,
+        LargeServices = 3;
 
     private readonly Dictionary<string, int> _versions = [];
 
@@ -33,19 +35,23 @@ internal sealed class SiteLists(string folder, int nodesPerTeam)
     public string WriteTeam(int team)
     {
         var small = Enumerable.Range(0, nodesPerTeam).Select(number => Line(Small(team, number), "x2 apart rack"));
-        var medium = Enumerable.Range(0, 10 * nodesPerTeam / MediumCount).Select(number => Line($"team{team}-medium{number}", $"x{MediumCount}"));
+        var medium = Enumerable
+            .Range(0, 10 * nodesPerTeam / MediumCount)
+            .Select(number => Line($"team{team}-medium{number}", $"x{MediumCount}"));
         var large = Enumerable.Range(0, LargeServices).Select(number => Line(Large(team, number), $"x{LargeCount}"));
         return Write($"team{team}", [.. large, .. medium, .. small]);
     }
 
-    public string WriteAgents() => Write(
-        "agents",
-        [
-            Line("logs1", "on all"),
-            Line("metrics1", "on all"),
-            $"run {Exclusive} where name ~ \"{SiteLayout.QuietNodes}\" and rack != \"rack{SpareRack}\" {{",
-            "  exec \"/bin/sleep\" \"infinity\"\n  exclusive\n}",
-        ]);
+    public string WriteAgents() =>
+        Write(
+            "agents",
+            [
+                Line("logs1", "on all"),
+                Line("metrics1", "on all"),
+                $"run {Exclusive} where name ~ \"{SiteLayout.QuietNodes}\" and rack != \"rack{SpareRack}\" {{",
+                "  exec \"/bin/sleep\" \"infinity\"\n  exclusive\n}",
+            ]
+        );
 
     // With a watch, the end of each change would fall into a later part of the day.
     private string Line(string service, string rules) =>

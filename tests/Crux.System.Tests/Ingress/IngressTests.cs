@@ -69,7 +69,9 @@ public sealed class IngressTests
 
     private static async Task TrustAsync(WebSite site)
     {
-        await site.Client.UntilAsync("curl -sf 10.77.0.2/.crux/health && cp roots.pem pebble-root.pem && crux ingress ca >>roots.pem");
+        await site.Client.UntilAsync(
+            "curl -sf 10.77.0.2/.crux/health && cp roots.pem pebble-root.pem && crux ingress ca >>roots.pem"
+        );
         await site.Client.UntilAsync($"{Curl} https://shop.internal/ | grep -x one");
     }
 
@@ -85,7 +87,8 @@ public sealed class IngressTests
         site.Write("one");
         Assert.Matches(@"Port\s+80\s+is\s+in\s+use", await site.Client.RunAsync("crux apply site.khan --wait", 1));
         await site.Client.UntilAsync("curl -sk https://10.77.0.2/.crux/health | grep 503");
-        const string Named = "2>&1 | tr -s ' \n' ' ' | grep -E \"ingress on node2 can't listen. Port 80 is in use by busybox \\(pid [0-9]+\\)\"";
+        const string Named =
+            "2>&1 | tr -s ' \n' ' ' | grep -E \"ingress on node2 can't listen. Port 80 is in use by busybox \\(pid [0-9]+\\)\"";
         await site.Client.UntilAsync($"crux why web1 {Named}");
         await site.Client.RunAsync($"crux doctor {Named}");
 
@@ -109,16 +112,25 @@ public sealed class IngressTests
         StartNode(first);
         Assert.Equal(issued, await client.UntilAsync(Fingerprint(3 - other)));
         Assert.Equal("1\n", await client.RunAsync("grep -c 'Issued certificate' pebble.log"));
-        await client.UntilAsync("crux status 2>&1 | tr -s ' \n' ' ' | grep 'astray.example does not lead to an ingress node: nothing answers'");
+        await client.UntilAsync(
+            "crux status 2>&1 | tr -s ' \n' ' ' | grep 'astray.example does not lead to an ingress node: nothing answers'"
+        );
 
         await client.RunAsync("crux ingress cert renew shop.example");
-        await client.UntilAsync($"[ \"$({Fingerprint(1)})\" != '{issued.Trim()}' ] && [ \"$({Fingerprint(1)})\" = \"$({Fingerprint(2)})\" ]");
+        await client.UntilAsync(
+            $"[ \"$({Fingerprint(1)})\" != '{issued.Trim()}' ] && [ \"$({Fingerprint(1)})\" = \"$({Fingerprint(2)})\" ]"
+        );
         Assert.Equal("one\n", await client.RunAsync($"{Curl} https://shop.example/"));
-        await site.Shells[0].UntilAsync("curl -s 127.0.0.1:9464/metrics | grep '^crux_ingress_certificate_expiry_seconds.*shop.example'");
+        await site.Shells[0]
+            .UntilAsync(
+                "curl -s 127.0.0.1:9464/metrics | grep '^crux_ingress_certificate_expiry_seconds.*shop.example'"
+            );
 
         // The third node keeps group info and votes, and has no key of a certificate in the clear.
         const string Keys = "grep -rl -e 'PRIVATE KEY' --exclude-dir=launcher --exclude-dir=pastiche";
-        var holders = await client.RunAsync($"{Keys} {string.Join(' ', site.Flock.Nodes.Select(node => node.StateDirectory))} | grep -v 'node.key$'");
+        var holders = await client.RunAsync(
+            $"{Keys} {string.Join(' ', site.Flock.Nodes.Select(node => node.StateDirectory))} | grep -v 'node.key$'"
+        );
         Assert.Equal(2, holders.Split('\n').Count(path => path.EndsWith("/ingress/table1", StringComparison.Ordinal)));
         Assert.DoesNotContain("/info", holders);
     }
@@ -129,7 +141,9 @@ public sealed class IngressTests
         await client.RunAsync(SelfSigned("own", "DNS:*.example,DNS:astray.example"));
         Assert.Contains("belongs to none", await client.RunAsync("crux ingress cert put own.pem --key pebble.key", 5));
         await client.RunAsync("sed -i 's/$/\\r/' own.key; crux ingress cert put own.pem --key own.key");
-        await client.UntilAsync("curl -sf --cacert own.pem --resolve astray.example:443:10.77.0.2 https://astray.example/");
+        await client.UntilAsync(
+            "curl -sf --cacert own.pem --resolve astray.example:443:10.77.0.2 https://astray.example/"
+        );
         Assert.Matches(@"https://astray.example +web1 .* given, until", await client.RunAsync("crux ingress"));
         await client.RunAsync("crux ingress cert rm '*.example'");
     }
@@ -137,11 +151,16 @@ public sealed class IngressTests
     private static async Task RollOutAsync(WebSite site)
     {
         site.Write("two", Ordered);
-        Assert.Equal(["200 one", "200 two"], await site.UnderLoadAsync("/ /slow POST", () => site.Client.RunAsync("crux apply site.khan --wait")));
+        Assert.Equal(
+            ["200 one", "200 two"],
+            await site.UnderLoadAsync("/ /slow POST", () => site.Client.RunAsync("crux apply site.khan --wait"))
+        );
 
         site.Write("bad", Ordered);
         var report = "";
-        await site.UnderLoadAsync("/ /", async () => report = await site.Client.RunAsync("crux apply site.khan --wait", 1));
+        await site.UnderLoadAsync("/ /", async () =>
+            report = await site.Client.RunAsync("crux apply site.khan --wait", 1)
+        );
         Assert.Matches(@"answered\s+\d+\s+of\s+\d+\s+calls\s+with\s+an\s+error", report);
         Assert.Equal(["200 two"], await site.UnderLoadAsync("/ /", () => Task.CompletedTask));
     }
@@ -167,13 +186,16 @@ public sealed class IngressTests
 
     private static async Task RestartEmptyNodeAsync(WebSite site, FulcrumHost node)
     {
-        var keyFile = Directory.GetFiles(Path.Combine(node.StateDirectory, "flock"), "key1", SearchOption.AllDirectories)
+        var keyFile = Directory
+            .GetFiles(Path.Combine(node.StateDirectory, "flock"), "key1", SearchOption.AllDirectories)
             .Single(path => path.EndsWith("/gateway/key1", StringComparison.Ordinal));
         var key = File.ReadAllBytes(keyFile);
         node.Process.Signal(LabSignal.Kill);
         await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
         // Longer than a launcher waits that has nothing to keep.
-        await site.Client.RunAsync($"for n in 1 2 3 4 5; do sleep 1; {Curl} -f --resolve shop.example:443:10.77.0.2 https://shop.example/ || exit; done");
+        await site.Client.RunAsync(
+            $"for n in 1 2 3 4 5; do sleep 1; {Curl} -f --resolve shop.example:443:10.77.0.2 https://shop.example/ || exit; done"
+        );
         StartNode(node);
         await site.Flock.Flock.WhenWholeAsync(site.Flock.Nodes, RunningFlock.Limit, Cancel);
 
@@ -187,8 +209,13 @@ public sealed class IngressTests
         var (flock, one) = (site.Flock, site.Shells[0]);
         await one.RunAsync("crux node drain node2");
         await one.UntilAsync("curl -s 10.77.0.2/.crux/health | grep 503");
-        const string Explain = "{ crux lookup web1; crux members; sleep 2; crux ingress; crux doctor; crux ps; exit 1; }";
-        Assert.Equal("two\n", await site.Shells[1].RunAsync($"{Curl} -f --resolve shop.example:443:10.77.0.2 https://shop.example/ || {Explain}"));
+        const string Explain =
+            "{ crux lookup web1; crux members; sleep 2; crux ingress; crux doctor; crux ps; exit 1; }";
+        Assert.Equal(
+            "two\n",
+            await site.Shells[1]
+                .RunAsync($"{Curl} -f --resolve shop.example:443:10.77.0.2 https://shop.example/ || {Explain}")
+        );
 
         // The second node has no instance now, and its ingress outlives its daemon all the same.
         await one.RunAsync("crux node drain node2 --wait");

@@ -10,7 +10,10 @@ internal static partial class DebianImages
     private static partial Regex Library { get; }
 
     public static string PostgresRoot =>
-        Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Last(it => File.Exists($"{it}/bin/initdb"));
+        Directory
+            .GetDirectories("/usr/lib/postgresql")
+            .Order(StringComparer.Ordinal)
+            .Last(it => File.Exists($"{it}/bin/initdb"));
 
     /// <summary>It starts as root and listens on port 80. <c>/</c> names its host, <c>/me</c> the client, and <c>/peer</c> asks the host "peer".</summary>
     public static TestImage Nginx(string folder)
@@ -23,7 +26,14 @@ internal static partial class DebianImages
               location /peer { resolver 127.0.0.11 ipv6=off; set $to peer; proxy_pass http://$to/; }
             } }
             """;
-        string[] files = [.. WithLibraries("/usr/sbin/nginx"), "run/", "var/lib/nginx/", "var/log/nginx/", $"etc/nginx/nginx.conf = {Settings}"];
+        string[] files =
+        [
+            .. WithLibraries("/usr/sbin/nginx"),
+            "run/",
+            "var/lib/nginx/",
+            "var/log/nginx/",
+            $"etc/nginx/nginx.conf = {Settings}",
+        ];
         return new(folder, """{"Cmd":["/usr/sbin/nginx","-g","daemon off;"],"StopSignal":"SIGQUIT"}""", [files]);
     }
 
@@ -38,24 +48,56 @@ internal static partial class DebianImages
             exec postgres -D db -c listen_addresses='*' -c unix_socket_directories=
             """;
         string[] files = [.. PostgresFiles(), $"start = {Script}"];
-        return new(folder, $$"""{"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Env":["PATH={{root}}/bin:/bin"]}""", [files]);
+        return new(
+            folder,
+            $$"""{"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Env":["PATH={{root}}/bin:/bin"]}""",
+            [files]
+        );
     }
 
     /// <summary>It serves <c>/www</c> on port 8000, with CGI, and has psql, redis-cli and redis-server.</summary>
     public static TestImage Application(string folder, params string[] files)
     {
-        var psql = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Select(it => $"{it}/bin/psql").Last(File.Exists);
-        var run = $$$"""{"Volumes":{"/seed":{}},"Cmd":["/bin/sh","-c","trap exit TERM; httpd -f -p 8000 -h /www & wait"],"Env":["PATH={{{Path.GetDirectoryName(psql)}}}:/usr/bin:/bin"]}""";
-        return new(folder, run, [[.. WithLibraries(psql, "/usr/bin/redis-cli", "/usr/bin/redis-server")], files]);
+        var psql = Directory
+            .GetDirectories("/usr/lib/postgresql")
+            .Order(StringComparer.Ordinal)
+            .Select(it => $"{it}/bin/psql")
+            .Last(File.Exists);
+        var run =
+            $$$"""{"Volumes":{"/seed":{}},"Cmd":["/bin/sh","-c","trap exit TERM; httpd -f -p 8000 -h /www & wait"],"Env":["PATH={{{Path.GetDirectoryName(psql)}}}:/usr/bin:/bin"]}""";
+        return new(
+            folder,
+            run,
+            [
+                [.. WithLibraries(psql, "/usr/bin/redis-cli", "/usr/bin/redis-server")],
+                files,
+            ]
+        );
     }
 
     /// <summary>The server, initdb, psql and the named programs, with all that they need.</summary>
     public static IEnumerable<string> PostgresFiles(params string[] more)
     {
         var root = PostgresRoot;
-        string[] programs = ["bin/initdb", "bin/postgres", "bin/psql", "lib/plpgsql.so", "lib/dict_snowball.so", .. more.Select(name => $"bin/{name}")];
-        var shared = Directory.EnumerateFiles(root.Replace("/lib/", "/share/", StringComparison.Ordinal), "*", SearchOption.AllDirectories)
-            .Where(path => !path.Contains("/man/", StringComparison.Ordinal) && File.Exists(File.ResolveLinkTarget(path, true)?.FullName ?? path));
+        string[] programs =
+        [
+            "bin/initdb",
+            "bin/postgres",
+            "bin/psql",
+            "lib/plpgsql.so",
+            "lib/dict_snowball.so",
+            .. more.Select(name => $"bin/{name}"),
+        ];
+        var shared = Directory
+            .EnumerateFiles(
+                root.Replace("/lib/", "/share/", StringComparison.Ordinal),
+                "*",
+                SearchOption.AllDirectories
+            )
+            .Where(path =>
+                !path.Contains("/man/", StringComparison.Ordinal)
+                && File.Exists(File.ResolveLinkTarget(path, true)?.FullName ?? path)
+            );
         return [.. WithLibraries([.. programs.Select(name => $"{root}/{name}")]), .. shared.Select(Entry)];
     }
 
@@ -64,6 +106,8 @@ internal static partial class DebianImages
     public static IEnumerable<string> WithLibraries(params string[] programs)
     {
         using var ldd = Process.Start(new ProcessStartInfo("ldd", programs) { RedirectStandardOutput = true })!;
-        return programs.Union(Library.Matches(ldd.StandardOutput.ReadToEnd()).Select(match => match.Groups[1].Value)).Select(Entry);
+        return programs
+            .Union(Library.Matches(ldd.StandardOutput.ReadToEnd()).Select(match => match.Groups[1].Value))
+            .Select(Entry);
     }
 }

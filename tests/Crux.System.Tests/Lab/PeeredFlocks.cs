@@ -1,7 +1,8 @@
 namespace Crux.System.Tests.Lab;
 
 /// <summary>Two sealed flocks with different secrets on one switch. Each has a horde 'shop', which knows the other as the peer 'east' or 'west'.</summary>
-internal sealed class PeeredFlocks(LabFlock lab, FulcrumHost west, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class PeeredFlocks(LabFlock lab, FulcrumHost west, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
@@ -19,11 +20,16 @@ internal sealed class PeeredFlocks(LabFlock lab, FulcrumHost west, CancellationT
     {
         // A small subnet, so that the search for further nodes makes little traffic.
         var lab = await LabFlock.CreateAsync(eastNodes + 1, cancellationToken, prefixLength: 29);
-        return new(lab, new(lab.Lab, lab.Lab.Hosts[^1], await LabFlock.MakeSecretAsync(lab.Lab, "other", cancellationToken)), cancellationToken);
+        return new(
+            lab,
+            new(lab.Lab, lab.Lab.Hosts[^1], await LabFlock.MakeSecretAsync(lab.Lab, "other", cancellationToken)),
+            cancellationToken
+        );
     }
 
     /// <summary>The environment of a process in a horde.</summary>
-    public static Dictionary<string, string> In(string horde = "shop", string name = "web") => new() { ["CRUX__HORDE"] = horde, ["CRUX__CLIENTNAME"] = name };
+    public static Dictionary<string, string> In(string horde = "shop", string name = "web") =>
+        new() { ["CRUX__HORDE"] = horde, ["CRUX__CLIENTNAME"] = name };
 
     /// <summary>East exports galumph2 to west.</summary>
     public async Task StartAsync()
@@ -37,8 +43,22 @@ internal sealed class PeeredFlocks(LabFlock lab, FulcrumHost west, CancellationT
     {
         LabProcess crux;
         lock (lab)
-            crux = lab.Lab.Start($"crux{++_commands}", Programs.CruxCli, ["--socket", node.Socket, "--operator-key", Path.ChangeExtension(node.FlockFile, "operator"), "--timeout", "60s", .. line.Split(' ')]);
-        return await crux.WaitForExitAsync(Limit, cancellationToken) == expected ? crux.Out + crux.Error : throw new InvalidOperationException($"crux {line}\n{crux.Story}\n{node.Process.Story}");
+            crux = lab.Lab.Start(
+                $"crux{++_commands}",
+                Programs.CruxCli,
+                [
+                    "--socket",
+                    node.Socket,
+                    "--operator-key",
+                    Path.ChangeExtension(node.FlockFile, "operator"),
+                    "--timeout",
+                    "60s",
+                    .. line.Split(' '),
+                ]
+            );
+        return await crux.WaitForExitAsync(Limit, cancellationToken) == expected
+            ? crux.Out + crux.Error
+            : throw new InvalidOperationException($"crux {line}\n{crux.Story}\n{node.Process.Story}");
     }
 
     public ValueTask DisposeAsync()

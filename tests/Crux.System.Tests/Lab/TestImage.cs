@@ -18,26 +18,47 @@ internal sealed class TestImage
     public TestImage(string folder, string run, string[][] layers, string? architecture = null, byte[]? topLayer = null)
     {
         Folder = Directory.CreateDirectory(Path.Combine(folder, "blobs", "sha256")).Parent!.Parent!.FullName;
-        var tars = layers.Prepend(["bin/busybox < /bin/busybox", "bin/sh -> busybox", "etc/passwd = root:x:0:0::/:/bin/sh\napp:x:70:71::/var/app:/bin/sh", "etc/group = app:x:71:"]).Select(Tar).ToList();
+        var tars = layers
+            .Prepend([
+                "bin/busybox < /bin/busybox",
+                "bin/sh -> busybox",
+                "etc/passwd = root:x:0:0::/:/bin/sh\napp:x:70:71::/var/app:/bin/sh",
+                "etc/group = app:x:71:",
+            ])
+            .Select(Tar)
+            .ToList();
         if (topLayer is not null)
             tars.Add(topLayer);
         var config = new JsonObject
         {
-            ["architecture"] = architecture ?? (RuntimeInformation.OSArchitecture == Architecture.X64 ? "amd64" : "arm64"),
+            ["architecture"] = architecture
+                ?? (RuntimeInformation.OSArchitecture == Architecture.X64 ? "amd64" : "arm64"),
             ["os"] = "linux",
             ["config"] = JsonNode.Parse(run),
-            ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. tars.Select(tar => (JsonNode)DigestOf(tar))]) },
+            ["rootfs"] = new JsonObject
+            {
+                ["type"] = "layers",
+                ["diff_ids"] = new JsonArray([.. tars.Select(tar => (JsonNode)DigestOf(tar))]),
+            },
         };
-        var manifest = Add("manifest.v1+json", Encoding.UTF8.GetBytes(new JsonObject
-        {
-            ["schemaVersion"] = 2,
-            ["mediaType"] = MediaType + "manifest.v1+json",
-            ["config"] = Add("config.v1+json", Encoding.UTF8.GetBytes(config.ToJsonString())),
-            ["layers"] = new JsonArray([.. tars.Select(tar => Add("layer.v1.tar+gzip", Zip(tar)))]),
-        }.ToJsonString()));
+        var manifest = Add(
+            "manifest.v1+json",
+            Encoding.UTF8.GetBytes(
+                new JsonObject
+                {
+                    ["schemaVersion"] = 2,
+                    ["mediaType"] = MediaType + "manifest.v1+json",
+                    ["config"] = Add("config.v1+json", Encoding.UTF8.GetBytes(config.ToJsonString())),
+                    ["layers"] = new JsonArray([.. tars.Select(tar => Add("layer.v1.tar+gzip", Zip(tar)))]),
+                }.ToJsonString()
+            )
+        );
         Digest = (string)manifest["digest"]!;
         Files.RemoveAt(Files.Count - 1);
-        File.WriteAllText(Path.Combine(folder, "index.json"), new JsonObject { ["schemaVersion"] = 2, ["manifests"] = new JsonArray(manifest) }.ToJsonString());
+        File.WriteAllText(
+            Path.Combine(folder, "index.json"),
+            new JsonObject { ["schemaVersion"] = 2, ["manifests"] = new JsonArray(manifest) }.ToJsonString()
+        );
         File.WriteAllText(Path.Combine(folder, "oci-layout"), """{"imageLayoutVersion":"1.0.0"}""");
     }
 
@@ -61,8 +82,19 @@ internal sealed class TestImage
             {
                 PaxTarEntry entry = words switch
                 {
-                    [var name, "->" or "=>", var target] => new(words[1] == "->" ? TarEntryType.SymbolicLink : TarEntryType.HardLink, name) { LinkName = target },
-                    [var name, var kind, var text] => new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(kind == "<" ? File.ReadAllBytes(text) : Encoding.UTF8.GetBytes(text + "\n")) },
+                    [var name, "->" or "=>", var target] => new(
+                        words[1] == "->" ? TarEntryType.SymbolicLink : TarEntryType.HardLink,
+                        name
+                    )
+                    {
+                        LinkName = target,
+                    },
+                    [var name, var kind, var text] => new(TarEntryType.RegularFile, name)
+                    {
+                        DataStream = new MemoryStream(
+                            kind == "<" ? File.ReadAllBytes(text) : Encoding.UTF8.GetBytes(text + "\n")
+                        ),
+                    },
                     _ => new(words[0].EndsWith('/') ? TarEntryType.Directory : TarEntryType.RegularFile, words[0]),
                 };
                 entry.Mode = (UnixFileMode)Convert.ToInt32("755", 8);
@@ -88,6 +120,11 @@ internal sealed class TestImage
     {
         Files.Add(Path.Combine(Folder, "blobs", DigestOf(bytes).Replace(':', '/')));
         File.WriteAllBytes(Files[^1], bytes);
-        return new() { ["mediaType"] = MediaType + type, ["digest"] = DigestOf(bytes), ["size"] = bytes.Length };
+        return new()
+        {
+            ["mediaType"] = MediaType + type,
+            ["digest"] = DigestOf(bytes),
+            ["size"] = bytes.Length,
+        };
     }
 }

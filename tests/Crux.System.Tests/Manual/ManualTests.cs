@@ -23,13 +23,24 @@ public sealed class ManualTests
 
     [Fact]
     [Trait("Length", "Long")]
-    public Task The_guides_work_on_the_flock_of_the_tutorial() => FollowAsync(
-        ["troubleshooting", "postgresql", "rotate-a-secret", "patch-machines", "deploy-from-ci", "from-nomad", "from-kubernetes", "teams"]);
+    public Task The_guides_work_on_the_flock_of_the_tutorial() =>
+        FollowAsync([
+            "troubleshooting",
+            "postgresql",
+            "rotate-a-secret",
+            "patch-machines",
+            "deploy-from-ci",
+            "from-nomad",
+            "from-kubernetes",
+            "teams",
+        ]);
 
     [Fact]
     public void A_page_may_differ_from_the_output_only_in_numbers_ids_and_what_it_leaves_out()
     {
-        var step = Assert.Single(PageStep.Read("```console\nnode1$ crux ps\nweb.0  node1  serving …\nweb.1  node2  serving …\n```\n"));
+        var step = Assert.Single(
+            PageStep.Read("```console\nnode1$ crux ps\nweb.0  node1  serving …\nweb.1  node2  serving …\n```\n")
+        );
 
         Assert.Null(step.MissingIn("NAME\nweb.1 node3 serving 41\nweb.0 node1 serving 7\n"));
         Assert.NotNull(step.MissingIn("web.0 node1 serving 7\nweb.1 node2 backoff -\n"));

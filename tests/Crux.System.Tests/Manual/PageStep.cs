@@ -5,7 +5,10 @@ namespace Crux.System.Tests.Manual;
 /// <summary>One command that a page shows at a prompt, with the output below it. A file that the page shows is a command that writes it.</summary>
 internal sealed partial record PageStep(string Machine, string Command, List<string> Shown)
 {
-    [GeneratedRegex(@"^```(?<language>\w+)\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^```(?<language>\w+)\n(?<code>.*?)^```",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Block { get; }
 
     [GeneratedRegex(@"^(?<machine>\w+)\$ (?<command>.+)", RegexOptions.ExplicitCapture)]
@@ -25,8 +28,11 @@ internal sealed partial record PageStep(string Machine, string Command, List<str
     public bool Fails => Shown.Exists(line => line.StartsWith("crux: ", StringComparison.Ordinal));
 
     /// <summary>It only looks, so a reader who does not yet see what the page shows would repeat it.</summary>
-    public bool MayRepeat => Command.Split(' ') is ["crux", "ps" or "doctor" or "members" or "status" or "ingress" or "why" or "logs" or "events", ..]
-        or ["crux", "update", "status", ..] or ["curl", not "-d", ..];
+    public bool MayRepeat =>
+        Command.Split(' ')
+            is ["crux", "ps" or "doctor" or "members" or "status" or "ingress" or "why" or "logs" or "events", ..]
+                or ["crux", "update", "status", ..]
+                or ["curl", not "-d", ..];
 
     public static List<PageStep> Read(string page)
     {
@@ -35,7 +41,13 @@ internal sealed partial record PageStep(string Machine, string Command, List<str
         {
             var code = block.Groups["code"].Value;
             if (FileName.Match(code) is { Success: true } file)
-                steps.Add(new(steps.LastOrDefault()?.Machine ?? Reader.Machines[0], $"cat >{file.Groups["name"]} <<'END-OF-FILE'\n{code}END-OF-FILE", []));
+                steps.Add(
+                    new(
+                        steps.LastOrDefault()?.Machine ?? Reader.Machines[0],
+                        $"cat >{file.Groups["name"]} <<'END-OF-FILE'\n{code}END-OF-FILE",
+                        []
+                    )
+                );
             if (block.Groups["language"].Value != "console")
                 continue;
             foreach (var line in code.Split('\n', StringSplitOptions.RemoveEmptyEntries))

@@ -31,7 +31,8 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
 
         TutorialImages.Postgres(lab.Directory.In("postgres"));
         TutorialImages.Python(lab.Directory.In("python"));
-        var settings = $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.Directory.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n";
+        var settings =
+            $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.Directory.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n";
         await File.WriteAllTextAsync(lab.Directory.In("registry.yml"), settings, Cancel);
         lab.Hosts[0].Start("registry", "docker-registry", ["serve", lab.Directory.In("registry.yml")]);
         await PushAsync("postgres", "17");
@@ -39,7 +40,10 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
 
     /// <summary>Puts the image in the lab's folder <paramref name="name"/> into the registry that answers for Docker Hub.</summary>
     public Task PushAsync(string name, string tag) =>
-        DemandAsync("node1", $"until skopeo copy -q --dest-tls-verify=false oci:$LAB/{name} docker://{Registry}/{name}:{tag}; do sleep 0.2; done");
+        DemandAsync(
+            "node1",
+            $"until skopeo copy -q --dest-tls-verify=false oci:$LAB/{name} docker://{Registry}/{name}:{tag}; do sleep 0.2; done"
+        );
 
     public async Task FollowAsync(string page)
     {
@@ -57,13 +61,20 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
             }
             finally
             {
-                await File.AppendAllTextAsync(Transcript, $"{step.Machine}$ {step.Command}\n{output}", CancellationToken.None);
+                await File.AppendAllTextAsync(
+                    Transcript,
+                    $"{step.Machine}$ {step.Command}\n{output}",
+                    CancellationToken.None
+                );
             }
 
             async Task<string?> TypeAsync()
             {
                 (var code, output) = await RunAsync(step.Machine, step.Command);
-                var problem = code != 0 != step.Fails ? $"Its exit code is {code}" : step.MissingIn(output) is { } line ? $"It did not print '{line}'" : null;
+                var problem =
+                    code != 0 != step.Fails ? $"Its exit code is {code}"
+                    : step.MissingIn(output) is { } line ? $"It did not print '{line}'"
+                    : null;
                 return problem is null ? null : $"{page}: {step.Machine}$ {step.Command}\n{problem}:\n{output}";
             }
 
@@ -83,7 +94,8 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
         {
             // Instances have network namespaces of their own, so the lab would not end them.
             foreach (var machine in Machines)
-                await Start(machine, "[ ! -e /run/bin/poweroff ] || /run/bin/poweroff -f").WaitForExitAsync(RunningFlock.Limit, CancellationToken.None);
+                await Start(machine, "[ ! -e /run/bin/poweroff ] || /run/bin/poweroff -f")
+                    .WaitForExitAsync(RunningFlock.Limit, CancellationToken.None);
         }
         finally
         {
@@ -120,9 +132,15 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
         string[] environment =
         [
             // The machine's own poweroff and ssh must never be reached. So the stand-ins come first, and 'hash' fails if one is missing.
-            "PATH=/run/bin:/usr/sbin:/usr/bin:/sbin:/bin", $"HOME={folder}/home", $"LAB={lab.Directory.FullName}", $"REGISTRY={Registry}",
-            $"REPOSITORY={Programs.Root}", $"REAL_FULCRUM={Programs.Fulcrum}", $"REAL_CRUX={Programs.CruxCli}",
-            $"REAL_DOTNET={Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory())}", "DOTNET_ROOT=/run/dotnet",
+            "PATH=/run/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+            $"HOME={folder}/home",
+            $"LAB={lab.Directory.FullName}",
+            $"REGISTRY={Registry}",
+            $"REPOSITORY={Programs.Root}",
+            $"REAL_FULCRUM={Programs.Fulcrum}",
+            $"REAL_CRUX={Programs.CruxCli}",
+            $"REAL_DOTNET={Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory())}",
+            "DOTNET_ROOT=/run/dotnet",
             "DOTNET_hostBuilder__reloadConfigOnChange=false",
         ];
         return host.Start("shell", "env", ["-i", .. environment, "bash", "-c", script]);

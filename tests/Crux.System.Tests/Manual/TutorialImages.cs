@@ -22,7 +22,13 @@ internal static class TutorialImages
             {"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Volumes":{"/var/lib/postgresql/data":{}},
              "Env":["PATH={{{root}}}/bin:/bin","PGDATA=/var/lib/postgresql/data","PGHOST=/crux/work"]}
             """;
-        return new(folder, run, [[.. DebianImages.PostgresFiles("pg_isready", "pg_dump"), $"start = {Script}"]]);
+        return new(
+            folder,
+            run,
+            [
+                [.. DebianImages.PostgresFiles("pg_isready", "pg_dump"), $"start = {Script}"],
+            ]
+        );
     }
 
     /// <summary>What the tutorial's Dockerfile builds: Python with psycopg2.</summary>
@@ -31,10 +37,19 @@ internal static class TutorialImages
         var python = File.ResolveLinkTarget("/usr/bin/python3", returnFinalTarget: true)!.FullName;
         var modules = new[] { $"/usr/lib/{Path.GetFileName(python)}", "/usr/lib/python3/dist-packages/psycopg2" }
             .SelectMany(root => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories))
-            .Where(path => Path.GetExtension(path) is ".py" or ".so" && !path.Contains("/config-", StringComparison.Ordinal))
-            .Where(path => new FileInfo(path).LinkTarget is null).ToList();
+            .Where(path =>
+                Path.GetExtension(path) is ".py" or ".so" && !path.Contains("/config-", StringComparison.Ordinal)
+            )
+            .Where(path => new FileInfo(path).LinkTarget is null)
+            .ToList();
         string[] programs = [python, .. modules.Where(path => path.EndsWith(".so", StringComparison.Ordinal))];
         var files = DebianImages.WithLibraries(programs).Union(modules.Select(DebianImages.Entry));
-        return new(folder, """{"Cmd":["python"],"Env":["PATH=/usr/bin:/bin"]}""", [[.. files, $"usr/bin/python -> {python}"]]);
+        return new(
+            folder,
+            """{"Cmd":["python"],"Env":["PATH=/usr/bin:/bin"]}""",
+            [
+                [.. files, $"usr/bin/python -> {python}"],
+            ]
+        );
     }
 }

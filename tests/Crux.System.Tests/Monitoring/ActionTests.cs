@@ -39,14 +39,24 @@ public sealed class ActionTests
         var directory = flock.Flock.Lab.Directory;
         var shell = new OperatorShell(flock, flock.Asked, directory.FullName);
         flock.Write("shop.khan", Shop);
-        await shell.RunAsync("crux apply shop.khan --wait; crux backup target set $LAB/bucket --every '0 0 29 2 *'; crux operator add vera --role view");
+        await shell.RunAsync(
+            "crux apply shop.khan --wait; crux backup target set $LAB/bucket --every '0 0 29 2 *'; crux operator add vera --role view"
+        );
 
         // The graph must show these later, although no dashboard runs yet. Python's server answers a POST with 501.
-        await shell.RunAsync("for i in $(seq 30); do curl -sf -H 'Host: shop.internal' 127.0.0.1 >/dev/null; done; curl -s -d a -H 'Host: shop.internal' 127.0.0.1");
+        await shell.RunAsync(
+            "for i in $(seq 30); do curl -sf -H 'Host: shop.internal' 127.0.0.1 >/dev/null; done; curl -s -d a -H 'Host: shop.internal' 127.0.0.1"
+        );
         await shell.RunAsync($"kill -9 {(await flock.PsAsync("web1"))[0].Pid}");
         await RunScriptAsync(shell);
 
-        await using var dashboard = await DashboardRun.StartAsync(directory, flock.Asked.Socket, Cancel, "--operator-key", directory.In("lab.operator"));
+        await using var dashboard = await DashboardRun.StartAsync(
+            directory,
+            flock.Asked.Socket,
+            Cancel,
+            "--operator-key",
+            directory.In("lab.operator")
+        );
         await dashboard.Page.GoToAsync(await dashboard.LinkAsync());
         await dashboard.ShowsAsync("Nodes 2");
         await ReadHistoryAsync(dashboard);
@@ -58,7 +68,17 @@ public sealed class ActionTests
         await ReleaseAsync(flock, dashboard);
 
         var audit = await flock.CruxAsync("audit");
-        string[] actions = ["scale web1 3", "restart web1", "node drain node2", "node undrain node2", "apply shop --allow-stop", "job run report1", "volume snapshot db1.0", "hold release"];
+        string[] actions =
+        [
+            "scale web1 3",
+            "restart web1",
+            "node drain node2",
+            "node undrain node2",
+            "apply shop --allow-stop",
+            "job run report1",
+            "volume snapshot db1.0",
+            "hold release",
+        ];
         Assert.All(actions, action => Assert.Matches($@"root +{action} \(dashboard\)", audit));
         Assert.Matches(@"root +exec web1\.0\S* ""sh""", audit);
         await LookAsViewerAsync(flock, dashboard);
@@ -68,9 +88,16 @@ public sealed class ActionTests
     private static async Task RunScriptAsync(OperatorShell shell)
     {
         var api = shell.Start("exec crux api --token-file api.token --timeout 60s --json");
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => api.LastLine.Contains("/api/v1") ? null : api.Story, Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => api.LastLine.Contains("/api/v1") ? null : api.Story,
+            Cancel
+        );
         var script = Path.Combine(Programs.Root, "tests/Crux.System.Tests/Monitoring/api_story.py");
-        Assert.Contains("The story has ended.", await shell.RunAsync($"/usr/bin/python3 {script} {JsonNode.Parse(api.LastLine)!["url"]} api.token"));
+        Assert.Contains(
+            "The story has ended.",
+            await shell.RunAsync($"/usr/bin/python3 {script} {JsonNode.Parse(api.LastLine)!["url"]} api.token")
+        );
         api.Signal(LabSignal.Terminate);
         Assert.Equal(0, await api.WaitForExitAsync(RunningFlock.Limit, Cancel));
     }
@@ -83,7 +110,11 @@ public sealed class ActionTests
 
     private static async Task ReadHistoryAsync(DashboardRun dashboard)
     {
-        await OpenAsync(dashboard, "services/web1", @"Memory [\d.]+ MiB peak.*Requests \S+ peak [\d.]+/s.*Errors \S+ peak 0.0667/s.*Rollout 1 Reverted 0 Crash 1");
+        await OpenAsync(
+            dashboard,
+            "services/web1",
+            @"Memory [\d.]+ MiB peak.*Requests \S+ peak [\d.]+/s.*Errors \S+ peak 0.0667/s.*Rollout 1 Reverted 0 Crash 1"
+        );
         const string Totals = """
             import('./api.js').then(api => api.get('history', { service: 'web1' }))
               .then(({ points }) => ['requests', 'errors'].map(key => points.reduce((sum, it) => sum + it[key], 0)).join())
@@ -105,7 +136,9 @@ public sealed class ActionTests
 
         await dashboard.ChooseAsync("Scale");
         await dashboard.Page.Keyboard.TypeAsync("3");
-        await dashboard.ShowsAsync(@"web1 1 to start - run web1 x2 \{ \+ run web1 x3 \{ start web1.2 on node.*will differ from its file.*Signed as root");
+        await dashboard.ShowsAsync(
+            @"web1 1 to start - run web1 x2 \{ \+ run web1 x3 \{ start web1.2 on node.*will differ from its file.*Signed as root"
+        );
         await DashboardRun.LookAsync(dashboard.Page, "scale");
         await dashboard.ConfirmAsync("Scale", "web1 is set to 3 instances.*now differs from its file");
         await dashboard.ShowsAsync("Ready 3 of 3");
@@ -113,23 +146,41 @@ public sealed class ActionTests
         Assert.Subset(scaled, before.Select(it => it.Pid).ToHashSet());
 
         await dashboard.ActAsync("Restart", "Replaces 3 instances.*web1.2 on node", "Restarting web1");
-        await Eventually.HoldsAsync(RunningFlock.Limit, async () =>
-            await flock.PsAsync("web1") is { Count: 3 } now && now.TrueForAll(it => it.State == "serving" && !scaled.Contains(it.Pid))
-                ? null
-                : "web1 still has an instance from before the restart.", Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            async () =>
+                await flock.PsAsync("web1") is { Count: 3 } now
+                && now.TrueForAll(it => it.State == "serving" && !scaled.Contains(it.Pid))
+                    ? null
+                    : "web1 still has an instance from before the restart.",
+            Cancel
+        );
     }
 
     private static async Task UseTerminalAsync(DashboardRun dashboard)
     {
         await dashboard.ShowsAsync(@"Restarts Open (web1.\d serving web1_0 .{1,60} Terminal ){3}Logs");
         await dashboard.ChooseAsync("Terminal");
-        var tab = await (await dashboard.Page.Browser.WaitForTargetAsync(target => target.Url.Contains("terminal.html"))).PageAsync();
+        var tab = await (
+            await dashboard.Page.Browser.WaitForTargetAsync(target => target.Url.Contains("terminal.html"))
+        ).PageAsync();
         tab.PageError += (_, error) => dashboard.Errors.Enqueue(error.Message);
-        Task ShowsAsync(string pattern) => Eventually.HoldsAsync(DashboardRun.Limit, async () =>
-            await tab.EvaluateExpressionAsync<string>(@"document.body?.innerText.replace(/\s+/g, ' ') ?? ''") is var text && Regex.IsMatch(text, pattern) ? null : text, Cancel);
+        Task ShowsAsync(string pattern) =>
+            Eventually.HoldsAsync(
+                DashboardRun.Limit,
+                async () =>
+                    await tab.EvaluateExpressionAsync<string>(@"document.body?.innerText.replace(/\s+/g, ' ') ?? ''")
+                        is var text
+                    && Regex.IsMatch(text, pattern)
+                        ? null
+                        : text,
+                Cancel
+            );
 
         await ShowsAsync("Terminal in web1.0.*signed as root");
-        await tab.EvaluateExpressionAsync("addEventListener('securitypolicyviolation', event => { throw new Error(event.violatedDirective); })");
+        await tab.EvaluateExpressionAsync(
+            "addEventListener('securitypolicyviolation', event => { throw new Error(event.violatedDirective); })"
+        );
         await tab.Keyboard.PressAsync("Enter");
         await ShowsAsync(@"Connected.*\$");
         await tab.Keyboard.TypeAsync("printf '\\033[32m%s\\033[0m\\n' $CRUX_INSTANCE; stty size\n");
@@ -164,20 +215,29 @@ public sealed class ActionTests
         // Somebody else is faster.
         await flock.CruxAsync("scale", "web1", "2", "--wait");
         await dashboard.ChooseAsync("Apply");
-        await dashboard.ShowsAsync("has changed since the plan.*root has applied this list since you began.*web1 1 to start");
+        await dashboard.ShowsAsync(
+            "has changed since the plan.*root has applied this list since you began.*web1 1 to start"
+        );
         Assert.DoesNotContain("nap1", await flock.CruxAsync("lists", "shop"));
         await dashboard.ConfirmAsync("Apply", "Applied the list shop");
         await flock.WhenRunningAsync("/bin/sleep 7111", 1);
 
         await dashboard.ShowsAsync("shop.khan revision");
         await dashboard.Page.WaitForExpressionAsync("document.querySelector('textarea').value.includes('nap1')");
-        await dashboard.Page.EvaluateExpressionAsync("{ const it = document.querySelector('textarea'); it.focus(); it.selectionStart = it.selectionEnd = it.value.indexOf('nap1 x1') + 7; }");
+        await dashboard.Page.EvaluateExpressionAsync(
+            "{ const it = document.querySelector('textarea'); it.focus(); it.selectionStart = it.selectionEnd = it.value.indexOf('nap1 x1') + 7; }"
+        );
         await dashboard.Page.Keyboard.TypeAsync(" where rack == \"typo\"");
         await dashboard.ChooseAsync("Apply");
         await dashboard.ShowsAsync("This stops.*Stop instances without a replacement");
         await DashboardRun.LookAsync(dashboard.Page, "apply");
         await dashboard.Page.ClickAsync("dialog .primary");
-        Assert.Equal("true", await dashboard.Page.EvaluateExpressionAsync<string>("document.querySelector('dialog .primary').ariaDisabled"));
+        Assert.Equal(
+            "true",
+            await dashboard.Page.EvaluateExpressionAsync<string>(
+                "document.querySelector('dialog .primary').ariaDisabled"
+            )
+        );
         Assert.DoesNotContain("typo", await flock.CruxAsync("lists", "shop"));
         await dashboard.Page.FocusAsync("[name=allowStop]");
         await dashboard.Page.Keyboard.PressAsync("Space");
@@ -189,16 +249,33 @@ public sealed class ActionTests
     private static async Task RunJobAndSnapshotAsync(RunningFlock flock, DashboardRun dashboard)
     {
         await OpenAsync(dashboard, "services/report1", "Run now");
-        await dashboard.ActAsync("Run now", "Runs this job now: once report1", "Starting a run of report1", verb: "Run");
-        await flock.WhenJsonAsync(["jobs", "report1"], jobs => jobs.GetProperty("jobs")[0].GetProperty("runs").GetArrayLength() == 2);
+        await dashboard.ActAsync(
+            "Run now",
+            "Runs this job now: once report1",
+            "Starting a run of report1",
+            verb: "Run"
+        );
+        await flock.WhenJsonAsync(["jobs", "report1"], jobs =>
+            jobs.GetProperty("jobs")[0].GetProperty("runs").GetArrayLength() == 2
+        );
 
         await OpenAsync(dashboard, "services/db1", "db1.0.data node1 in-use");
-        await dashboard.ActAsync("Snapshot", "Copies these volumes to .*bucket", @"Snapshot \w{8} has", verb: "Take the snapshot");
+        await dashboard.ActAsync(
+            "Snapshot",
+            "Copies these volumes to .*bucket",
+            @"Snapshot \w{8} has",
+            verb: "Take the snapshot"
+        );
         Assert.Contains("db1.0", await flock.CruxAsync("volume", "snapshots"));
         await dashboard.ChooseAsync("Scale");
         await dashboard.Page.TypeAsync("dialog input", "2");
         await dashboard.ShowsAsync("Each further instance of db1 would serve empty storage.*Start on other data");
-        Assert.Equal("true", await dashboard.Page.EvaluateExpressionAsync<string>("document.querySelector('dialog .primary').ariaDisabled"));
+        Assert.Equal(
+            "true",
+            await dashboard.Page.EvaluateExpressionAsync<string>(
+                "document.querySelector('dialog .primary').ariaDisabled"
+            )
+        );
         await dashboard.ChooseAsync("Cancel");
         await dashboard.ActAsync("Stop", "Stop db1.*1 to stop", "Stopping db1");
         await flock.WhenRunningAsync("/bin/sleep 7110", 0);
@@ -208,7 +285,11 @@ public sealed class ActionTests
     {
         var backup = flock.Flock.Lab.Directory.In("info.backup");
         await flock.CruxAsync("info", "backup", backup);
-        await flock.CruxAsync("apply", flock.Write("late.khan", "run late1 { exec \"/bin/sleep\" \"7112\" }"), "--wait");
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("late.khan", "run late1 { exec \"/bin/sleep\" \"7112\" }"),
+            "--wait"
+        );
         await flock.CruxAsync("info", "restore", backup, "--force", "--hold");
         await OpenAsync(dashboard, "flock", "Proctor is on hold");
         await DashboardRun.LookAsync(dashboard.Page, "hold");
@@ -219,10 +300,19 @@ public sealed class ActionTests
     private static async Task LookAsViewerAsync(RunningFlock flock, DashboardRun dashboard)
     {
         var directory = flock.Flock.Lab.Directory;
-        await using var viewer = DashboardRun.StartCrux(directory, flock.Asked.Socket, "--operator-key", directory.In("vera.operator"));
+        await using var viewer = DashboardRun.StartCrux(
+            directory,
+            flock.Asked.Socket,
+            "--operator-key",
+            directory.In("vera.operator")
+        );
         await dashboard.Page.GoToAsync(await dashboard.LinkAsync(viewer));
         await dashboard.ShowsAsync("Nodes 2");
-        await OpenAsync(dashboard, "services/web1", "Restart Scale Stop vera has the role view, and changes need the role operate.*web1.0 serving");
+        await OpenAsync(
+            dashboard,
+            "services/web1",
+            "Restart Scale Stop vera has the role view, and changes need the role operate.*web1.0 serving"
+        );
         Assert.Null(await dashboard.Page.QuerySelectorAsync(".actions button[aria-disabled=false], a[href^=terminal]"));
         await DashboardRun.LookAsync(dashboard.Page, "viewer");
     }

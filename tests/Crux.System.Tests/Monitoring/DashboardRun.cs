@@ -7,7 +7,8 @@ using PuppeteerSharp;
 namespace Crux.System.Tests.Monitoring;
 
 /// <summary><c>crux dashboard</c> on loopback, and a Chromium that can reach no other host.</summary>
-internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
@@ -20,61 +21,103 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
     /// <summary>Uncaught exceptions of the page, and breaches of its content security policy.</summary>
     public ConcurrentQueue<string> Errors { get; } = [];
 
-    public static async Task<DashboardRun> StartAsync(LabDirectory directory, string socket, CancellationToken cancellationToken, params string[] options)
+    public static async Task<DashboardRun> StartAsync(
+        LabDirectory directory,
+        string socket,
+        CancellationToken cancellationToken,
+        params string[] options
+    )
     {
-        var browser = await Puppeteer.LaunchAsync(new()
-        {
-            ExecutablePath = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists)
-                ?? throw new FileNotFoundException("There is no chromium on PATH."),
-            UserDataDir = directory.In("chromium"),
-            DefaultViewport = new() { Width = 1360, Height = 900 },
-            Timeout = (int)Limit.TotalMilliseconds,
-            Args =
-            [
-                "--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
-                "--host-resolver-rules=\"MAP * ~NOTFOUND, EXCLUDE 127.0.0.1\"", .. Environment.IsPrivilegedProcess ? ["--no-sandbox"] : Array.Empty<string>(),
-            ],
-        });
+        var browser = await Puppeteer.LaunchAsync(
+            new()
+            {
+                ExecutablePath = Environment
+                    .GetEnvironmentVariable("PATH")!
+                    .Split(':')
+                    .Select(folder => Path.Combine(folder, "chromium"))
+                    .FirstOrDefault(File.Exists)
+                    ?? throw new FileNotFoundException("There is no chromium on PATH."),
+                UserDataDir = directory.In("chromium"),
+                DefaultViewport = new() { Width = 1360, Height = 900 },
+                Timeout = (int)Limit.TotalMilliseconds,
+                Args =
+                [
+                    "--disable-gpu",
+                    "--disable-quic",
+                    "--disable-background-networking",
+                    "--disable-component-update",
+                    "--no-proxy-server",
+                    "--host-resolver-rules=\"MAP * ~NOTFOUND, EXCLUDE 127.0.0.1\"",
+                    .. Environment.IsPrivilegedProcess ? ["--no-sandbox"] : Array.Empty<string>(),
+                ],
+            }
+        );
         var page = (await browser.PagesAsync())[0];
         var run = new DashboardRun(StartCrux(directory, socket, options), browser, page, cancellationToken);
         page.DefaultTimeout = (int)Limit.TotalMilliseconds;
         page.PageError += (_, error) => run.Errors.Enqueue(error.Message);
         page.Dialog += (_, asked) => asked.Dialog.Accept();
-        await page.EvaluateExpressionOnNewDocumentAsync("addEventListener('securitypolicyviolation', event => { throw new Error(event.violatedDirective); })");
+        await page.EvaluateExpressionOnNewDocumentAsync(
+            "addEventListener('securitypolicyviolation', event => { throw new Error(event.violatedDirective); })"
+        );
         return run;
     }
 
     public static LabProcess StartCrux(LabDirectory directory, string socket, params string[] options) =>
-        LabProcess.Start(directory.FullName, "dashboard", [Programs.CruxCli, "dashboard", "--socket", socket, "--timeout", "30s", "--json", .. options]);
+        LabProcess.Start(
+            directory.FullName,
+            "dashboard",
+            [Programs.CruxCli, "dashboard", "--socket", socket, "--timeout", "30s", "--json", .. options]
+        );
 
     /// <summary>The newest link that it has printed, or another <c>crux dashboard</c>.</summary>
     public async Task<string> LinkAsync(LabProcess? other = null)
     {
         var server = other ?? crux;
-        await Eventually.HoldsAsync(Limit, () => server.LastLine.Contains("#token=") ? null : server.Story, cancellationToken);
+        await Eventually.HoldsAsync(
+            Limit,
+            () => server.LastLine.Contains("#token=") ? null : server.Story,
+            cancellationToken
+        );
         return (string)JsonNode.Parse(server.LastLine)!["url"]!;
     }
 
     /// <summary>Waits until the visible text, with single spaces for all white space, matches a pattern.</summary>
-    public Task ShowsAsync(string pattern) => Eventually.HoldsAsync(Limit, async () =>
-    {
-        var text = await page.EvaluateExpressionAsync<string>(@"document.body.innerText.replace(/\s+/g, ' ').trim()");
-        if (Regex.IsMatch(text, pattern))
-            return null;
-        await Task.Delay(LookPeriod, cancellationToken);
-        return $"/{pattern}/ is not in: {text}\n{string.Join('\n', Errors)}";
-    }, cancellationToken);
+    public Task ShowsAsync(string pattern) =>
+        Eventually.HoldsAsync(
+            Limit,
+            async () =>
+            {
+                var text = await page.EvaluateExpressionAsync<string>(
+                    @"document.body.innerText.replace(/\s+/g, ' ').trim()"
+                );
+                if (Regex.IsMatch(text, pattern))
+                    return null;
+                await Task.Delay(LookPeriod, cancellationToken);
+                return $"/{pattern}/ is not in: {text}\n{string.Join('\n', Errors)}";
+            },
+            cancellationToken
+        );
 
     /// <summary>Presses Tab until a link or button with this text has the focus, and then Enter.</summary>
     public async Task ChooseAsync(string text)
     {
-        await Eventually.HoldsAsync(Limit, async () =>
-        {
-            if (await page.EvaluateFunctionAsync<bool>("text => document.activeElement.textContent === text && document.activeElement.ariaDisabled !== 'true'", text))
-                return null;
-            await page.Keyboard.PressAsync("Tab");
-            return $"Tab does not reach '{text}'.";
-        }, cancellationToken);
+        await Eventually.HoldsAsync(
+            Limit,
+            async () =>
+            {
+                if (
+                    await page.EvaluateFunctionAsync<bool>(
+                        "text => document.activeElement.textContent === text && document.activeElement.ariaDisabled !== 'true'",
+                        text
+                    )
+                )
+                    return null;
+                await page.Keyboard.PressAsync("Tab");
+                return $"Tab does not reach '{text}'.";
+            },
+            cancellationToken
+        );
         await page.Keyboard.PressAsync("Enter");
     }
 
@@ -100,7 +143,9 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
         foreach (var (width, height) in new[] { (390, 844), (1360, 900) })
         {
             await shown.SetViewportAsync(new() { Width = width, Height = height });
-            await shown.WaitForExpressionAsync($"innerWidth === {width} && document.documentElement.scrollWidth <= innerWidth");
+            await shown.WaitForExpressionAsync(
+                $"innerWidth === {width} && document.documentElement.scrollWidth <= innerWidth"
+            );
             if (Environment.GetEnvironmentVariable("CRUX_TEST_PICTURES") is { Length: > 0 } folder)
                 await shown.ScreenshotAsync(Path.Combine(folder, $"{name}-{width}.png"));
         }

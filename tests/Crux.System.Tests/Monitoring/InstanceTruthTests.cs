@@ -42,13 +42,23 @@ public sealed class InstanceTruthTests
         await flock.CruxAsync("apply", flock.Write("odd.khan", List));
         await flock.UntilAsync(["logs", "odd1", "--tail", "1"], output => output.Contains("| end"));
 
-        var lines = (await flock.CruxAsync("logs", "odd1", "--json")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!).ToList();
+        var lines = (await flock.CruxAsync("logs", "odd1", "--json"))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonNode.Parse(line)!)
+            .ToList();
         var cut = new string('y', 1 << 20) + " [crux: 4 more bytes of this line were cut]";
         Assert.Equal([new string('x', 1 << 20), cut, "a\uFFFDb\r", "end"], lines.Select(line => (string)line["text"]!));
         Assert.Equal([null, null, "Yf9iDQ==", null], lines.Select(line => (string?)line["base64"]));
         Assert.Equal($"odd1.0 node2 | {cut}", (await flock.CruxAsync("logs", "odd1", "--grep", "^y")).TrimEnd());
 
-        var piped = flock.Flock.Lab.Start("pipe", "/bin/sh", ["-c", $"{Programs.CruxCli} --socket {flock.Asked.Socket} logs odd1 --tail 2 | od -An -v -tx1 | tr -d '\\n'"]);
+        var piped = flock.Flock.Lab.Start(
+            "pipe",
+            "/bin/sh",
+            [
+                "-c",
+                $"{Programs.CruxCli} --socket {flock.Asked.Socket} logs odd1 --tail 2 | od -An -v -tx1 | tr -d '\\n'",
+            ]
+        );
         Assert.Equal(0, await piped.WaitForExitAsync(RunningFlock.Limit, Cancel));
         Assert.Contains("7c 20 61 ff 62 0d 0a 6f", piped.Out);
 
@@ -59,11 +69,21 @@ public sealed class InstanceTruthTests
     private static async Task FollowAcrossRestartAsync(RunningFlock flock)
     {
         var follower = flock.StartCrux("logs", "count1", "--follow", "--tail", "2");
-        List<int> Numbers() => [.. Regex.Matches(follower.Out, @"\| (\d+)\n").Select(it => int.Parse(it.Groups[1].Value, CultureInfo.InvariantCulture))];
-        Task ShowsAsync(int count) => Eventually.HoldsAsync(RunningFlock.Limit, () => Numbers().Count >= count ? null : follower.Story, Cancel);
+        List<int> Numbers() =>
+            [
+                .. Regex
+                    .Matches(follower.Out, @"\| (\d+)\n")
+                    .Select(it => int.Parse(it.Groups[1].Value, CultureInfo.InvariantCulture)),
+            ];
+        Task ShowsAsync(int count) =>
+            Eventually.HoldsAsync(RunningFlock.Limit, () => Numbers().Count >= count ? null : follower.Story, Cancel);
         await ShowsAsync(3);
         flock.Nodes[1].Process.Signal(LabSignal.Kill);
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => follower.Error.Contains("can't be reached") ? null : follower.Story, Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => follower.Error.Contains("can't be reached") ? null : follower.Story,
+            Cancel
+        );
         var before = Numbers().Count;
         RunningFlock.Start(flock.Nodes[1]);
         await ShowsAsync(before + 10);
@@ -79,8 +99,14 @@ public sealed class InstanceTruthTests
         if (!hasLimits)
             return;
         await flock.UntilAsync(["ps"], output => output.Contains(" serving ") && output.Contains("out-of-memory kill"));
-        Assert.Contains("odd1.0 on node2 had a process killed for lack of memory, first at", await flock.CruxAsync("why", "odd1"));
+        Assert.Contains(
+            "odd1.0 on node2 had a process killed for lack of memory, first at",
+            await flock.CruxAsync("why", "odd1")
+        );
         Assert.Contains("\"kind\":\"oom-kill\"", await flock.CruxAsync("ps", "--json"));
-        Assert.Contains("odd1.0 on node2 had a process killed for lack of memory.", await flock.CruxAsync("events", "odd1"));
+        Assert.Contains(
+            "odd1.0 on node2 had a process killed for lack of memory.",
+            await flock.CruxAsync("events", "odd1")
+        );
     }
 }

@@ -99,7 +99,13 @@ public sealed class ComposeTests
         Assert.Contains("Nothing would change", await shell.RunAsync("crux plan compose.yaml"));
         Assert.DoesNotContain("pear", await shell.RunAsync("crux lists shop; crux manifest get shop-web"));
         Assert.Contains("+ env DATABASE_URL", await shell.RunAsync("DB_PASSWORD=plum crux plan compose.yaml"));
-        Assert.Contains("shop-cache.0.results", await shell.RunAsync("sed s/owner:.cache/owner:\\ worker/ compose.yaml >other.yaml; crux apply other.yaml", 1));
+        Assert.Contains(
+            "shop-cache.0.results",
+            await shell.RunAsync(
+                "sed s/owner:.cache/owner:\\ worker/ compose.yaml >other.yaml; crux apply other.yaml",
+                1
+            )
+        );
         await AddAndRemoveServiceAsync(flock, shell);
 
         flock.Nodes[1].Start();
@@ -113,10 +119,12 @@ public sealed class ComposeTests
 
     private static async Task AddAndRemoveServiceAsync(RunningFlock flock, OperatorShell shell)
     {
-        const string Pids = "crux ps --json | grep -oP '\"pid\": ?\\K[1-9][0-9]*'", Hosts = "crux exec shop-cache -- busybox cat /etc/hosts";
+        const string Pids = "crux ps --json | grep -oP '\"pid\": ?\\K[1-9][0-9]*'",
+            Hosts = "crux exec shop-cache -- busybox cat /etc/hosts";
         const string Ping = "crux exec shop-cache -- redis-cli -h added ping";
         var (pids, hosts) = (await LinesAsync(Pids), await LinesAsync(Hosts));
-        var added = $"services:\n  added: {{image: '{Registry}/shop:1', command: redis-server --protected-mode no --dir /seed, tmpfs: /seed}}";
+        var added =
+            $"services:\n  added: {{image: '{Registry}/shop:1', command: redis-server --protected-mode no --dir /seed, tmpfs: /seed}}";
         flock.Write("more.yaml", Project.Replace("services:", added, StringComparison.Ordinal));
 
         var plan = await shell.RunAsync("crux plan more.yaml");
@@ -142,16 +150,23 @@ public sealed class ComposeTests
         Assert.NotEmpty(pids);
         Assert.Subset(await LinesAsync(Pids), pids);
 
-        async Task<HashSet<string>> LinesAsync(string command) => [.. (await shell.RunAsync(command)).Split('\n', StringSplitOptions.RemoveEmptyEntries)];
+        async Task<HashSet<string>> LinesAsync(string command) =>
+            [.. (await shell.RunAsync(command)).Split('\n', StringSplitOptions.RemoveEmptyEntries)];
     }
 
     // The stub stands in for podman, and saves an image that exists already.
     private static async Task BuildAsync(RunningFlock flock, OperatorShell shell)
     {
         flock.Write("built.yaml", "name: built\nservices: {app: {build: {context: ., target: prod}}}");
-        flock.Write("podman", "#!/bin/sh\necho \"stub $*\"\n[ $1 = build ] || skopeo copy -q oci:$LAB/shop-1 docker-archive:$3\n");
+        flock.Write(
+            "podman",
+            "#!/bin/sh\necho \"stub $*\"\n[ $1 = build ] || skopeo copy -q oci:$LAB/shop-1 docker-archive:$3\n"
+        );
 
-        Assert.Contains("--tag=localhost/built-app --target=prod", await shell.RunAsync("PATH=$LAB:$PATH; crux apply built.yaml --wait"));
+        Assert.Contains(
+            "--tag=localhost/built-app --target=prod",
+            await shell.RunAsync("PATH=$LAB:$PATH; crux apply built.yaml --wait")
+        );
         Assert.Equal("1\n", await shell.RunAsync("crux exec built-app -- busybox cat /version"));
     }
 
@@ -161,7 +176,12 @@ public sealed class ComposeTests
         LabRegistry.Start(flock, shell);
         DebianImages.Nginx(lab.In("nginx-1"));
         DebianImages.Postgres(lab.In("postgres-1"));
-        DebianImages.Application(lab.In("shop-1"), "version = 1", $"www/cgi-bin/visit = {Visit}", "seed/hello = from the image");
+        DebianImages.Application(
+            lab.In("shop-1"),
+            "version = 1",
+            $"www/cgi-bin/visit = {Visit}",
+            "seed/hello = from the image"
+        );
         DebianImages.Application(lab.In("shop-2"), "version = 2", $"www/cgi-bin/visit = {Visit}");
         foreach (var image in new[] { "nginx-1", "postgres-1", "shop-1", "shop-2" })
             await LabRegistry.PushAsync(shell, image, image.Replace('-', ':'));
@@ -176,22 +196,40 @@ public sealed class ComposeTests
         // The worker has a network of its own, which has the cache and nothing else, and it shares a volume with the cache.
         await shell.UntilAsync("crux exec shop-cache -- busybox grep PONG /results/pong");
         await shell.RunAsync("crux exec shop-worker -- busybox grep -w db /etc/hosts", expected: 1);
-        Assert.Contains("refused", await shell.RunAsync("crux exec shop-worker -- redis-cli -h 127.0.0.1 ping", expected: 1));
-        Assert.Contains("chain to_outside", await shell.RunAsync("nsenter -n -t $(crux ps shop-worker --json | grep -oP '\"pid\": ?\\K[0-9]+') nft list ruleset"));
+        Assert.Contains(
+            "refused",
+            await shell.RunAsync("crux exec shop-worker -- redis-cli -h 127.0.0.1 ping", expected: 1)
+        );
+        Assert.Contains(
+            "chain to_outside",
+            await shell.RunAsync(
+                "nsenter -n -t $(crux ps shop-worker --json | grep -oP '\"pid\": ?\\K[0-9]+') nft list ruleset"
+            )
+        );
         Assert.Equal("from the image\n", await shell.RunAsync("crux exec shop-worker -- busybox cat /seed/hello"));
-        Assert.Equal($"from the image\n{Nginx}", await shell.RunAsync("crux exec shop-cache -- busybox cat /seed/hello /seed/inside.conf"));
+        Assert.Equal(
+            $"from the image\n{Nginx}",
+            await shell.RunAsync("crux exec shop-cache -- busybox cat /seed/hello /seed/inside.conf")
+        );
     }
 
     private static async Task UpdateUnderLoadAsync(RunningFlock flock, OperatorShell shell)
     {
-        var load = shell.Start($"until [ -e enough ]; do {Curl} 10.77.0.1:8080 || echo failed; done; {Curl} 10.77.0.1:8080");
+        var load = shell.Start(
+            $"until [ -e enough ]; do {Curl} 10.77.0.1:8080 || echo failed; done; {Curl} 10.77.0.1:8080"
+        );
         await Eventually.HoldsAsync(RunningFlock.Limit, () => load.Out.Length > 0 ? null : load.Story, Cancel);
-        await shell.RunAsync("crux rebalance --wait; echo VERSION=2 >>.env; crux apply compose.yaml --wait; touch enough");
+        await shell.RunAsync(
+            "crux rebalance --wait; echo VERSION=2 >>.env; crux apply compose.yaml --wait; touch enough"
+        );
         await load.WaitForExitAsync(RunningFlock.Limit, Cancel);
 
         var answers = load.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(["1", "2"], answers.Distinct());
         Assert.Equal("2", answers[^1]);
-        Assert.True((await flock.PsAsync("shop-web")).DistinctBy(instance => instance.Node).Count() > 1, "The instances did not spread.");
+        Assert.True(
+            (await flock.PsAsync("shop-web")).DistinctBy(instance => instance.Node).Count() > 1,
+            "The instances did not spread."
+        );
     }
 }

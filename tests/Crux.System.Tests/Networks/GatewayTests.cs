@@ -63,29 +63,45 @@ public sealed class GatewayTests
     public async Task Nodes_of_the_last_release_call_and_are_called()
     {
         await using var flock = await RunningFlock.CreateAsync(2);
-        var (old, shell) = (flock.Nodes[1], new OperatorShell(flock, flock.Nodes[0], flock.Flock.Lab.Directory.FullName));
+        var (old, shell) = (
+            flock.Nodes[1],
+            new OperatorShell(flock, flock.Nodes[0], flock.Flock.Lab.Directory.FullName)
+        );
         old.Program = Release.Old.Fulcrum;
         await flock.StartAndSealAsync();
-        flock.Write("mixed.khan", string.Concat(Enumerable.Range(1, 2).Select(node => $$"""
-            run page{{node}} where name == "node{{node}}" {
-              exec "/bin/sh" "-c" "echo {{node}} >index.html; exec busybox httpd -f -p ${port.http}"
-              port http
-              uses page{{3 - node}} as 127.0.0.1:9000
-            }
+        flock.Write(
+            "mixed.khan",
+            string.Concat(
+                Enumerable
+                    .Range(1, 2)
+                    .Select(node =>
+                        $$"""
+                            run page{{node}} where name == "node{{node}}" {
+                              exec "/bin/sh" "-c" "echo {{node}} >index.html; exec busybox httpd -f -p ${port.http}"
+                              port http
+                              uses page{{3 - node}} as 127.0.0.1:9000
+                            }
 
-            """)));
+                            """
+                    )
+            )
+        );
         await shell.RunAsync($"{Release.Old.Cli} apply mixed.khan --wait");
-        const string Calls = "for try in 1 2; do for page in page1 page2; do crux exec $page -- curl -sS 127.0.0.1:9000; done; done";
+        const string Calls =
+            "for try in 1 2; do for page in page1 page2; do crux exec $page -- curl -sS 127.0.0.1:9000; done; done";
         Assert.Equal("2\n1\n2\n1\n", await shell.RunAsync(Calls));
     }
 
-    private static List<int> Gateways(RunningFlock flock, FulcrumHost node) => flock.Pids($"{node.Program} gateway", node);
+    private static List<int> Gateways(RunningFlock flock, FulcrumHost node) =>
+        flock.Pids($"{node.Program} gateway", node);
 
     private static void WriteList(RunningFlock flock, string word, string where)
     {
         flock.Write("server.py", Server);
         flock.Write("client.py", Client);
-        flock.Write("site.khan", $$"""
+        flock.Write(
+            "site.khan",
+            $$"""
             run web1 {{where}} {
               exec "/bin/sh" "-c" "python3 server.py; true"
               file "server.py" from "server.py"
@@ -100,14 +116,20 @@ public sealed class GatewayTests
               file "client.py" from "client.py"
               uses web1 as 127.0.0.1:9000
             }
-            """);
+            """
+        );
     }
 
     private static async Task RollOutAsync(RunningFlock flock, OperatorShell shell)
     {
-        const string Loop = "while [ ! -e done ]; do (curl -sS 127.0.0.1:9000/slow || echo failed) & sleep 0.2; done; wait";
+        const string Loop =
+            "while [ ! -e done ]; do (curl -sS 127.0.0.1:9000/slow || echo failed) & sleep 0.2; done; wait";
         var load = shell.Start($"crux exec caller1 -- sh -c '{Loop}'");
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => load.Out.Contains("one", StringComparison.Ordinal) ? null : load.Story, Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => load.Out.Contains("one", StringComparison.Ordinal) ? null : load.Story,
+            Cancel
+        );
         WriteList(flock, "two", """x2 where name == "node2" """);
         await shell.RunAsync("crux apply site.khan --wait; crux exec caller1 -- touch done");
 
@@ -118,23 +140,37 @@ public sealed class GatewayTests
     private static async Task RestartDaemonsAsync(RunningFlock flock, OperatorShell shell)
     {
         // In the background, because 'crux exec' itself ends with the daemon.
-        var work = (await shell.RunAsync("crux exec caller1 -- sh -c 'setsid -f python3 -u client.py >rounds 2>&1 </dev/null; sleep 0.5; pwd'")).Trim();
+        var work = (
+            await shell.RunAsync(
+                "crux exec caller1 -- sh -c 'setsid -f python3 -u client.py >rounds 2>&1 </dev/null; sleep 0.5; pwd'"
+            )
+        ).Trim();
         await RoundsAsync(work, 5);
         var copy = flock.Flock.Lab.Directory.In("build");
         await shell.RunAsync($"cp -r {Path.GetDirectoryName(Programs.Fulcrum)} {copy}");
-        foreach (var (node, signal) in new[] { (flock.Nodes[1], LabSignal.Terminate), (flock.Nodes[0], LabSignal.Kill) })
+        foreach (
+            var (node, signal) in new[] { (flock.Nodes[1], LabSignal.Terminate), (flock.Nodes[0], LabSignal.Kill) }
+        )
         {
             var first = Assert.Single(Gateways(flock, node));
             node.Process.Signal(signal);
             await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
-            await flock.Flock.WhenWholeAsync([.. flock.Nodes.Where(other => other != node)], RunningFlock.Limit, Cancel);
+            await flock.Flock.WhenWholeAsync(
+                [.. flock.Nodes.Where(other => other != node)],
+                RunningFlock.Limit,
+                Cancel
+            );
             await RoundsAsync(work, 20);
 
             // Another build starts another gateway, and the first stays for the held connection.
             node.Program = Path.Combine(copy, "fulcrum");
             RunningFlock.Start(node);
             await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
-            await Eventually.HoldsAsync(RunningFlock.Limit, () => Gateways(flock, node).Count == 1 ? null : "No new gateway runs.", Cancel);
+            await Eventually.HoldsAsync(
+                RunningFlock.Limit,
+                () => Gateways(flock, node).Count == 1 ? null : "No new gateway runs.",
+                Cancel
+            );
             await shell.UntilAsync("crux lookup web1 | grep -q node2");
             await RoundsAsync(work, 40);
             Assert.True(Directory.Exists($"/proc/{first}"));
@@ -168,7 +204,11 @@ public sealed class GatewayTests
     {
         string[] Read() => File.ReadAllText(Path.Combine(work, "rounds")).Split('\n')[..^1];
         var wanted = Read().Length + more;
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => Read() is var rounds && rounds.Length >= wanted ? null : string.Join('\n', rounds), Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => Read() is var rounds && rounds.Length >= wanted ? null : string.Join('\n', rounds),
+            Cancel
+        );
         return Read();
     }
 }

@@ -59,6 +59,11 @@ internal static class SidecarStory
     {
         Assert.Equal("hi\n", await shell.RunAsync("crux exec main1 -- busybox wget -qO- http://127.0.0.1:9100/"));
         Assert.Equal("web2-0\n", await shell.RunAsync("crux exec boxed1 -- busybox wget -qO- http://web/"));
-        Assert.Equal("hi\nhi\n", await shell.RunAsync("crux exec plain1 -- sh -c 'cat $DATA/index.html; busybox wget -qO- http://127.0.0.1/'"));
+        Assert.Equal(
+            "hi\nhi\n",
+            await shell.RunAsync(
+                "crux exec plain1 -- sh -c 'cat $DATA/index.html; busybox wget -qO- http://127.0.0.1/'"
+            )
+        );
     }
 }

@@ -68,8 +68,14 @@ public sealed class ComposeContainerTests
         Assert.Equal("/run/app/x\n", await InAsync("locked", Write, "/data/x /crux/work/x /run/app/x"));
         Assert.Equal("2\n", await InAsync("locked", "grep -cE \" (/|/data) [^ ]+ ro,\" /proc/mounts"));
         Assert.Equal("0000000000000000\n", await InAsync("locked", "grep CapBnd /proc/1/status | cut -f2"));
-        Assert.Equal("400 70:5\nplum\n", await InAsync("locked", "stat -c \"%a %u:%g\" $1; cat $1", "/run/secrets/key"));
-        Assert.Contains("can't fork", await InAsync("locked", "(for i in $(seq 30); do sleep 2 >/dev/null 2>&1 & done) 2>&1; true"));
+        Assert.Equal(
+            "400 70:5\nplum\n",
+            await InAsync("locked", "stat -c \"%a %u:%g\" $1; cat $1", "/run/secrets/key")
+        );
+        Assert.Contains(
+            "can't fork",
+            await InAsync("locked", "(for i in $(seq 30); do sleep 2 >/dev/null 2>&1 & done) 2>&1; true")
+        );
 
         Task<string> InAsync(string service, string script, string arguments = "") =>
             shell.RunAsync($"crux exec shop-{service} -- sh -c '{script}' sh {arguments}");
@@ -81,7 +87,13 @@ public sealed class ComposeContainerTests
         var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
         flock.Nodes[0].Start();
         LabRegistry.Start(flock, shell);
-        _ = new TestImage(lab.In("tool"), """{"Cmd":["/bin/busybox","sleep","1d"]}""", [["app/"]]);
+        _ = new TestImage(
+            lab.In("tool"),
+            """{"Cmd":["/bin/busybox","sleep","1d"]}""",
+            [
+                ["app/"],
+            ]
+        );
         await LabRegistry.PushAsync(shell, "tool", "tool:1");
 
         flock.Write("compose.yaml", Project);

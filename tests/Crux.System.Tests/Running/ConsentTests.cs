@@ -21,8 +21,16 @@ public sealed class ConsentTests
         await flock.CruxAsync("flock", "seal", "--expect", "2");
         await flock.UntilAsync(["lists"], _ => true);
         const string Check = """{"Healthcheck":{"Test":["CMD-SHELL","touch /var/cache/checked"]}}""";
-        _ = new TestImage(lab.In("tools"), Check, [["lib -> usr/lib", "lib64 -> usr/lib64"]]);
-        flock.Write("tools.khan", $$"""
+        _ = new TestImage(
+            lab.In("tools"),
+            Check,
+            [
+                ["lib -> usr/lib", "lib64 -> usr/lib64"],
+            ]
+        );
+        flock.Write(
+            "tools.khan",
+            $$"""
             run tools1 {
               image "./tools"
               exec "busybox" "sleep" "7200"
@@ -35,18 +43,24 @@ public sealed class ConsentTests
               mount "{{programs}}" at "/app" read-only
               capability NET_ADMIN
             }
-            """);
+            """
+        );
 
         await shell.RunAsync("crux apply tools.khan");
         await shell.UntilAsync("crux why tools1 | grep \"consent file lacks 'capability NET_ADMIN'\"");
         await shell.RunAsync("echo capability NET_ADMIN >>consent");
         Assert.Equal("node2", (await flock.WhenServingAsync(1))[0].Node);
         Assert.Equal("init\n999\n", await ExecAsync("rm /var/cache/checked && cat /proc/1/comm && ulimit -n"));
-        Assert.Equal("2\n", await ExecAsync("busybox ip link set lo mtu 9000 && grep Seccomp: /proc/1/status | cut -f2"));
+        Assert.Equal(
+            "2\n",
+            await ExecAsync("busybox ip link set lo mtu 9000 && grep Seccomp: /proc/1/status | cut -f2")
+        );
         Assert.Matches(@"\d\.\d", await ExecAsync("/dotnet/dotnet /app/fulcrum.dll --version"));
 
         flock.Write("consent", consent);
-        await flock.UntilAsync(["ps", "--json"], output => output.Contains("\"outOfPlace\":\"the node's consent", StringComparison.Ordinal));
+        await flock.UntilAsync(["ps", "--json"], output =>
+            output.Contains("\"outOfPlace\":\"the node's consent", StringComparison.Ordinal)
+        );
 
         Task<string> ExecAsync(string script) => shell.RunAsync($"crux exec tools1 -- sh -c '{script}'");
     }

@@ -47,11 +47,16 @@ public sealed class DatabaseUpdateTests
         await shell.UntilAsync($"[ $({Committed} | wc -l) -ge {before.Count + 5} ]");
 
         var acknowledged = Numbers(await shell.RunAsync(Committed));
-        var stored = Numbers(await shell.RunAsync("crux exec shop-db -- psql -h 127.0.0.1 -U postgres -Atc 'select n from rows'"));
+        var stored = Numbers(
+            await shell.RunAsync("crux exec shop-db -- psql -h 127.0.0.1 -U postgres -Atc 'select n from rows'")
+        );
         Assert.Empty(acknowledged.Except(stored));
         Assert.Equal("CET\n", await shell.RunAsync("crux exec shop-db -- sh -c 'echo $TZ'"));
         Assert.DoesNotContain("not properly shut down", await shell.RunAsync("crux logs shop-db --tail 1000"));
-        Assert.Matches(@"shop-db\.0\.mount-pgdata-\w+ +node1 +in-use +- +/\S+/pgdata", await shell.RunAsync("crux volume ls"));
+        Assert.Matches(
+            @"shop-db\.0\.mount-pgdata-\w+ +node1 +in-use +- +/\S+/pgdata",
+            await shell.RunAsync("crux volume ls")
+        );
     }
 
     [Fact]
@@ -61,16 +66,24 @@ public sealed class DatabaseUpdateTests
         await using var flock = await RunningFlock.CreateAsync(1);
         var shell = await StartAsync(flock);
         const string Sql = "crux exec wiki-db -- psql -h 127.0.0.1 -U postgres -qAtc";
-        await shell.RunAsync($"""
+        await shell.RunAsync(
+            $"""
             mkdir wiki; mv pgdata wiki; sed '/^name:/d; /^  writer:/,$d' compose.yaml >wiki/compose.yaml
             crux apply wiki/compose.yaml --wait
             {Sql} 'create table pages as select 7 as n'
-            """);
+            """
+        );
         var started = await shell.RunAsync($"{Sql} 'select pg_postmaster_start_time()'");
 
-        Assert.Matches(@"already\s+writes", await shell.RunAsync("ln -s wiki link; crux apply link/compose.yaml --wait", expected: 1));
+        Assert.Matches(
+            @"already\s+writes",
+            await shell.RunAsync("ln -s wiki link; crux apply link/compose.yaml --wait", expected: 1)
+        );
         await shell.RunAsync("crux delete link --wait");
-        Assert.Matches(@"already\s+writes", await shell.RunAsync("mv wiki prod; crux apply prod/compose.yaml --wait", expected: 1));
+        Assert.Matches(
+            @"already\s+writes",
+            await shell.RunAsync("mv wiki prod; crux apply prod/compose.yaml --wait", expected: 1)
+        );
         await shell.RunAsync("crux delete prod --wait");
         const string Update = "ZONE=CET crux apply prod/compose.yaml --project-name wiki --wait";
         Assert.Matches(@"moved\s+here,\s+add\s+--switch-volumes", await shell.RunAsync(Update, expected: 1));
@@ -82,7 +95,11 @@ public sealed class DatabaseUpdateTests
     }
 
     private static List<int> Numbers(string lines) =>
-        [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
+        [
+            .. lines
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => int.Parse(line, CultureInfo.InvariantCulture)),
+        ];
 
     private static async Task<OperatorShell> StartAsync(RunningFlock flock)
     {

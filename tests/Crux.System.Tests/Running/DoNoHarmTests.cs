@@ -6,9 +6,11 @@ namespace Crux.System.Tests.Running;
 /// <summary>Changes that must not stop healthy instances. They share one flock, because starting it costs more than any step.</summary>
 public sealed class DoNoHarmTests
 {
-    private const string Ledger = "/bin/sleep 7201", Late = "/bin/sleep 7202";
+    private const string Ledger = "/bin/sleep 7201",
+        Late = "/bin/sleep 7202";
 
-    private const int ServicesPerList = 1_000, Edits = 20;
+    private const int ServicesPerList = 1_000,
+        Edits = 20;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -43,14 +45,20 @@ public sealed class DoNoHarmTests
 
         // Proctor deletes what a change has replaced a moment later.
         var limitBytes = bytesBefore + (new FileInfo(list).Length / 10);
-        await flock.WhenJsonAsync(["info", "status"], status => status.GetProperty("sizeBytes").GetInt64() < limitBytes);
+        await flock.WhenJsonAsync(["info", "status"], status =>
+            status.GetProperty("sizeBytes").GetInt64() < limitBytes
+        );
     }
 
     private static async Task ChangeLargeListsAtOnceAsync(RunningFlock flock)
     {
         string[] names = ["red", "green", "blue"];
-        await Task.WhenAll(names[1..].Select(name => flock.CruxAsync("apply", WriteLargeList(flock, name, first: 0, others: 0))));
-        await Task.WhenAll(names.Select(name => flock.CruxAsync("apply", WriteLargeList(flock, name, first: 1, others: 1), "--wait")));
+        await Task.WhenAll(
+            names[1..].Select(name => flock.CruxAsync("apply", WriteLargeList(flock, name, first: 0, others: 0)))
+        );
+        await Task.WhenAll(
+            names.Select(name => flock.CruxAsync("apply", WriteLargeList(flock, name, first: 1, others: 1), "--wait"))
+        );
         foreach (var name in names)
             await flock.CruxAsync("delete", name);
     }
@@ -59,8 +67,11 @@ public sealed class DoNoHarmTests
     private static string WriteLargeList(RunningFlock flock, string name, int first, int others)
     {
         var padding = new string('p', 70);
-        var lines = Enumerable.Range(1, ServicesPerList)
-            .Select(api => $"run {name}{api} x0 {{ exec \"/bin/echo\" \"{(api == 1 ? first : others)}\" \"{padding}\" }}\n");
+        var lines = Enumerable
+            .Range(1, ServicesPerList)
+            .Select(api =>
+                $"run {name}{api} x0 {{ exec \"/bin/echo\" \"{(api == 1 ? first : others)}\" \"{padding}\" }}\n"
+            );
         return flock.Write($"{name}.khan", string.Concat(lines));
     }
 
@@ -68,17 +79,29 @@ public sealed class DoNoHarmTests
     private static async Task<long> ReadSettledBytesAsync(RunningFlock flock)
     {
         var revisions = new HashSet<long>();
-        var settled = await flock.WhenJsonAsync(["info", "status"], status => !revisions.Add(status.GetProperty("revision").GetInt64()));
+        var settled = await flock.WhenJsonAsync(["info", "status"], status =>
+            !revisions.Add(status.GetProperty("revision").GetInt64())
+        );
         return settled.GetProperty("sizeBytes").GetInt64();
     }
 
     // Returns the list of a service that the backup lacks. The job waits for that service, so it succeeds after the backup too.
     private static async Task<string> OutgrowBackupAsync(RunningFlock flock, string backup)
     {
-        await flock.CruxAsync("apply", flock.Write("jobs.khan", "once migrate1 after late1 { exec \"/bin/echo\" \"migrated\" }"));
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("jobs.khan", "once migrate1 after late1 { exec \"/bin/echo\" \"migrated\" }")
+        );
         // No node can take this one, with or without a hold.
-        await flock.CruxAsync("apply", flock.Write("idle.khan", "run idle1 where label(absent) { exec \"/bin/true\" }"));
-        await flock.CruxAsync("apply", flock.Write("grown.khan", "run grown1 x1 { exec \"/bin/sleep\" \"7203\" }"), "--wait");
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("idle.khan", "run idle1 where label(absent) { exec \"/bin/true\" }")
+        );
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("grown.khan", "run grown1 x1 { exec \"/bin/sleep\" \"7203\" }"),
+            "--wait"
+        );
         await flock.CruxAsync("info", "backup", backup);
         var late = flock.Write("late.khan", "run late1 x2 { exec \"/bin/sleep\" \"7202\" }");
         await flock.CruxAsync("apply", late, "--wait");
@@ -95,7 +118,10 @@ public sealed class DoNoHarmTests
         Assert.Equal("restore", hold.GetProperty("cause").GetString());
         Assert.DoesNotContain("idle1", hold.GetRawText());
         Assert.Equal(["late1 stop 2", "migrate1 run 1"], ListTotals(hold));
-        Assert.Matches("(?s)restored from a backup.*late1.*migrate1.*2 to stop, 1 to run", await flock.CruxAsync("hold"));
+        Assert.Matches(
+            "(?s)restored from a backup.*late1.*migrate1.*2 to stop, 1 to run",
+            await flock.CruxAsync("hold")
+        );
 
         var leader = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         flock.Asked = flock.Nodes.Last(node => node != leader);
@@ -115,7 +141,11 @@ public sealed class DoNoHarmTests
 
     private static async Task RestoreWithoutHoldAsync(RunningFlock flock, string backup)
     {
-        await flock.CruxAsync("apply", flock.Write("grown.khan", "run grown1 x3 { exec \"/bin/sleep\" \"7203\" }"), "--wait");
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("grown.khan", "run grown1 x3 { exec \"/bin/sleep\" \"7203\" }"),
+            "--wait"
+        );
         var restore = flock.StartCrux("info", "restore", backup, "--force");
         Assert.True(await restore.WaitForExitAsync(RunningFlock.Limit, Cancel) == 0, restore.Story);
         Assert.Matches(@"stops\s+them:\s+late1\.", restore.Error);

@@ -25,13 +25,29 @@ public sealed class EtcdEnvoyTests
         await flock.StartAndSealAsync();
         await flock.UntilAsync(["lists"], _ => true);
         var list = File.ReadAllText(Path.Combine(Programs.Root, "samples/etcd-envoy/etcd.khan"));
-        await flock.CruxAsync("publish", Path.GetDirectoryName(Programs.Built("samples/etcd-envoy", "EtcdEnvoy"))!, "--as", "etcdenvoy1_1");
+        await flock.CruxAsync(
+            "publish",
+            Path.GetDirectoryName(Programs.Built("samples/etcd-envoy", "EtcdEnvoy"))!,
+            "--as",
+            "etcdenvoy1_1"
+        );
         await flock.CruxAsync("apply", flock.Write("etcd.khan", list), "--wait");
-        var writer = flock.Asked.Host.Start("writer", "sh", [flock.Write("writer.sh", Writer), .. flock.Nodes.Select(node => $"{node.Host.Address}")]);
+        var writer = flock.Asked.Host.Start(
+            "writer",
+            "sh",
+            [flock.Write("writer.sh", Writer), .. flock.Nodes.Select(node => $"{node.Host.Address}")]
+        );
 
         await flock.CruxAsync("secret", "set", "etcd3", "count", "--file", flock.Write("count", "20000"));
-        await flock.CruxAsync("apply", flock.Write("etcd.khan", list.Replace("10000", "\"${secret.count}\"")), "--wait");
-        var order = Regex.Matches(await flock.CruxAsync("logs", "etcdenvoy1"), "Update m.*").Select(match => match.Value).ToList();
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("etcd.khan", list.Replace("10000", "\"${secret.count}\"")),
+            "--wait"
+        );
+        var order = Regex
+            .Matches(await flock.CruxAsync("logs", "etcdenvoy1"), "Update m.*")
+            .Select(match => match.Value)
+            .ToList();
         Assert.Equal(3, order.DistinctBy(line => line.Split(' ')[1]).Count());
         Assert.DoesNotContain("the leader", order[0] + order[1]);
 
@@ -50,14 +66,37 @@ public sealed class EtcdEnvoyTests
         // From the new member, which has only what the others gave it.
         var acknowledged = writer.Out.Split('\n')[..^1];
         var address = flock.Nodes.Single(node => node.Name == replacement.Node).Host.Address;
-        var reader = flock.Asked.Host.Start("reader", "curl", ["-fsS", "--noproxy", "*", "--retry", "5", "-d", """{"key":"AA==","range_end":"AA=="}""", $"http://{address}:2379/v3/kv/range"]);
+        var reader = flock.Asked.Host.Start(
+            "reader",
+            "curl",
+            [
+                "-fsS",
+                "--noproxy",
+                "*",
+                "--retry",
+                "5",
+                "-d",
+                """{"key":"AA==","range_end":"AA=="}""",
+                $"http://{address}:2379/v3/kv/range",
+            ]
+        );
         Assert.True(await reader.WaitForExitAsync(RunningFlock.Limit, Cancel) == 0, reader.Story);
         Assert.InRange(acknowledged.Length, 10, int.MaxValue);
-        Assert.Empty(acknowledged.Except(JsonElement.Parse(reader.Out).GetProperty("kvs").EnumerateArray().Select(pair => pair.GetProperty("key").GetString())));
+        Assert.Empty(
+            acknowledged.Except(
+                JsonElement
+                    .Parse(reader.Out)
+                    .GetProperty("kvs")
+                    .EnumerateArray()
+                    .Select(pair => pair.GetProperty("key").GetString())
+            )
+        );
 
         var orphan = flock.Write("idle.khan", "run idle1 {\nexec \"/bin/sleep\" \"7020\"\nenvoy absent1\n}");
         await flock.CruxAsync("apply", orphan);
-        await flock.UntilAsync(["why", "idle1"], output => output.Contains("its envoy absent1, which is not connected"));
+        await flock.UntilAsync(["why", "idle1"], output =>
+            output.Contains("its envoy absent1, which is not connected")
+        );
         Assert.Contains("1 of 1 serving", await flock.CruxAsync("apply", orphan, "--force", "--wait"));
     }
 
@@ -69,7 +108,12 @@ public sealed class EtcdEnvoyTests
         await flock.StartAndSealAsync();
         await flock.UntilAsync(["lists"], _ => true);
         var list = File.ReadAllText(Path.Combine(Programs.Root, "samples/etcd-envoy/etcd.khan"));
-        await flock.CruxAsync("publish", Path.GetDirectoryName(Programs.Built("samples/etcd-envoy", "EtcdEnvoy"))!, "--as", "etcdenvoy1_1");
+        await flock.CruxAsync(
+            "publish",
+            Path.GetDirectoryName(Programs.Built("samples/etcd-envoy", "EtcdEnvoy"))!,
+            "--as",
+            "etcdenvoy1_1"
+        );
         foreach (var count in new[] { "x3", "x0", "x3", "x2" })
             await flock.CruxAsync("apply", flock.Write("etcd.khan", list.Replace("x3", count)), "--wait");
 

@@ -6,7 +6,8 @@ namespace Crux.System.Tests.Running;
 /// <summary>Instances under failures, with the daemons' default timeouts. The kernel's list of processes is the witness, beside <c>crux ps</c>.</summary>
 public sealed class FailureTests
 {
-    private const string Web = "/bin/sleep 7101", Ledger = "/bin/sleep 7102";
+    private const string Web = "/bin/sleep 7101",
+        Ledger = "/bin/sleep 7102";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -24,7 +25,11 @@ public sealed class FailureTests
         // The leader's daemon, and another node's launcher.
         var leader = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         flock.Asked = flock.Nodes.First(node => node != leader);
-        using (var launcher = Process.GetProcessById(Assert.Single(flock.Pids(Programs.LauncherOf(Programs.Fulcrum), flock.Asked))))
+        using (
+            var launcher = Process.GetProcessById(
+                Assert.Single(flock.Pids(Programs.LauncherOf(Programs.Fulcrum), flock.Asked))
+            )
+        )
             launcher.Kill();
         leader.Process.Signal(LabSignal.Kill);
         await leader.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
@@ -58,24 +63,34 @@ public sealed class FailureTests
         await using var flock = await RunningFlock.CreateAsync(3);
         await flock.StartAndSealAsync();
         var leader = flock.Asked = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
-        var list = ListOf(3) + $"run ledger1 where name != \"{leader.Name}\" {{\n  exec \"/bin/sleep\" \"7102\"\n  exclusive\n}}";
+        var list =
+            ListOf(3)
+            + $"run ledger1 where name != \"{leader.Name}\" {{\n  exec \"/bin/sleep\" \"7102\"\n  exclusive\n}}";
         await flock.UntilAsync(["apply", flock.Write("shop.khan", list), "--wait"], _ => true);
         var cut = flock.Nodes.Single(node => flock.Pids(Ledger, node).Count == 1);
         var (web, ledger) = (Assert.Single(flock.Pids(Web, cut)), Assert.Single(flock.Pids(Ledger)));
 
         await cut.Host.SetLinkAsync(false, Cancel);
-        await Eventually.HoldsAsync(RunningFlock.Limit, () =>
-        {
-            var running = flock.Pids(Ledger);
-            Assert.True(running.Count <= 1, "The exclusive service runs twice.");
-            return running is [var pid] && pid != ledger ? null : "The exclusive service has not moved.";
-        }, Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () =>
+            {
+                var running = flock.Pids(Ledger);
+                Assert.True(running.Count <= 1, "The exclusive service runs twice.");
+                return running is [var pid] && pid != ledger ? null : "The exclusive service has not moved.";
+            },
+            Cancel
+        );
         await flock.WhenServingAsync(4, notOn: cut);
         Assert.Equal([web], flock.Pids(Web, cut));
         Assert.Equal(4, flock.Pids(Web).Count);
 
         await cut.Host.SetLinkAsync(true, Cancel);
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => flock.Pids(Web).Count == 3 ? null : "The surplus still runs.", Cancel);
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => flock.Pids(Web).Count == 3 ? null : "The surplus still runs.",
+            Cancel
+        );
         await flock.WhenServingAsync(4);
         Assert.Single(flock.Pids(Ledger));
     }

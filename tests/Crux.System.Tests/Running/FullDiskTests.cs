@@ -18,7 +18,9 @@ public sealed class FullDiskTests
         flock.Asked = small;
         await shell.RunAsync($"head -c 8M /dev/zero >{folder}/foreign");
         var warning = $"The disk of {small.Name} is";
-        await flock.UntilAsync(["status", "--json"], output => output.Contains($"{warning} 100% full. The space is used by other programs (8.0 MiB)."));
+        await flock.UntilAsync(["status", "--json"], output =>
+            output.Contains($"{warning} 100% full. The space is used by other programs (8.0 MiB).")
+        );
         await shell.RunAsync($"rm {folder}/foreign");
         await flock.UntilAsync(["status", "--json"], output => !output.Contains(warning));
 
@@ -30,7 +32,9 @@ public sealed class FullDiskTests
             }
             """;
         await flock.CruxAsync("apply", flock.Write("hog.khan", hog));
-        await flock.UntilAsync(["status", "--json"], output => output.Contains("so it gets no new instance. The space is used by hog1.0 (8.0 MiB)."));
+        await flock.UntilAsync(["status", "--json"], output =>
+            output.Contains("so it gets no new instance. The space is used by hog1.0 (8.0 MiB).")
+        );
         Assert.Equal(1, Regex.Count(await flock.CruxAsync("status"), warning));
 
         flock.Asked = roomy;
@@ -43,7 +47,9 @@ public sealed class FullDiskTests
         await flock.UntilAsync(["status", "--json"], output => !output.Contains(warning));
         var pruned = await flock.JsonAsync("node", "disk", small.Name, "--prune");
         Assert.True(pruned.GetProperty("freedBytes").GetInt64() > 0);
-        Assert.DoesNotContain(pruned.GetProperty("users").EnumerateArray(), user => user.GetProperty("kind").GetString() == "ended");
+        Assert.DoesNotContain(pruned.GetProperty("users").EnumerateArray(), user =>
+            user.GetProperty("kind").GetString() == "ended"
+        );
         Assert.Matches(@"web1\.1 ", await flock.CruxAsync("node", "disk"));
     }
 }

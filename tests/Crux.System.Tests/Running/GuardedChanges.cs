@@ -3,7 +3,8 @@ namespace Crux.System.Tests.Running;
 /// <summary>Each kind of change that leaves instances without a node: it is refused, and then made with <c>--allow-stop</c>.</summary>
 internal sealed class GuardedChanges(RunningFlock flock)
 {
-    private const string Nap = "/bin/sleep 7210", Block = "{ exec \"/bin/sleep\" \"7210\" }";
+    private const string Nap = "/bin/sleep 7210",
+        Block = "{ exec \"/bin/sleep\" \"7210\" }";
 
     /// <summary>Needs three nodes, and leaves none of its instances running.</summary>
     public async Task RunAsync()
@@ -24,14 +25,19 @@ internal sealed class GuardedChanges(RunningFlock flock)
         var typo = Write("x4 where rak == \"r1\"");
         Assert.Contains("needs --allow-stop", await flock.CruxAsync(1, "plan", typo));
         var refusal = await RefuseThenAllowAsync("apply", typo);
-        Assert.All(["nap1.0 on node", "nap1.3 on node", "rak == \"r1\"", "Did you mean 'rack'"], part => Assert.Contains(part, refusal));
+        Assert.All(["nap1.0 on node", "nap1.3 on node", "rak == \"r1\"", "Did you mean 'rack'"], part =>
+            Assert.Contains(part, refusal)
+        );
     }
 
     private async Task ChangeManifestAsync()
     {
         await flock.CruxAsync("manifest", "set", "nap1", "home=rack-node2");
         await flock.CruxAsync("apply", Write("x2 where rack == manifest.home"), "--wait");
-        Assert.Contains("No node has rack 'rack-nod2'", await RefuseThenAllowAsync("manifest", "set", "nap1", "home=rack-nod2"));
+        Assert.Contains(
+            "No node has rack 'rack-nod2'",
+            await RefuseThenAllowAsync("manifest", "set", "nap1", "home=rack-nod2")
+        );
     }
 
     private async Task ChangeAttributesAsync()
@@ -57,7 +63,10 @@ internal sealed class GuardedChanges(RunningFlock flock)
 
         await flock.CruxAsync("node", "assign", "node2", "pool=web");
         await WhenNapsServeAsync();
-        Assert.Contains("Did you mean 'pool'", await RefuseThenAllowAsync("horde", "set", "shop", "--nodes", "pol == \"web\""));
+        Assert.Contains(
+            "Did you mean 'pool'",
+            await RefuseThenAllowAsync("horde", "set", "shop", "--nodes", "pol == \"web\"")
+        );
         await flock.CruxAsync("delete", "naps", "--horde", "shop", "--wait");
     }
 
@@ -65,7 +74,10 @@ internal sealed class GuardedChanges(RunningFlock flock)
     private async Task MoveExclusiveAsync()
     {
         await flock.CruxAsync("node", "assign", "node2", "role=main");
-        var list = flock.Write("naps.khan", "run nap1 where role == \"main\" {\n  exec \"/bin/sleep\" \"7210\"\n  exclusive\n}");
+        var list = flock.Write(
+            "naps.khan",
+            "run nap1 where role == \"main\" {\n  exec \"/bin/sleep\" \"7210\"\n  exclusive\n}"
+        );
         await flock.CruxAsync("apply", list, "--wait");
         await flock.CruxAsync("node", "assign", "node3", "role=main");
 
@@ -92,7 +104,8 @@ internal sealed class GuardedChanges(RunningFlock flock)
     // The flock's one other instance is the exclusive service of the test.
     private Task<List<ShownInstance>> WhenNapsServeAsync() => flock.WhenServingAsync(2 + 1);
 
-    private static bool IsServingNap(ShownInstance instance) => instance is { Name: "nap1" or "shop--nap1", State: "serving" };
+    private static bool IsServingNap(ShownInstance instance) =>
+        instance is { Name: "nap1" or "shop--nap1", State: "serving" };
 
     private string Write(string clauses) => flock.Write("naps.khan", $"run nap1 {clauses} {Block}");
 }

@@ -16,25 +16,42 @@ public sealed class HealingTests
         var leader = await flock.Flock.LeaderAsync(flock.Nodes[0], Cancel);
         flock.Asked = flock.Nodes.First(node => node != leader);
 
-        await Task.WhenAll(CrashOnOneNodeAsync(flock), HangAsync(flock), LowerCountAsync(flock), CrashLateAsync(flock), KeepSecretAsync(flock));
+        await Task.WhenAll(
+            CrashOnOneNodeAsync(flock),
+            HangAsync(flock),
+            LowerCountAsync(flock),
+            CrashLateAsync(flock),
+            KeepSecretAsync(flock)
+        );
 
-        await flock.WhenJsonAsync(["status"], status => !status.GetProperty("warnings").EnumerateArray().Any(it => $"{it}".Contains(" serving")));
+        await flock.WhenJsonAsync(["status"], status =>
+            !status.GetProperty("warnings").EnumerateArray().Any(it => $"{it}".Contains(" serving"))
+        );
     }
 
     private static async Task CrashOnOneNodeAsync(RunningFlock flock)
     {
-        var list = flock.Write("frail.khan", """
+        var list = flock.Write(
+            "frail.khan",
+            """
             run frail1 prefer name == "node2" {
               exec "/bin/sh" "-c" "test $0 = node2 && exit 3; exec /bin/sleep 7401" "${node.name}"
             }
-            """);
+            """
+        );
         await flock.CruxAsync("apply", list, "--wait");
         Assert.NotEqual("node2", Assert.Single(await flock.PsAsync("frail1")).Node);
-        Assert.Contains("frail1.0 has left node2, where it kept crashing: exit code 3.", await flock.CruxAsync("why", "frail1"));
+        Assert.Contains(
+            "frail1.0 has left node2, where it kept crashing: exit code 3.",
+            await flock.CruxAsync("why", "frail1")
+        );
 
         var broken = flock.Write("broken.khan", "run broken1 { exec \"/bin/sh\" \"-c\" \"exit 4\" }");
         Assert.Contains("does not stay up: exit code 4", await flock.CruxAsync(1, "apply", broken, "--wait"));
-        Assert.Matches(@"broken1 has 0 of 1 serving: broken1.0 on node\d keeps crashing: exit code 4", await flock.CruxAsync("status"));
+        Assert.Matches(
+            @"broken1 has 0 of 1 serving: broken1.0 on node\d keeps crashing: exit code 4",
+            await flock.CruxAsync("status")
+        );
         await flock.CruxAsync("delete", "broken", "--wait");
     }
 
@@ -44,29 +61,40 @@ public sealed class HealingTests
         var frozen = Assert.Single(await flock.PsAsync("page1")).Pid!.Value;
         using (var stop = Process.Start("kill", ["-STOP", $"{frozen}"]))
             await stop.WaitForExitAsync(Cancel);
-        await flock.WhenJsonAsync(["status"], status => status.GetRawText().Contains("page1 has 0 of 1 serving: page1.0 on node"));
+        await flock.WhenJsonAsync(["status"], status =>
+            status.GetRawText().Contains("page1 has 0 of 1 serving: page1.0 on node")
+        );
         Assert.Contains("\"service-short\"", await flock.CruxAsync(1, "doctor", "--json"));
 
         await flock.CruxAsync("apply", Write("restart unhealthy for 1s"), "--wait");
         Assert.NotEqual(frozen, Assert.Single(await flock.PsAsync("page1")).Pid);
-        Assert.Contains("Proctor has restarted page1.0, because it stayed unhealthy", await flock.CruxAsync("why", "page1"));
+        Assert.Contains(
+            "Proctor has restarted page1.0, because it stayed unhealthy",
+            await flock.CruxAsync("why", "page1")
+        );
 
-        string Write(string rule) => flock.Write("page.khan", $$"""
-            run page1 {
-              exec "/usr/bin/python3" "-m" "http.server" "${port.http}"
-              port http
-              check http "/" on http every 1s
-              stop within 1s
-              {{rule}}
-            }
-            """);
+        string Write(string rule) =>
+            flock.Write(
+                "page.khan",
+                $$"""
+                run page1 {
+                  exec "/usr/bin/python3" "-m" "http.server" "${port.http}"
+                  port http
+                  check http "/" on http every 1s
+                  stop within 1s
+                  {{rule}}
+                }
+                """
+            );
     }
 
     private static async Task LowerCountAsync(RunningFlock flock)
     {
         await flock.CruxAsync("apply", Write(2));
         await flock.WhenRunningAsync("/bin/sleep 7402", 1);
-        await flock.UntilAsync(["why", "pair1"], why => why.Contains("pair1.0 keeps crashing") && why.Contains("1 of 2 serving"));
+        await flock.UntilAsync(["why", "pair1"], why =>
+            why.Contains("pair1.0 keeps crashing") && why.Contains("1 of 2 serving")
+        );
         var pids = flock.Pids("/bin/sleep 7402");
 
         var step = (await flock.JsonAsync("plan", Write(1))).GetProperty("services")[0].GetProperty("steps")[0];
@@ -74,26 +102,38 @@ public sealed class HealingTests
         await flock.CruxAsync("apply", Write(1), "--wait");
         Assert.Equal(pids, flock.Pids("/bin/sleep 7402"));
 
-        string Write(int count) => flock.Write("pair.khan", $$"""
-            run pair1 x{{count}} where name == "node3" {
-              exec "/bin/sh" "-c" "test $0 = 0 && exit 3; exec /bin/sleep 7402" "${instance.index}"
-            }
-            """);
+        string Write(int count) =>
+            flock.Write(
+                "pair.khan",
+                $$"""
+                run pair1 x{{count}} where name == "node3" {
+                  exec "/bin/sh" "-c" "test $0 = 0 && exit 3; exec /bin/sleep 7402" "${instance.index}"
+                }
+                """
+            );
     }
 
     private static async Task KeepSecretAsync(RunningFlock flock)
     {
         var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
-        flock.Write("picky.khan", """
+        flock.Write(
+            "picky.khan",
+            """
             run picky1 {
               exec "/bin/sh" "-c" "test $WORD = old && exec /bin/sleep 7404"
               env WORD = "${secret.word}"
             }
-            """);
-        await shell.RunAsync("echo old | crux secret set picky1 word; crux apply picky.khan --wait; echo new | crux secret set picky1 word");
+            """
+        );
+        await shell.RunAsync(
+            "echo old | crux secret set picky1 word; crux apply picky.khan --wait; echo new | crux secret set picky1 word"
+        );
         await shell.UntilAsync("crux status | grep 'picky1 still runs with its earlier manifest'");
 
-        Assert.Contains("picky1 restarts with its earlier manifest and secrets", await shell.RunAsync("crux restart picky1 --wait"));
+        Assert.Contains(
+            "picky1 restarts with its earlier manifest and secrets",
+            await shell.RunAsync("crux restart picky1 --wait")
+        );
         await flock.CruxAsync("delete", "picky", "--wait");
     }
 

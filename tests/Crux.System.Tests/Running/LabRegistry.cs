@@ -8,7 +8,10 @@ internal static class LabRegistry
     public static void Start(RunningFlock flock, OperatorShell shell)
     {
         var storage = flock.Flock.Lab.Directory.In("registry");
-        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {storage}}}}}\nhttp: {{addr: '{Address}'}}\n");
+        flock.Write(
+            "registry.yml",
+            $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {storage}}}}}\nhttp: {{addr: '{Address}'}}\n"
+        );
         shell.Start("exec docker-registry serve registry.yml");
     }
 

@@ -14,10 +14,24 @@ public sealed class ManifestTests
         await using var flock = await RunningFlock.CreateAsync(2);
         await StartAsync(flock);
         await flock.CruxAsync("publish", Path.GetDirectoryName(Programs.Load)!, "--as", "shop1_1");
-        await flock.CruxAsync("apply", flock.Write("shop.khan", """run shop1 x2 apart node { args "setting" "--name" "${node.name}" "--key" "Password" }"""));
-        Task WhenReportedAsync(string value) => Task.WhenAll(flock.Nodes.Select(node => flock.UntilAsync(["info", "get", $"apps/shop1/{node.Name}"], output => output.Trim() == value)));
+        await flock.CruxAsync(
+            "apply",
+            flock.Write(
+                "shop.khan",
+                """run shop1 x2 apart node { args "setting" "--name" "${node.name}" "--key" "Password" }"""
+            )
+        );
+        Task WhenReportedAsync(string value) =>
+            Task.WhenAll(
+                flock.Nodes.Select(node =>
+                    flock.UntilAsync(["info", "get", $"apps/shop1/{node.Name}"], output => output.Trim() == value)
+                )
+            );
         await WhenReportedAsync("first");
-        Assert.Matches(@"node1 +shop1_1 +1 +manifest.*\s+node2 +shop1_1 +1 +manifest", await flock.CruxAsync("manifest", "explain", "shop1", "password"));
+        Assert.Matches(
+            @"node1 +shop1_1 +1 +manifest.*\s+node2 +shop1_1 +1 +manifest",
+            await flock.CruxAsync("manifest", "explain", "shop1", "password")
+        );
 
         var backup = flock.Flock.Lab.Directory.In("backup");
         await flock.CruxAsync("info", "backup", backup);
@@ -31,24 +45,41 @@ public sealed class ManifestTests
     {
         await using var flock = await RunningFlock.CreateAsync(1);
         await StartAsync(flock);
-        await flock.CruxAsync("publish", flock.Write("shop.sh", "#!/bin/sh\nexec /bin/sleep 7020\n"), "--as", "shop1_1");
-        await flock.CruxAsync("apply", flock.Write("shop.khan", """run shop1 { env PASSWORD = "${secret.password}" }"""), "--wait");
+        await flock.CruxAsync(
+            "publish",
+            flock.Write("shop.sh", "#!/bin/sh\nexec /bin/sleep 7020\n"),
+            "--as",
+            "shop1_1"
+        );
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("shop.khan", """run shop1 { env PASSWORD = "${secret.password}" }"""),
+            "--wait"
+        );
         await SetSecretAsync(flock, "second");
         await flock.CruxAsync("update", "status", "shop1", "--wait");
         for (var version = 0; version < KeptVersions; version++)
             await flock.CruxAsync("manifest", "set", "shop1", $"unread={version}");
 
         // This is what remains when 'crux muster rm' and 'crux apply' overlap.
-        var record = JsonDocument.Parse(await flock.CruxAsync("muster", "--json")).RootElement.GetProperty("records")[0];
+        var record = JsonDocument.Parse(await flock.CruxAsync("muster", "--json")).RootElement.GetProperty("records")[
+            0
+        ];
         await flock.CruxAsync("info", "delete", $"crux/muster/{record.GetProperty("horde")}/shop1/shop1_1", "--force");
-        Assert.Contains("shop1_1 of the list 'shop'", await flock.CruxAsync(5, "files", "rm", $"{record.GetProperty("checksum")}"));
+        Assert.Contains(
+            "shop1_1 of the list 'shop'",
+            await flock.CruxAsync(5, "files", "rm", $"{record.GetProperty("checksum")}")
+        );
 
         // The node has the first secret in memory until it restarts.
         await flock.PowerOffAsync(flock.Nodes);
         RunningFlock.Start(flock.Nodes[0]);
         await flock.WhenServingAsync(1);
         await flock.CruxAsync("update", "revert", "shop1", "--wait");
-        Assert.Contains("PASSWORD=first\0", File.ReadAllText($"/proc/{flock.Pids("/bin/sleep 7020").Single()}/environ"));
+        Assert.Contains(
+            "PASSWORD=first\0",
+            File.ReadAllText($"/proc/{flock.Pids("/bin/sleep 7020").Single()}/environ")
+        );
     }
 
     private static async Task StartAsync(RunningFlock flock)
@@ -58,5 +89,6 @@ public sealed class ManifestTests
         await SetSecretAsync(flock, "first");
     }
 
-    private static Task<string> SetSecretAsync(RunningFlock flock, string text) => flock.CruxAsync("secret", "set", "shop1", "password", "--file", flock.Write("password", text));
+    private static Task<string> SetSecretAsync(RunningFlock flock, string text) =>
+        flock.CruxAsync("secret", "set", "shop1", "password", "--file", flock.Write("password", text));
 }

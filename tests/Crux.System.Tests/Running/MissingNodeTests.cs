@@ -3,7 +3,8 @@ namespace Crux.System.Tests.Running;
 /// <summary>What proctor does about the nodes that it expects and does not see.</summary>
 public sealed class MissingNodeTests
 {
-    private const string Web = "/bin/sleep 7301", Database = "/bin/sleep 7303";
+    private const string Web = "/bin/sleep 7301",
+        Database = "/bin/sleep 7303";
 
     private const string Shop = """
         run web1 x10 { exec "/bin/sleep" "7301" }
@@ -53,7 +54,11 @@ public sealed class MissingNodeTests
 
     private static async Task DeleteWithoutOneNodeAsync(RunningFlock flock)
     {
-        await flock.CruxAsync("apply", flock.Write("agents.khan", "run agent1 x5 { exec \"/bin/sleep\" \"7302\" }"), "--wait");
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("agents.khan", "run agent1 x5 { exec \"/bin/sleep\" \"7302\" }"),
+            "--wait"
+        );
         flock.Asked = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         await WhenKeptAsync(flock);
         // A low index, because the count of db1 shrinks with the flock, and the highest index is then beyond it.
@@ -84,11 +89,17 @@ public sealed class MissingNodeTests
 
     private static async Task<List<string?>> WhenKeptAsync(RunningFlock flock)
     {
-        var status = await flock.WhenJsonAsync(["info", "status"], answer => answer.GetProperty("keepers") is var keepers
+        var status = await flock.WhenJsonAsync(["info", "status"], answer =>
+            answer.GetProperty("keepers") is var keepers
             && keepers.GetArrayLength() >= 3
-            && keepers.EnumerateArray().All(keeper => keeper.GetProperty("role").GetString() != "learner"));
-        return [.. status.GetProperty("keepers").EnumerateArray().Select(keeper => keeper.GetProperty("name").GetString())];
+            && keepers.EnumerateArray().All(keeper => keeper.GetProperty("role").GetString() != "learner")
+        );
+        return
+        [
+            .. status.GetProperty("keepers").EnumerateArray().Select(keeper => keeper.GetProperty("name").GetString()),
+        ];
     }
 
-    private static List<string> PlacesOf(List<ShownInstance> instances) => instances.ConvertAll(it => $"{it.Name}.{it.Index} on {it.Node}");
+    private static List<string> PlacesOf(List<ShownInstance> instances) =>
+        instances.ConvertAll(it => $"{it.Name}.{it.Index} on {it.Node}");
 }

@@ -34,7 +34,11 @@ public sealed class OperatorPathTests
         await MoveAsync(flock);
         await FailAsync(flock);
 
-        await flock.CruxAsync("apply", flock.Write("shop.khan", Shop[..Shop.IndexOf("run idle1", StringComparison.Ordinal)]), "--wait");
+        await flock.CruxAsync(
+            "apply",
+            flock.Write("shop.khan", Shop[..Shop.IndexOf("run idle1", StringComparison.Ordinal)]),
+            "--wait"
+        );
         Assert.Equal((0, 3), (flock.Pids("/bin/sleep 7002").Count, flock.Pids("/bin/sleep 7001").Count));
         Assert.Contains("has no 'run' statement", await flock.CruxAsync(1, "apply", flock.Write("shop.khan", "")));
         await flock.CruxAsync("delete", "shop", "--wait");
@@ -48,11 +52,21 @@ public sealed class OperatorPathTests
         await using var flock = await RunningFlock.CreateAsync(1);
         var node = flock.Nodes[0];
         await node.Host.SetLinkAsync(false, TestContext.Current.CancellationToken);
-        var refused = node.Start("--address", "127.0.0.1", "--list", flock.Write("node.khan", "run idle1 { exce \"/bin/sleep\" }"));
+        var refused = node.Start(
+            "--address",
+            "127.0.0.1",
+            "--list",
+            flock.Write("node.khan", "run idle1 { exce \"/bin/sleep\" }")
+        );
         Assert.Equal(3, await refused.WaitForExitAsync(RunningFlock.Limit, TestContext.Current.CancellationToken));
         Assert.Contains("Did you mean 'exec'?", refused.Error);
 
-        node.Start("--address", "127.0.0.1", "--list", flock.Write("node.khan", "run idle1 x2 { exec \"/bin/sleep\" \"7003\" }"));
+        node.Start(
+            "--address",
+            "127.0.0.1",
+            "--list",
+            flock.Write("node.khan", "run idle1 x2 { exec \"/bin/sleep\" \"7003\" }")
+        );
         await flock.UntilAsync(["ps"], output => output.Split("serving").Length == 3);
         Assert.Equal(flock.Pids("/bin/sleep 7003"), (await flock.PsAsync()).Select(it => it.Pid!.Value).Order());
     }
@@ -60,7 +74,9 @@ public sealed class OperatorPathTests
     private static async Task InspectAsync(RunningFlock flock, string shop)
     {
         var instances = await flock.PsAsync();
-        var hellos = instances.FindAll(it => it is { Name: "hello1", Instance: "hello1_1", State: "serving", Restarts: 0 });
+        var hellos = instances.FindAll(it =>
+            it is { Name: "hello1", Instance: "hello1_1", State: "serving", Restarts: 0 }
+        );
         Assert.Equal(["node1", "node2", "node3"], hellos.Select(it => it.Node).Order());
         Assert.Equal(flock.Pids("/bin/sleep 7001"), hellos.Select(it => it.Pid!.Value).Order());
 
@@ -75,12 +91,20 @@ public sealed class OperatorPathTests
         Assert.Contains("| got `id` $HOME 'a b'\n", logs);
         Assert.StartsWith("hello1.2 ", await flock.CruxAsync("logs", "hello1.2"));
         Assert.Contains("No instance of 'hello1.700' is known", await flock.CruxAsync(5, "logs", "hello1.700"));
-        await flock.UntilAsync(["services"], output => output.Split("hello1_1").Length == 4 && output.Split("galumph2_3").Length == 3);
+        await flock.UntilAsync(["services"], output =>
+            output.Split("hello1_1").Length == 4 && output.Split("galumph2_3").Length == 3
+        );
         await flock.UntilAsync(["health"], output => output.Contains("idle1"));
-        Assert.Matches(@"(?s)info +done.*pastiche +done.*picket +done.*dean +done.*lists +(done|idle)", await flock.CruxAsync("boot"));
+        Assert.Matches(
+            @"(?s)info +done.*pastiche +done.*picket +done.*dean +done.*lists +(done|idle)",
+            await flock.CruxAsync("boot")
+        );
         Assert.Matches("shop +[0-9]+ +root +galumph2_3, hello1_1, idle1_0", await flock.CruxAsync("lists"));
         Assert.Contains("move    hello1.", await flock.CruxAsync("whatif", "lose", "rack", "rack-node2"));
-        Assert.Contains("already runs 'idle1'", await flock.CruxAsync(5, "apply", flock.Write("other.khan", "run idle1 { exec \"/bin/true\" }")));
+        Assert.Contains(
+            "already runs 'idle1'",
+            await flock.CruxAsync(5, "apply", flock.Write("other.khan", "run idle1 { exec \"/bin/true\" }"))
+        );
     }
 
     private static async Task MoveAsync(RunningFlock flock)
@@ -88,7 +112,11 @@ public sealed class OperatorPathTests
         var before = flock.Pids("/bin/sleep 7001");
         var follower = flock.StartCrux("logs", "hello1", "--follow", "--tail", "1");
         Task FollowerShowsAsync(int instances) =>
-            Eventually.HoldsAsync(RunningFlock.Limit, () => follower.Out.Split("got `id`").Length > instances ? null : follower.Story, TestContext.Current.CancellationToken);
+            Eventually.HoldsAsync(
+                RunningFlock.Limit,
+                () => follower.Out.Split("got `id`").Length > instances ? null : follower.Story,
+                TestContext.Current.CancellationToken
+            );
         await FollowerShowsAsync(3);
         await flock.CruxAsync("restart", "hello1", "--wait");
         Assert.Equal(3, flock.Pids("/bin/sleep 7001").Except(before).Count());
@@ -106,19 +134,41 @@ public sealed class OperatorPathTests
 
     private static async Task FailAsync(RunningFlock flock)
     {
-        var crashed = await flock.CruxAsync(1, "run", flock.Write("crash.sh", "#!/bin/sh\necho \"no $1\" >&2\nexit 3\n"), "--as", "crash_1", "--", "database");
+        var crashed = await flock.CruxAsync(
+            1,
+            "run",
+            flock.Write("crash.sh", "#!/bin/sh\necho \"no $1\" >&2\nexit 3\n"),
+            "--as",
+            "crash_1",
+            "--",
+            "database"
+        );
         Assert.Contains("exit code 3", crashed);
         Assert.Contains("| no database", crashed);
         await flock.CruxAsync("delete", "crash");
 
-        var big = flock.Write("big.khan", "run big1 where name != \"node1\" {\n  exec \"/bin/true\"\n  memory 900TiB\n}");
+        var big = flock.Write(
+            "big.khan",
+            "run big1 where name != \"node1\" {\n  exec \"/bin/true\"\n  memory 900TiB\n}"
+        );
         Assert.Contains("not enough free memory (2 nodes)", await flock.CruxAsync(1, "apply", big, "--wait"));
-        Assert.Matches("(?s)1 +2 +where name != \"node1\".*2 +0 +not enough free memory", await flock.CruxAsync("why", "big1"));
+        Assert.Matches(
+            "(?s)1 +2 +where name != \"node1\".*2 +0 +not enough free memory",
+            await flock.CruxAsync("why", "big1")
+        );
 
         // What a stolen node could write: a well-formed list whose key and signature are made up.
         const string Source = "run big1 { exec \"/bin/sleep\" \"7666\" }";
-        await flock.CruxAsync("info", "put", "--force", "crux/placement/lists/big", $"\x01\x01k{new string('s', 64)}\x08\x01\x12\u0003big\u001a{(char)Source.Length}{Source}");
-        await flock.UntilAsync(["why", "big1"], output => output.Contains("refused by the node: The list 'big' is refused: it has no valid signature"));
+        await flock.CruxAsync(
+            "info",
+            "put",
+            "--force",
+            "crux/placement/lists/big",
+            $"\x01\x01k{new string('s', 64)}\x08\x01\x12\u0003big\u001a{(char)Source.Length}{Source}"
+        );
+        await flock.UntilAsync(["why", "big1"], output =>
+            output.Contains("refused by the node: The list 'big' is refused: it has no valid signature")
+        );
         Assert.Empty(flock.Pids("/bin/sleep 7666"));
         await flock.CruxAsync("delete", "big");
     }

@@ -48,18 +48,35 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     public async Task<string> CruxAsync(int expected, params string[] arguments)
     {
         var crux = StartCrux(arguments);
-        Assert.True(await crux.WaitForExitAsync(2 * Limit, Cancel) == expected, $"crux {string.Join(' ', arguments)}\n{crux.Story}\n{Stories}");
+        Assert.True(
+            await crux.WaitForExitAsync(2 * Limit, Cancel) == expected,
+            $"crux {string.Join(' ', arguments)}\n{crux.Story}\n{Stories}"
+        );
         TestContext.Current.TestOutputHelper?.WriteLine($"$ crux {string.Join(' ', arguments)}\n{crux.Story}");
         return crux.Out + crux.Error;
     }
 
     public LabProcess StartCrux(params string[] arguments) =>
-        flock.Lab.Start($"crux{Interlocked.Increment(ref _commands)}", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
+        flock.Lab.Start(
+            $"crux{Interlocked.Increment(ref _commands)}",
+            Programs.CruxCli,
+            [
+                "--socket",
+                Asked.Socket,
+                "--operator-key",
+                flock.Lab.Directory.In("lab.operator"),
+                "--timeout",
+                "60s",
+                .. arguments,
+            ]
+        );
 
-    public async Task<List<ShownInstance>> PsAsync(params string[] arguments) => Read(await CruxAsync(["ps", "--json", .. arguments])).Instances;
+    public async Task<List<ShownInstance>> PsAsync(params string[] arguments) =>
+        Read(await CruxAsync(["ps", "--json", .. arguments])).Instances;
 
     /// <summary>Runs <c>crux</c> with <c>--json</c>, and demands exit code 0.</summary>
-    public async Task<JsonElement> JsonAsync(params string[] arguments) => JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
+    public async Task<JsonElement> JsonAsync(params string[] arguments) =>
+        JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
 
     /// <summary>Repeats a command with <c>--json</c> until it succeeds with the wanted answer.</summary>
     public async Task<JsonElement> WhenJsonAsync(string[] arguments, Func<JsonElement, bool> holds)
@@ -74,8 +91,15 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     public Task<JsonElement> WhenHeldAsync() => WhenJsonAsync(["hold"], hold => hold.GetProperty("held").GetBoolean());
 
     /// <summary>Waits until the kernel lists exactly <paramref name="count"/> processes of a command.</summary>
-    public Task WhenRunningAsync(string command, int count) => Eventually.HoldsAsync(
-        Limit, () => Pids(command) is var pids && pids.Count == count ? null : $"'{command}' runs {pids.Count} times.\n{Stories}", Cancel);
+    public Task WhenRunningAsync(string command, int count) =>
+        Eventually.HoldsAsync(
+            Limit,
+            () =>
+                Pids(command) is var pids && pids.Count == count
+                    ? null
+                    : $"'{command}' runs {pids.Count} times.\n{Stories}",
+            Cancel
+        );
 
     /// <summary>Waits until a working proctor shows exactly <paramref name="count"/> instances, all serving, and none on <paramref name="notOn"/>.</summary>
     public async Task<List<ShownInstance>> WhenServingAsync(int count, FulcrumHost? notOn = null)
@@ -84,32 +108,47 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
         await UntilAsync(["ps", "--json"], output =>
         {
             (instances, var complete) = Read(output);
-            return complete && instances.Count == count && instances.TrueForAll(it => it.State == "serving" && it.Node != notOn?.Name);
+            return complete
+                && instances.Count == count
+                && instances.TrueForAll(it => it.State == "serving" && it.Node != notOn?.Name);
         });
         return instances;
     }
 
     /// <summary>Repeats a command until it succeeds with the wanted output.</summary>
-    public Task UntilAsync(string[] arguments, Func<string, bool> holds) => Eventually.HoldsAsync(Limit, async () =>
-    {
-        var crux = StartCrux(arguments);
-        if (await crux.WaitForExitAsync(Limit, Cancel) == 0 && holds(crux.Out))
-            return null;
-        await Task.Delay(LookPeriod, Cancel);
-        return $"crux {string.Join(' ', arguments)}\n{crux.Story}\n{Stories}";
-    }, Cancel);
+    public Task UntilAsync(string[] arguments, Func<string, bool> holds) =>
+        Eventually.HoldsAsync(
+            Limit,
+            async () =>
+            {
+                var crux = StartCrux(arguments);
+                if (await crux.WaitForExitAsync(Limit, Cancel) == 0 && holds(crux.Out))
+                    return null;
+                await Task.Delay(LookPeriod, Cancel);
+                return $"crux {string.Join(' ', arguments)}\n{crux.Story}\n{Stories}";
+            },
+            Cancel
+        );
 
     /// <summary>The processes in this lab whose command line contains <paramref name="word"/>, as the kernel lists them.</summary>
     public List<int> Pids(string word, FulcrumHost? on = null)
     {
         var spaces = (on is null ? Nodes : [on]).Select(node => NetworkOf($"/proc/{node.Host.SpacePid}")).ToHashSet();
-        return [.. Directory.EnumerateDirectories("/proc").Where(path => char.IsAsciiDigit(path[^1]) && Matches(path)).Select(path => int.Parse(Path.GetFileName(path), null)).Order()];
+        return
+        [
+            .. Directory
+                .EnumerateDirectories("/proc")
+                .Where(path => char.IsAsciiDigit(path[^1]) && Matches(path))
+                .Select(path => int.Parse(Path.GetFileName(path), null))
+                .Order(),
+        ];
 
         bool Matches(string path)
         {
             try
             {
-                return File.ReadAllText($"{path}/cmdline").StartsWith(word.Replace(' ', '\0'), StringComparison.Ordinal) && spaces.Contains(NetworkOf(path));
+                return File.ReadAllText($"{path}/cmdline").StartsWith(word.Replace(' ', '\0'), StringComparison.Ordinal)
+                    && spaces.Contains(NetworkOf(path));
             }
             catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
             {
@@ -125,7 +164,17 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
             node.Process.Signal(LabSignal.Kill);
         foreach (var node in nodes)
             await node.Process.WaitForExitAsync(Limit, CancellationToken.None);
-        foreach (var stop in nodes.Select(node => node.Host.Start($"stop-{node.Name}", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"])).ToList())
+        foreach (
+            var stop in nodes
+                .Select(node =>
+                    node.Host.Start(
+                        $"stop-{node.Name}",
+                        Programs.Fulcrum,
+                        ["launcher", "--state", node.StateDirectory, "--stop-all"]
+                    )
+                )
+                .ToList()
+        )
             Assert.True(await stop.WaitForExitAsync(Limit, CancellationToken.None) == 0, stop.Story);
     }
 
@@ -149,6 +198,9 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     private static (List<ShownInstance> Instances, bool Complete) Read(string json)
     {
         var answer = JsonDocument.Parse(json).RootElement;
-        return (answer.GetProperty("instances").Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!, answer.GetProperty("complete").GetBoolean());
+        return (
+            answer.GetProperty("instances").Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!,
+            answer.GetProperty("complete").GetBoolean()
+        );
     }
 }

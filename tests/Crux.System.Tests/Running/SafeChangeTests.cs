@@ -41,7 +41,10 @@ public sealed class SafeChangeTests
         var shell = await StartAsync(flock);
         await shell.RunAsync("crux apply compose.yaml --wait");
         var pids = await shell.RunAsync(Pids);
-        Assert.DoesNotContain("quince", await shell.RunAsync("crux lists shop; crux manifest get shop-db; crux manifest get shop-web"));
+        Assert.DoesNotContain(
+            "quince",
+            await shell.RunAsync("crux lists shop; crux manifest get shop-db; crux manifest get shop-web")
+        );
         Assert.Equal("quince-69\n", await shell.RunAsync("crux exec shop-web -- sh -c 'echo $V69'"));
         Assert.Contains("=127.0.0.1:9090", await shell.RunAsync("crux ps shop-db"));
 
@@ -66,7 +69,10 @@ public sealed class SafeChangeTests
 
         await LabRegistry.PushAsync(shell, "db-1", "db:latest");
         await shell.RunAsync("crux apply compose.yaml --pull --wait");
-        Assert.Equal("1\nmigrated by 2\n", await shell.RunAsync("crux exec shop-db -- busybox cat /version /data/tables"));
+        Assert.Equal(
+            "1\nmigrated by 2\n",
+            await shell.RunAsync("crux exec shop-db -- busybox cat /version /data/tables")
+        );
     }
 
     private static async Task<OperatorShell> StartAsync(RunningFlock flock)
@@ -77,9 +83,22 @@ public sealed class SafeChangeTests
         LabRegistry.Start(flock, shell);
 
         const string Server = """{"Volumes":{"/data":{}},"Cmd":["/bin/busybox","httpd","-f","-h","/www"]}""";
-        const string Migrate = "www/cgi-bin/migrate = #!/bin/sh\necho migrated by $(cat /version) >/data/tables; printf '\\n\\n'";
-        _ = new TestImage(lab.In("db-1"), Server, [[Migrate, "version = 1"]]);
-        _ = new TestImage(lab.In("db-2"), Server, [[Migrate, "version = 2"]]);
+        const string Migrate =
+            "www/cgi-bin/migrate = #!/bin/sh\necho migrated by $(cat /version) >/data/tables; printf '\\n\\n'";
+        _ = new TestImage(
+            lab.In("db-1"),
+            Server,
+            [
+                [Migrate, "version = 1"],
+            ]
+        );
+        _ = new TestImage(
+            lab.In("db-2"),
+            Server,
+            [
+                [Migrate, "version = 2"],
+            ]
+        );
         _ = new TestImage(lab.In("tool"), """{"Cmd":["/bin/busybox","sleep","1d"]}""", []);
         await LabRegistry.PushAsync(shell, "db-1", "db:latest");
         await LabRegistry.PushAsync(shell, "tool", "tool:1");

@@ -13,7 +13,9 @@ public sealed class SourceToServingTests
         var project = Directory.CreateDirectory(flock.Flock.Lab.Directory.In("project")).FullName;
         var text = string.Concat(Enumerable.Range(0, 300_000));
         File.WriteAllText(Path.Combine(project, "it's $a.txt"), text);
-        File.WriteAllText(Path.Combine(project, "Begatfile"), """
+        File.WriteAllText(
+            Path.Combine(project, "Begatfile"),
+            """
             build "it's $b.txt" from "it's $a.txt" {
               tool "cat"
               env END = "a 'b'"
@@ -22,13 +24,25 @@ public sealed class SourceToServingTests
             build "out/" from "it's $b.txt" { run "cp ${in} out/copy; chmod +x out/copy; echo done" }
             build "where" { run "pwd > where" }
             build "bad" { run "touch bad; echo broken; exit 3" }
-            """);
+            """
+        );
 
         Assert.Contains("done\n2 built", await flock.CruxAsync("begat", "-C", project, "--remote", "out"));
         Assert.Equal(text + "a 'b'\n", File.ReadAllText(Path.Combine(project, "out/copy")));
         Assert.True(File.GetUnixFileMode(Path.Combine(project, "out/copy")).HasFlag(UnixFileMode.UserExecute));
 
-        var failure = await flock.CruxAsync(1, "begat", "-C", project, "--remote", "--no-sandbox", "-j", "2", "where", "bad");
+        var failure = await flock.CruxAsync(
+            1,
+            "begat",
+            "-C",
+            project,
+            "--remote",
+            "--no-sandbox",
+            "-j",
+            "2",
+            "where",
+            "bad"
+        );
         Assert.Matches("exited with 3\nOn .*:\nbroken", failure);
         Assert.False(File.Exists(Path.Combine(project, "bad")));
         Assert.Matches("/begat[a-z]{8}.*/step/work", File.ReadAllText(Path.Combine(project, "where")));
@@ -45,10 +59,17 @@ public sealed class SourceToServingTests
         await flock.CruxAsync("publish", Programs.Galumph("2_3"), "--as", "galumph2_3");
         await flock.CruxAsync("apply", Path.Combine(Programs.Root, "samples/Galumph/galumph.khan"), "--wait");
         var checkout = Directory.CreateDirectory(flock.Flock.Lab.Directory.In("checkout")).FullName;
-        foreach (var path in Directory.GetFileSystemEntries(Programs.Root).Where(path => File.Exists(path) || Path.GetFileName(path) is "src" or "samples"))
+        foreach (
+            var path in Directory
+                .GetFileSystemEntries(Programs.Root)
+                .Where(path => File.Exists(path) || Path.GetFileName(path) is "src" or "samples")
+        )
             File.CreateSymbolicLink(Path.Combine(checkout, Path.GetFileName(path)), path);
 
-        Assert.Contains("1 built, 0 fetched, 0 current. Published galumph2_4.", await flock.CruxAsync("begat", "-C", checkout, "-f", "samples/Galumph/Begatfile"));
+        Assert.Contains(
+            "1 built, 0 fetched, 0 current. Published galumph2_4.",
+            await flock.CruxAsync("begat", "-C", checkout, "-f", "samples/Galumph/Begatfile")
+        );
         Assert.Contains("3 of 3 serve galumph2_4", await flock.CruxAsync("update", "status", "galumph2", "--wait"));
     }
 }

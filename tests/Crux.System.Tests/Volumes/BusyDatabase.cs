@@ -84,10 +84,15 @@ internal sealed class BusyDatabase(RunningFlock flock)
     {
         var before = Committed.Length;
         await Eventually.HoldsAsync(
-            RunningFlock.Limit, () => Committed.Length > before + 10 ? null : _client.Story, TestContext.Current.CancellationToken);
+            RunningFlock.Limit,
+            () => Committed.Length > before + 10 ? null : _client.Story,
+            TestContext.Current.CancellationToken
+        );
         var committed = Committed;
         var home = flock.Nodes.Single(node => flock.Pids("/bin/sh server.sh", node).Count > 0);
-        var rows = await Shell.RunAsync($"psql -XAt -h {home.Host.Address} postgres shop -c 'select string_agg(id::text, chr(32)) from orders'");
+        var rows = await Shell.RunAsync(
+            $"psql -XAt -h {home.Host.Address} postgres shop -c 'select string_agg(id::text, chr(32)) from orders'"
+        );
         Assert.Empty(committed.Except(rows.Trim().Split(' ')));
         return home;
     }

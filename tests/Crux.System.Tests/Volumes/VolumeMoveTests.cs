@@ -67,17 +67,24 @@ public sealed class VolumeMoveTests
         var target = flock.Nodes.First(node => node != source);
         var incoming = Path.Combine(target.StateDirectory, "launcher/volumes/.incoming");
         var shell = new OperatorShell(flock, target, "/");
-        await shell.RunAsync($"mkdir -p {incoming}; mount -t tmpfs -o size=200m small {incoming}; touch {BusyDatabase.PathOn(source)}/hold-stop");
+        await shell.RunAsync(
+            $"mkdir -p {incoming}; mount -t tmpfs -o size=200m small {incoming}; touch {BusyDatabase.PathOn(source)}/hold-stop"
+        );
         await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", target.Name);
         await WhenMoveAsync(flock, "cutover");
         await shell.RunAsync($"cat /dev/zero >{incoming}/filler || true");
-        await shell.RunAsync($"cd {BusyDatabase.PathOn(source)}; head -c 9M /dev/urandom >more; chmod 644 more; rm hold-stop");
+        await shell.RunAsync(
+            $"cd {BusyDatabase.PathOn(source)}; head -c 9M /dev/urandom >more; chmod 644 more; rm hold-stop"
+        );
         Assert.Contains("No space left", (await WhenMoveAsync(flock, "undone")).GetProperty("problem").GetString());
         Assert.Equal(source, await database.CheckAsync());
         await shell.UntilAsync($"test $(ls {incoming} | wc -l) = 1");
 
         await shell.RunAsync($"cat /dev/zero >>{incoming}/filler || true");
-        Assert.Contains("0 MiB free", await flock.CruxAsync(1, "volume", "move", BusyDatabase.Volume, "--to", target.Name, "--wait"));
+        Assert.Contains(
+            "0 MiB free",
+            await flock.CruxAsync(1, "volume", "move", BusyDatabase.Volume, "--to", target.Name, "--wait")
+        );
     }
 
     // It waits for two minutes. CopyStallTests checks the same in virtual time.
@@ -91,7 +98,10 @@ public sealed class VolumeMoveTests
         var target = flock.Nodes.First(node => node != source);
         var shell = new OperatorShell(flock, source, flock.Flock.Lab.Directory.FullName);
         // On this node alone, and only once the instance has stopped.
-        flock.Write("rsync", "#!/bin/sh\n[ -e data/cluster/postmaster.pid ] || exec sleep 7402\nexec /usr/bin/rsync \"$@\"\n");
+        flock.Write(
+            "rsync",
+            "#!/bin/sh\n[ -e data/cluster/postmaster.pid ] || exec sleep 7402\nexec /usr/bin/rsync \"$@\"\n"
+        );
         await shell.RunAsync("mount -t tmpfs -o mode=755 programs /usr/local/bin; install rsync /usr/local/bin");
         await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", target.Name);
         await shell.UntilAsync("pgrep -xf 'sleep 7402'");
@@ -104,7 +114,10 @@ public sealed class VolumeMoveTests
 
     private static async Task<RunningFlock> StartAsync()
     {
-        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "PostgreSQL refuses to run as root, so instances need uids of their own.");
+        Assert.SkipUnless(
+            OperatorShell.IsMachinesRoot,
+            "PostgreSQL refuses to run as root, so instances need uids of their own."
+        );
         var flock = await RunningFlock.CreateAsync(3);
         try
         {
@@ -127,8 +140,10 @@ public sealed class VolumeMoveTests
         var (second, third) = (flock.Nodes.First(node => node != first), flock.Nodes.Last(node => node != first));
         await In(first).RunAsync(Fill);
         var tree = await In(first).RunAsync(Describe);
-        Assert.Contains("No connected node is called nowhere",
-            await flock.CruxAsync(5, "volume", "move", BusyDatabase.Volume, "--to", "nowhere"));
+        Assert.Contains(
+            "No connected node is called nowhere",
+            await flock.CruxAsync(5, "volume", "move", BusyDatabase.Volume, "--to", "nowhere")
+        );
 
         var moved = await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", second.Name, "--wait");
         Assert.Matches($@"has moved from {first.Name} to {second.Name}, with a gap of \d", moved);
@@ -141,13 +156,18 @@ public sealed class VolumeMoveTests
 
         // Back over its old copy.
         await flock.CruxAsync("node", "drain", third.Name);
-        Assert.Contains($"has moved from {second.Name} to {first.Name}",
-            await flock.CruxAsync("node", "drain", second.Name, "--move-volumes", "--wait"));
+        Assert.Contains(
+            $"has moved from {second.Name} to {first.Name}",
+            await flock.CruxAsync("node", "drain", second.Name, "--move-volumes", "--wait")
+        );
         Assert.Equal(first, await database.CheckAsync());
-        await In(first).RunAsync($"""
-            crux node undrain {second.Name}; crux node undrain {third.Name}
-            crux volume rm db1.0.data --node {second.Name}; test ! -e {BusyDatabase.PathOn(second)}
-            """);
+        await In(first)
+            .RunAsync(
+                $"""
+                crux node undrain {second.Name}; crux node undrain {third.Name}
+                crux volume rm db1.0.data --node {second.Name}; test ! -e {BusyDatabase.PathOn(second)}
+                """
+            );
 
         OperatorShell In(FulcrumHost node) => new(flock, node, BusyDatabase.PathOn(node));
     }
@@ -157,34 +177,51 @@ public sealed class VolumeMoveTests
         var outside = flock.Flock.Lab.Directory.In("outside");
         var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
         flock.Write("unruly.sh.in", Unruly);
-        flock.Write("unruly.khan", $$"""
+        flock.Write(
+            "unruly.khan",
+            $$"""
             run unruly1 {
               exec "/bin/sh" "unruly.sh" "{{outside}}"
               file "unruly.sh" from "unruly.sh.in"
               volume data
               volume logs
             }
-            """);
+            """
+        );
         // Files that have rested for two seconds are the ones that a later pass may skip.
-        await shell.RunAsync($"mkdir -m 777 {outside}; echo hidden-word >{outside}/secret; crux apply unruly.khan --wait");
+        await shell.RunAsync(
+            $"mkdir -m 777 {outside}; echo hidden-word >{outside}/secret; crux apply unruly.khan --wait"
+        );
         await shell.UntilAsync("find */launcher/volumes/unruly1.0/data/same ! -newerct '4 seconds ago' | grep same");
         await shell.RunAsync("crux volume move unruly1.0.logs --wait");
 
         var home = flock.Nodes.Single(HasUnsealed);
         var copy = Path.Combine(home.StateDirectory, "launcher/volumes/unruly1.0/data");
-        Assert.Equal($"last\nfirst\napart\n{outside}\n", await shell.RunAsync($"cd {copy}; cat same single twin; readlink link"));
+        Assert.Equal(
+            $"last\nfirst\napart\n{outside}\n",
+            await shell.RunAsync($"cd {copy}; cat same single twin; readlink link")
+        );
         Assert.Equal("secret\n", await shell.RunAsync($"ls {outside}; ! grep -r hidden-word {copy}"));
 
-        static bool HasUnsealed(FulcrumHost node) => Path.Combine(node.StateDirectory, "launcher/volumes/unruly1.0") is var folder
-            && Directory.Exists(folder) && Directory.GetFiles(folder, ".sealed*").Length == 0;
+        static bool HasUnsealed(FulcrumHost node) =>
+            Path.Combine(node.StateDirectory, "launcher/volumes/unruly1.0") is var folder
+            && Directory.Exists(folder)
+            && Directory.GetFiles(folder, ".sealed*").Length == 0;
     }
 
     private static async Task MoveInHordeAsync(RunningFlock flock)
     {
         var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
-        flock.Write("own.khan", "run own1 where name == \"node1\" or name == \"node2\" {\n exec \"/bin/sleep\" \"7402\"\n volume data\n}");
-        await shell.RunAsync("crux horde create shop --nodes all; crux horde operator add dan --role deploy --horde shop");
-        var id = Convert.ToHexStringLower((await flock.Asked.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span);
+        flock.Write(
+            "own.khan",
+            "run own1 where name == \"node1\" or name == \"node2\" {\n exec \"/bin/sleep\" \"7402\"\n volume data\n}"
+        );
+        await shell.RunAsync(
+            "crux horde create shop --nodes all; crux horde operator add dan --role deploy --horde shop"
+        );
+        var id = Convert.ToHexStringLower(
+            (await flock.Asked.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span
+        );
         var dan = $"export CRUX__HORDE=shop CRUX__OPERATOR_KEY=dan.operator CRUX__HOST={flock.Asked.Host.Address}\n";
         await shell.UntilAsync($"({dan}crux apply own.khan --wait --node-id {id})");
 
@@ -192,17 +229,34 @@ public sealed class VolumeMoveTests
         Assert.Matches("(?s)own1.0.data has moved.*dan .*volume move own1.0.data", seen);
         // As whole words, because a hexadecimal id may contain "db1".
         Assert.DoesNotMatch(@"\b(db1|unruly1)\b", seen);
-        Assert.Contains("node3 can't take it", await shell.RunAsync($"{dan}crux volume move own1.0.data --to node3", expected: 5));
+        Assert.Contains(
+            "node3 can't take it",
+            await shell.RunAsync($"{dan}crux volume move own1.0.data --to node3", expected: 5)
+        );
         Assert.Contains("There is no volume", await shell.RunAsync($"{dan}crux volume move db1.0.data", expected: 5));
-        Assert.Contains("belongs to a horde", await shell.RunAsync($"{dan}crux node drain node1 --move-volumes", expected: 5));
+        Assert.Contains(
+            "belongs to a horde",
+            await shell.RunAsync($"{dan}crux node drain node1 --move-volumes", expected: 5)
+        );
     }
 
-    private static async Task KillAsync(RunningFlock flock, BusyDatabase database, string phase, string hold, string role)
+    private static async Task KillAsync(
+        RunningFlock flock,
+        BusyDatabase database,
+        string phase,
+        string hold,
+        string role
+    )
     {
         var source = await database.CheckAsync();
         var leader = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         var target = flock.Nodes.Where(node => node != source).OrderBy(node => node == leader).First();
-        var victim = role switch { "source" => source, "target" => target, _ => leader };
+        var victim = role switch
+        {
+            "source" => source,
+            "target" => target,
+            _ => leader,
+        };
         flock.Asked = flock.Nodes.First(node => node != victim);
         var shell = new OperatorShell(flock, flock.Asked, "/");
         await shell.RunAsync(hold.Length > 0 ? $"touch {BusyDatabase.PathOn(source)}/{hold}" : "true");
@@ -213,7 +267,9 @@ public sealed class VolumeMoveTests
         RunningFlock.Start(victim);
         await flock.WhenJsonAsync(["volume", "ls"], answer =>
         {
-            foreach (var path in flock.Nodes.Select(node => Path.Combine(BusyDatabase.PathOn(node), hold)).Where(File.Exists))
+            foreach (
+                var path in flock.Nodes.Select(node => Path.Combine(BusyDatabase.PathOn(node), hold)).Where(File.Exists)
+            )
                 File.Delete(path);
             return PhaseOf(MoveIn(answer)) is "done" or "undone";
         });
@@ -225,13 +281,24 @@ public sealed class VolumeMoveTests
         await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
     }
 
-    private static async Task<JsonElement> WhenMoveAsync(RunningFlock flock, string phase, Func<JsonElement, bool>? holds = null) =>
-        MoveIn(await flock.WhenJsonAsync(["volume", "ls"],
-            answer => MoveIn(answer) is var move && PhaseOf(move) == phase && holds?.Invoke(move) != false));
+    private static async Task<JsonElement> WhenMoveAsync(
+        RunningFlock flock,
+        string phase,
+        Func<JsonElement, bool>? holds = null
+    ) =>
+        MoveIn(
+            await flock.WhenJsonAsync(["volume", "ls"], answer =>
+                MoveIn(answer) is var move && PhaseOf(move) == phase && holds?.Invoke(move) != false
+            )
+        );
 
-    private static JsonElement MoveIn(JsonElement answer) => answer.GetProperty("volumes").EnumerateArray()
-        .Select(volume => volume.TryGetProperty("move", out var move) ? move : default)
-        .FirstOrDefault(move => move.ValueKind == JsonValueKind.Object);
+    private static JsonElement MoveIn(JsonElement answer) =>
+        answer
+            .GetProperty("volumes")
+            .EnumerateArray()
+            .Select(volume => volume.TryGetProperty("move", out var move) ? move : default)
+            .FirstOrDefault(move => move.ValueKind == JsonValueKind.Object);
 
-    private static string? PhaseOf(JsonElement move) => move.ValueKind == JsonValueKind.Object ? move.GetProperty("phase").GetString() : null;
+    private static string? PhaseOf(JsonElement move) =>
+        move.ValueKind == JsonValueKind.Object ? move.GetProperty("phase").GetString() : null;
 }

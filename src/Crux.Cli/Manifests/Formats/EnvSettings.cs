@@ -22,13 +22,27 @@ internal static partial class EnvSettings
         return settings;
     }
 
-    public static string Write(IEnumerable<KeyValuePair<string, string>> values) => string.Concat(values.Select(pair => WritableKey.IsMatch(pair.Key)
-        ? $"{NameOf(pair.Key)}={Quote(pair.Value)}\n"
-        : throw new Failure(ExitCode.Refused, $"The key '{pair.Key}' can't be written in a .env file. Use --format json.")));
+    public static string Write(IEnumerable<KeyValuePair<string, string>> values) =>
+        string.Concat(
+            values.Select(pair =>
+                WritableKey.IsMatch(pair.Key)
+                    ? $"{NameOf(pair.Key)}={Quote(pair.Value)}\n"
+                    : throw new Failure(
+                        ExitCode.Refused,
+                        $"The key '{pair.Key}' can't be written in a .env file. Use --format json."
+                    )
+            )
+        );
 
-    private static string NameOf(string key) => key.Replace(":", "__", StringComparison.Ordinal) is var name && ManifestRules.KeyComparer.Equals(name, key) ? name : key;
+    private static string NameOf(string key) =>
+        key.Replace(":", "__", StringComparison.Ordinal) is var name && ManifestRules.KeyComparer.Equals(name, key)
+            ? name
+            : key;
 
-    private static string Quote(string value) => !value.Any(it => it == '\'' || char.IsControl(it)) ? $"'{value}'" : $"\"{string.Concat(value.Select(it => it switch
+    private static string Quote(string value) =>
+        !value.Any(it => it == '\'' || char.IsControl(it))
+            ? $"'{value}'"
+            : $"\"{string.Concat(value.Select(it => it switch
     {
         '\\' or '"' or '$' or '`' => $"\\{it}",
         '\n' => "\n",

@@ -24,7 +24,9 @@ internal static class IniSettings
     {
         try
         {
-            var (key, value) = IniStreamConfigurationProvider.Read(new MemoryStream(Encoding.UTF8.GetBytes($"{section}\n{line}"))).Single();
+            var (key, value) = IniStreamConfigurationProvider
+                .Read(new MemoryStream(Encoding.UTF8.GetBytes($"{section}\n{line}")))
+                .Single();
             return new(key, value ?? "", number);
         }
         catch (Exception problem) when (problem is FormatException or InvalidOperationException)

@@ -9,19 +9,34 @@ namespace Crux.Cli.Manifests.Formats;
 /// <summary>Settings in JSON, with comments and trailing commas.</summary>
 internal sealed class JsonSettings(byte[] bytes, List<string> warnings)
 {
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Readable = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private readonly List<Setting> _settings = [];
     private (int Offset, long Line) _position = (0, 1);
 
-    public static List<Setting> Read(string text, List<string> warnings) => new JsonSettings(Encoding.UTF8.GetBytes(text), warnings).ReadAll();
+    public static List<Setting> Read(string text, List<string> warnings) =>
+        new JsonSettings(Encoding.UTF8.GetBytes(text), warnings).ReadAll();
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> values) =>
-        new JsonObject(values.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Key, pair.Value))).ToJsonString(Readable) + "\n";
+        new JsonObject(
+            values.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Key, pair.Value))
+        ).ToJsonString(Readable) + "\n";
 
     private List<Setting> ReadAll()
     {
-        var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = SettingsFile.MaxDepth });
+        var reader = new Utf8JsonReader(
+            bytes,
+            new JsonReaderOptions
+            {
+                CommentHandling = JsonCommentHandling.Skip,
+                AllowTrailingCommas = true,
+                MaxDepth = SettingsFile.MaxDepth,
+            }
+        );
         try
         {
             if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
@@ -33,7 +48,10 @@ internal sealed class JsonSettings(byte[] bytes, List<string> warnings)
         }
         catch (JsonException problem)
         {
-            throw new SettingsException((problem.LineNumber ?? 0) + 1, $"this is not valid JSON at column {problem.BytePositionInLine + 1}; check quotes, commas, backslashes and brackets");
+            throw new SettingsException(
+                (problem.LineNumber ?? 0) + 1,
+                $"this is not valid JSON at column {problem.BytePositionInLine + 1}; check quotes, commas, backslashes and brackets"
+            );
         }
         catch (InvalidOperationException)
         {
@@ -56,7 +74,15 @@ internal sealed class JsonSettings(byte[] bytes, List<string> warnings)
             if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
                 ReadChildren(ref reader, $"{key}:");
             else
-                _settings.AddChecked(new(key, reader.TokenType is JsonTokenType.String or JsonTokenType.Null ? reader.GetString() ?? "" : Encoding.UTF8.GetString(reader.ValueSpan), line));
+                _settings.AddChecked(
+                    new(
+                        key,
+                        reader.TokenType is JsonTokenType.String or JsonTokenType.Null
+                            ? reader.GetString() ?? ""
+                            : Encoding.UTF8.GetString(reader.ValueSpan),
+                        line
+                    )
+                );
         }
         // As in .NET's configuration, an empty array or object still has its key.
         if (lines.Count == 0 && prefix.Length > 0)

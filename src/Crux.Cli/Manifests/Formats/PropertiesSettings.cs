@@ -30,19 +30,25 @@ internal static partial class PropertiesSettings
                 parts.Add(++index < lines.Length ? lines[index].TrimStart(Blanks) : "");
             }
             var groups = Assignment.Match(string.Concat(parts)).Groups;
-            settings.AddChecked(new(Unescape(groups["key"].Value, number), Unescape(groups["value"].Value, number), number));
+            settings.AddChecked(
+                new(Unescape(groups["key"].Value, number), Unescape(groups["value"].Value, number), number)
+            );
         }
         return settings;
     }
 
-    private static string Unescape(string text, int line) => Escape.Replace(text, escape => escape.Groups[1].Value switch
-    {
-        "n" => "\n",
-        "r" => "\r",
-        "t" => "\t",
-        "f" => "\f",
-        "u" => throw new SettingsException(line, "\\u needs four hexadecimal digits; write \\\\ for a backslash"),
-        ['u', .. var digits] => $"{(char)Convert.ToInt32(digits, 16)}",
-        var other => other,
-    });
+    private static string Unescape(string text, int line) =>
+        Escape.Replace(text, escape => escape.Groups[1].Value switch
+            {
+                "n" => "\n",
+                "r" => "\r",
+                "t" => "\t",
+                "f" => "\f",
+                "u" => throw new SettingsException(
+                    line,
+                    "\\u needs four hexadecimal digits; write \\\\ for a backslash"
+                ),
+                ['u', .. var digits] => $"{(char)Convert.ToInt32(digits, 16)}",
+                var other => other,
+            });
 }

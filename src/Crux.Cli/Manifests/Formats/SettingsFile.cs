@@ -18,7 +18,16 @@ internal static class SettingsFile
     public static string? FormatOf(string path)
     {
         var parts = Path.GetFileName(path).ToLowerInvariant().Split('.');
-        return parts.Skip(parts is ["env", _, ..] ? 0 : 1).Select(part => part switch { "jsonc" => "json", "yml" => "yaml", _ => part })
+        return parts
+            .Skip(parts is ["env", _, ..] ? 0 : 1)
+            .Select(part =>
+                part switch
+                {
+                    "jsonc" => "json",
+                    "yml" => "yaml",
+                    _ => part,
+                }
+            )
             .LastOrDefault(ImportFormats.Contains);
     }
 
@@ -42,21 +51,37 @@ internal static class SettingsFile
 
     /// <summary>Notes the line of a key in a map. If the map has that key already, it removes all of the earlier value, and warns.</summary>
     /// <param name="lines">The keys of the map so far.</param>
-    public static void Supersede(this List<Setting> settings, Dictionary<string, long> lines, string key, long line, List<string> warnings)
+    public static void Supersede(
+        this List<Setting> settings,
+        Dictionary<string, long> lines,
+        string key,
+        long line,
+        List<string> warnings
+    )
     {
         if (lines.TryGetValue(key, out var first))
         {
             warnings.Add(Repeated(key, line, first));
             var below = $"{ManifestRules.PathOf(key)}:";
-            settings.RemoveAll(it => $"{ManifestRules.PathOf(it.Key)}:".StartsWith(below, StringComparison.OrdinalIgnoreCase));
+            settings.RemoveAll(it =>
+                $"{ManifestRules.PathOf(it.Key)}:".StartsWith(below, StringComparison.OrdinalIgnoreCase)
+            );
         }
         if (warnings.Count > ManifestRules.MaxValues)
-            throw new SettingsException(line, $"more than {ManifestRules.MaxValues} keys are repeated; keep one of each");
+            throw new SettingsException(
+                line,
+                $"more than {ManifestRules.MaxValues} keys are repeated; keep one of each"
+            );
         lines[key] = line;
     }
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> values, string format) =>
-        format switch { "json" => JsonSettings.Write(values), "yaml" => YamlSettings.Write(values), _ => EnvSettings.Write(values) };
+        format switch
+        {
+            "json" => JsonSettings.Write(values),
+            "yaml" => YamlSettings.Write(values),
+            _ => EnvSettings.Write(values),
+        };
 
     /// <summary>Adds a setting, and stops a file early that expands to too many or too long keys.</summary>
     public static void AddChecked(this List<Setting> settings, Setting setting)
@@ -68,7 +93,8 @@ internal static class SettingsFile
         settings.Add(setting);
     }
 
-    private static string Repeated(string key, long line, long first) => $"line {line}: The key '{key}' is also on line {first}. The later value counts.";
+    private static string Repeated(string key, long line, long first) =>
+        $"line {line}: The key '{key}' is also on line {first}. The later value counts.";
 
     private static List<Setting> Parse(string text, string format, List<string> warnings, int? document)
     {
@@ -86,7 +112,9 @@ internal static class SettingsFile
         }
         catch (SettingsException problem) when (text.AsSpan().IndexOfAny('\u00A0', '\u200B') is >= 0 and var at)
         {
-            throw problem.WithHint($"Line {text.AsSpan(0, at).Count('\n') + 1} has a no-break or zero-width space, which may be the cause");
+            throw problem.WithHint(
+                $"Line {text.AsSpan(0, at).Count('\n') + 1} has a no-break or zero-width space, which may be the cause"
+            );
         }
     }
 }

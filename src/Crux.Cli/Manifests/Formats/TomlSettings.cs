@@ -28,7 +28,10 @@ internal sealed class TomlSettings(string text)
         }
         catch (TomlException problem)
         {
-            throw new SettingsException(problem.Line ?? 1, "this is not valid TOML; check quotes, brackets and equals signs");
+            throw new SettingsException(
+                problem.Line ?? 1,
+                "this is not valid TOML; check quotes, brackets and equals signs"
+            );
         }
     }
 
@@ -37,9 +40,18 @@ internal sealed class TomlSettings(string text)
         if (depth > SettingsFile.MaxDepth)
             throw new SettingsException(Line, $"keys are nested more than {SettingsFile.MaxDepth} deep");
         var isArray = _parser.Current.Kind == TomlParseEventKind.StartArray;
-        while (_parser.MoveNext() && _parser.Current.Kind is not (TomlParseEventKind.EndTable or TomlParseEventKind.EndArray))
+        while (
+            _parser.MoveNext()
+            && _parser.Current.Kind is not (TomlParseEventKind.EndTable or TomlParseEventKind.EndArray)
+        )
         {
-            var key = prefix + (isArray ? $"{(_lengths[prefix] = _lengths.GetValueOrDefault(prefix) + 1) - 1}" : _parser.GetPropertyName());
+            var key =
+                prefix
+                + (
+                    isArray
+                        ? $"{(_lengths[prefix] = _lengths.GetValueOrDefault(prefix) + 1) - 1}"
+                        : _parser.GetPropertyName()
+                );
             if (!isArray)
                 _parser.MoveNext();
             ReadValue(key, depth);
@@ -51,7 +63,9 @@ internal sealed class TomlSettings(string text)
         var (line, before) = (Line, _settings.Count);
         if (_parser.Current.Kind is TomlParseEventKind.StartTable or TomlParseEventKind.StartArray)
         {
-            var isInline = _parser.Current.Span is { } start && start.Offset < text.Length
+            var isInline =
+                _parser.Current.Span is { } start
+                && start.Offset < text.Length
                 && text.AsSpan(0, start.Offset).TrimEnd() is [.., '='];
             ReadChildren($"{key}:", depth + 1);
             if (isInline && _settings.Count == before)
@@ -59,7 +73,10 @@ internal sealed class TomlSettings(string text)
             return;
         }
         var span = _parser.Current.Span.GetValueOrDefault();
-        var value = _parser.Current.Kind == TomlParseEventKind.String ? _parser.GetString() : text.Substring(span.Offset, span.Length);
+        var value =
+            _parser.Current.Kind == TomlParseEventKind.String
+                ? _parser.GetString()
+                : text.Substring(span.Offset, span.Length);
         _settings.AddChecked(new(key, value, line));
     }
 }

@@ -24,16 +24,24 @@ internal sealed class YamlSettings(Parser parser, List<string> warnings)
     {
         var mapping = new YamlMappingNode();
         foreach (var (key, value) in values)
-            mapping.Add(new YamlScalarNode(key) { Style = key == "<<" ? ScalarStyle.DoubleQuoted : ScalarStyle.Any }, new YamlScalarNode(value) { Style = ScalarStyle.DoubleQuoted });
+            mapping.Add(
+                new YamlScalarNode(key) { Style = key == "<<" ? ScalarStyle.DoubleQuoted : ScalarStyle.Any },
+                new YamlScalarNode(value) { Style = ScalarStyle.DoubleQuoted }
+            );
         using var text = new StringWriter();
         new YamlStream(new YamlDocument(mapping)).Save(text, assignAnchors: false);
         // Without the document's end marker, so that keys can be appended.
         return text.ToString().TrimEnd('\n', '.') + "\n";
     }
 
-    private static bool IsNull(Scalar scalar) => scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true, Value: "~" or "null" or "Null" or "NULL" };
+    private static bool IsNull(Scalar scalar) =>
+        scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true, Value: "~" or "null" or "Null" or "NULL" };
 
-    private static Setting Under(string name, Setting setting) => setting with { Key = setting.Key.Length == 0 ? name : $"{name}:{setting.Key}" };
+    private static Setting Under(string name, Setting setting) =>
+        setting with
+        {
+            Key = setting.Key.Length == 0 ? name : $"{name}:{setting.Key}",
+        };
 
     private List<Setting> ReadAll(int? document)
     {
@@ -46,17 +54,30 @@ internal sealed class YamlSettings(Parser parser, List<string> warnings)
                 if (parser.Accept<Scalar>(out var empty) && empty.Value.Length == 0)
                     parser.MoveNext();
                 else if (++count > 1 && document is null)
-                    throw new SettingsException(Line, "a second document starts here; choose one with --document 1 or --document 2");
+                    throw new SettingsException(
+                        Line,
+                        "a second document starts here; choose one with --document 1 or --document 2"
+                    );
                 else if (count != (document ?? 1))
                     parser.SkipThisAndNestedEvents();
                 else
-                    settings = parser.Accept<MappingStart>(out _) ? ReadNode(0) : throw new SettingsException(Line, "the file must hold keys and values, such as 'copies: 3'");
+                    settings = parser.Accept<MappingStart>(out _)
+                        ? ReadNode(0)
+                        : throw new SettingsException(Line, "the file must hold keys and values, such as 'copies: 3'");
             }
-            return settings ?? (document is null ? [] : throw new SettingsException(Line, $"there is no document {document}; the file has {count}"));
+            return settings
+                ?? (
+                    document is null
+                        ? []
+                        : throw new SettingsException(Line, $"there is no document {document}; the file has {count}")
+                );
         }
         catch (YamlException problem)
         {
-            throw new SettingsException(Math.Max(problem.Start.Line, Line), $"this is not valid YAML. {problem.Message}");
+            throw new SettingsException(
+                Math.Max(problem.Start.Line, Line),
+                $"this is not valid YAML. {problem.Message}"
+            );
         }
         catch (Exception problem) when (problem is InvalidOperationException or ArgumentException)
         {
@@ -72,13 +93,22 @@ internal sealed class YamlSettings(Parser parser, List<string> warnings)
             throw new SettingsException(line, $"keys are nested more than {SettingsFile.MaxDepth} deep");
         if (parser.TryConsume<AnchorAlias>(out var alias))
         {
-            var target = _anchors.GetValueOrDefault(alias.Value) ?? throw new SettingsException(line, "no anchor has this name; put a value that starts with * in quotes");
-            return (_aliased += target.Count) <= MaxAliased ? [.. target.Select(it => it with { Line = line })] : throw new SettingsException(line, "the aliases expand to too many values");
+            var target = _anchors.GetValueOrDefault(alias.Value)
+                ?? throw new SettingsException(
+                    line,
+                    "no anchor has this name; put a value that starts with * in quotes"
+                );
+            return (_aliased += target.Count) <= MaxAliased
+                ? [.. target.Select(it => it with { Line = line })]
+                : throw new SettingsException(line, "the aliases expand to too many values");
         }
         var node = parser.Consume<NodeEvent>();
         if (!node.Tag.IsEmpty && !node.Tag.Value.StartsWith("tag:yaml.org,", StringComparison.Ordinal))
             throw new SettingsException(line, "tags are not supported; put a value that starts with ! in quotes");
-        List<Setting> settings = node is Scalar scalar ? [new("", IsNull(scalar) ? "" : scalar.Value, line)] : node is MappingStart ? ReadMapping(depth) : [];
+        List<Setting> settings =
+            node is Scalar scalar ? [new("", IsNull(scalar) ? "" : scalar.Value, line)]
+            : node is MappingStart ? ReadMapping(depth)
+            : [];
         for (var index = 0; node is SequenceStart && !parser.TryConsume<SequenceEnd>(out _); index++)
             ReadNode(depth + 1).ForEach(it => settings.AddChecked(Under($"{index}", it)));
         // As in .NET's configuration, an empty list or map still has its key.
@@ -91,7 +121,11 @@ internal sealed class YamlSettings(Parser parser, List<string> warnings)
 
     private List<Setting> ReadMapping(int depth)
     {
-        var (settings, merged, lines) = (new List<Setting>(), new List<List<Setting>>(), new Dictionary<string, long>(ManifestRules.KeyComparer));
+        var (settings, merged, lines) = (
+            new List<Setting>(),
+            new List<List<Setting>>(),
+            new Dictionary<string, long>(ManifestRules.KeyComparer)
+        );
         while (!parser.TryConsume<MappingEnd>(out _))
         {
             var line = Line;
@@ -109,7 +143,11 @@ internal sealed class YamlSettings(Parser parser, List<string> warnings)
                 merged.Add(ReadNode(depth + 1).FindAll(it => it is not { Key: "", Value: "" }));
         }
         // A merge adds only the top-level keys that neither this mapping nor an earlier merge has.
-        foreach (var group in merged.SelectMany(source => source.GroupBy(it => it.Key.Split(':')[0])).Where(group => lines.TryAdd(group.Key, 0)))
+        foreach (
+            var group in merged
+                .SelectMany(source => source.GroupBy(it => it.Key.Split(':')[0]))
+                .Where(group => lines.TryAdd(group.Key, 0))
+        )
             group.ToList().ForEach(settings.AddChecked);
         return settings;
     }

@@ -15,13 +15,19 @@ internal sealed class VoterInquiry(FlockState state, FencedElection election)
     private Instant _askedAt;
 
     /// <summary>The set that another node holds if it is newer than this node's; otherwise null.</summary>
-    public VoterSet? Newer => _heard.Lineage == election.Memory.Lineage && _heard.Set.Stamp.CompareTo(election.Memory.Set.Stamp) > 0 ? _heard.Set : null;
+    public VoterSet? Newer =>
+        _heard.Lineage == election.Memory.Lineage && _heard.Set.Stamp.CompareTo(election.Memory.Set.Stamp) > 0
+            ? _heard.Set
+            : null;
 
     /// <summary>Notes the set that came with a refused vote.</summary>
     public void Hear(ElectionMessage message)
     {
-        if (message is { Kind: ElectionMessageKind.Vote, Set.Voters.IsEmpty: false } && message.Lineage == election.Memory.Lineage
-            && message.Set.Stamp.CompareTo((Newer ?? election.Memory.Set).Stamp) > 0)
+        if (
+            message is { Kind: ElectionMessageKind.Vote, Set.Voters.IsEmpty: false }
+            && message.Lineage == election.Memory.Lineage
+            && message.Set.Stamp.CompareTo((Newer ?? election.Memory.Set).Stamp) > 0
+        )
             _heard = (message.Lineage, message.Set);
     }
 
@@ -38,7 +44,19 @@ internal sealed class VoterInquiry(FlockState state, FencedElection election)
         _askedAt = state.Now;
         var own = election.Memory.Set;
         // A pre-vote request for term 0 is always refused and changes nothing at the receiver.
-        var question = election.Compose(ElectionMessageKind.Canvass, ElectionFlags.Pre, 0, state.Id, own with { Voters = [] }) with { Term = 0 };
+        var question = election.Compose(
+            ElectionMessageKind.Canvass,
+            ElectionFlags.Pre,
+            0,
+            state.Id,
+            own with
+            {
+                Voters = [],
+            }
+        ) with
+        {
+            Term = 0,
+        };
         foreach (var voter in (Newer ?? own).Voters)
         {
             if (voter.Id != state.Id && !(election.IsVoter && own.Contains(voter.Id)))

@@ -33,13 +33,25 @@ internal sealed class S3Handler : IDisposable
     public S3Handler(NodeContext node, PasticheParts pastiche, ObjectIndex index, string folder)
     {
         (_reporter, _time, Keys) = (pastiche.Reporter, node.Clock.Time, new KeyRing(node, folder));
-        _writer = new ObjectWriter(index, pastiche, node.Systems.OfType<IArtifactPublisher>().FirstOrDefault(), Path.Join(folder, "scratch"));
+        _writer = new ObjectWriter(
+            index,
+            pastiche,
+            node.Systems.OfType<IArtifactPublisher>().FirstOrDefault(),
+            Path.Join(folder, "scratch")
+        );
         _writer.ClearScratch();
         _uploads = new UploadStore(Path.Join(folder, "uploads"), pastiche, _time);
         var objects = new ObjectOperations(index, _writer, pastiche);
         var multipart = new MultipartOperations(_uploads, index, _writer, objects, pastiche);
         var completion = new UploadCompletion(_uploads, index, _writer, pastiche);
-        _router = new Router(new BucketOperations(index), objects, multipart, completion, new TagOperations(index), new AttributeOperations(index));
+        _router = new Router(
+            new BucketOperations(index),
+            objects,
+            multipart,
+            completion,
+            new TagOperations(index),
+            new AttributeOperations(index)
+        );
     }
 
     public KeyRing Keys { get; }
@@ -99,7 +111,15 @@ internal sealed class S3Handler : IDisposable
             if (http.Request.Headers.Expect.Count > 0)
                 response.Headers.Connection = "close";
         }
-        await S3Xml.WriteAsync(response, new XElement("Error", new XElement("Code", error.Code), new XElement("Message", error.Message), new XElement("RequestId", http.TraceIdentifier)));
+        await S3Xml.WriteAsync(
+            response,
+            new XElement(
+                "Error",
+                new XElement("Code", error.Code),
+                new XElement("Message", error.Message),
+                new XElement("RequestId", http.TraceIdentifier)
+            )
+        );
     }
 
     private async Task<S3Request> AuthenticateAsync(HttpContext http)
@@ -107,7 +127,13 @@ internal sealed class S3Handler : IDisposable
         var target = RequestTarget.Parse(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
         var signature = new RequestSignature(target, http.Request.Headers, _time.GetUtcNow());
         var credential = await Keys.FindAsync(signature.AccessKey, http.RequestAborted);
-        return new S3Request(http, target, credential, signature.PayloadHash, signature.Verify(http.Request.Method, credential.Secret.SecretKey));
+        return new S3Request(
+            http,
+            target,
+            credential,
+            signature.PayloadHash,
+            signature.Verify(http.Request.Method, credential.Secret.SecretKey)
+        );
     }
 
     private S3Exception Translate(Exception problem)
@@ -115,7 +141,11 @@ internal sealed class S3Handler : IDisposable
         if (problem is DiskException)
             return new S3Exception(507, "InsufficientStorage", problem.Message);
         if (problem is IOException or RpcException)
-            return new S3Exception(503, "ServiceUnavailable", (problem as RpcException)?.Status.Detail ?? problem.Message);
+            return new S3Exception(
+                503,
+                "ServiceUnavailable",
+                (problem as RpcException)?.Status.Detail ?? problem.Message
+            );
         _reporter.S3Failed(problem);
         return new S3Exception(500, "InternalError", "The request failed. The node's log has the cause.");
     }

@@ -29,7 +29,10 @@ internal sealed class S3Listener : IDisposable
     /// <exception cref="NodeStartException">The port or the certificate can't be used.</exception>
     public S3Listener(S3Options options, PasticheReporter reporter)
     {
-        (_endPoint, _certificate) = (options.EndPoint!, options.HasTls ? new ServerCertificate(options, reporter) : null);
+        (_endPoint, _certificate) = (
+            options.EndPoint!,
+            options.HasTls ? new ServerCertificate(options, reporter) : null
+        );
         _certificate?.Read();
         try
         {
@@ -38,18 +41,28 @@ internal sealed class S3Listener : IDisposable
         }
         catch (SocketException problem)
         {
-            throw new NodeStartException($"The S3 endpoint can't listen on {_endPoint}: {problem.Message}. Give --s3 another address or port.", problem);
+            throw new NodeStartException(
+                $"The S3 endpoint can't listen on {_endPoint}: {problem.Message}. Give --s3 another address or port.",
+                problem
+            );
         }
     }
 
-    public string UrlOn(IPAddress nodeAddress) => (_certificate is null ? "http://" : "https://")
-        + (_endPoint.Address.Equals(IPAddress.Any) || _endPoint.Address.Equals(IPAddress.IPv6Any) ? new IPEndPoint(nodeAddress, _endPoint.Port) : _endPoint);
+    public string UrlOn(IPAddress nodeAddress) =>
+        (_certificate is null ? "http://" : "https://")
+        + (
+            _endPoint.Address.Equals(IPAddress.Any) || _endPoint.Address.Equals(IPAddress.IPv6Any)
+                ? new IPEndPoint(nodeAddress, _endPoint.Port)
+                : _endPoint
+        );
 
     public async Task RunAsync(RequestDelegate handle, CancellationToken stopping)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "crux" });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton<IMemoryPoolFactory<byte>, LargeBlockPool>()
+        builder
+            .Services.AddSingleton<IHostLifetime, NoSignals>()
+            .AddSingleton<IMemoryPoolFactory<byte>, LargeBlockPool>()
             .Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => _socket)
             .Configure<HostOptions>(host => host.ShutdownTimeout = GrpcHost.DrainLimit);
         var app = builder.Build();
@@ -65,12 +78,18 @@ internal sealed class S3Listener : IDisposable
         // Latin-1 keeps the bytes of metadata as they are.
         kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
         // Payload has its own limits on size and silence.
-        (kestrel.Limits.MaxRequestBodySize, kestrel.Limits.MinRequestBodyDataRate, kestrel.Limits.MaxConcurrentConnections) = (null, null, MaxConnections);
+        (
+            kestrel.Limits.MaxRequestBodySize,
+            kestrel.Limits.MinRequestBodyDataRate,
+            kestrel.Limits.MaxConcurrentConnections
+        ) = (null, null, MaxConnections);
         kestrel.Listen(_endPoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
             if (_certificate is not null)
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(_certificate.Read()) });
+                listen.UseHttps(
+                    new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(_certificate.Read()) }
+                );
         });
     }
 }

@@ -61,7 +61,12 @@ public sealed class S3System : INodeSystem, IDisposable
             return;
         _pastiche.Reporter.S3Listening(description.Url);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] loops = [listener.RunAsync(handler.HandleAsync, end.Token), handler.ExpireUploadsAsync(end.Token), _directory.RegisterAsync(end.Token)];
+        Task[] loops =
+        [
+            listener.RunAsync(handler.HandleAsync, end.Token),
+            handler.ExpireUploadsAsync(end.Token),
+            _directory.RegisterAsync(end.Token),
+        ];
         await Task.WhenAny(loops);
         await end.CancelAsync();
         await Task.WhenAll(loops);
@@ -80,13 +85,29 @@ public sealed class S3System : INodeSystem, IDisposable
         var folder = Path.Join(_pastiche.Store.Layout.Root, "s3-v1");
         try
         {
-            var (handler, listener) = (new S3Handler(_context, _pastiche, _index, folder), new S3Listener(_context.Options.S3, _pastiche.Reporter));
+            var (handler, listener) = (
+                new S3Handler(_context, _pastiche, _index, folder),
+                new S3Listener(_context.Options.S3, _pastiche.Reporter)
+            );
             var url = listener.UrlOn(_context.Facts.Address.ToIPAddress());
-            return (handler, listener, new S3Endpoint { Node = _context.Facts.Name, Url = url, PublicKey = ByteString.CopyFrom(handler.Keys.PublicKey) });
+            return (
+                handler,
+                listener,
+                new S3Endpoint
+                {
+                    Node = _context.Facts.Name,
+                    Url = url,
+                    PublicKey = ByteString.CopyFrom(handler.Keys.PublicKey),
+                }
+            );
         }
-        catch (Exception problem) when (PasticheFault.IsOfDisk(problem) || problem is CryptographicException or ArgumentException)
+        catch (Exception problem)
+            when (PasticheFault.IsOfDisk(problem) || problem is CryptographicException or ArgumentException)
         {
-            throw new NodeStartException($"The S3 endpoint can't use {folder}: {problem.Message} Repair the disk, or delete that folder and run 'crux s3 key share' for each key.", problem);
+            throw new NodeStartException(
+                $"The S3 endpoint can't use {folder}: {problem.Message} Repair the disk, or delete that folder and run 'crux s3 key share' for each key.",
+                problem
+            );
         }
     }
 }

@@ -13,7 +13,9 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
     private const string Prefix = "crux/s3/v1/endpoints/";
 
     /// <summary>The registration is repeated, because a restored store may lack it.</summary>
-    private static readonly TimeSpan RegisterPeriod = TimeSpan.FromMinutes(1), RetryPause = TimeSpan.FromSeconds(2), AnswerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RegisterPeriod = TimeSpan.FromMinutes(1),
+        RetryPause = TimeSpan.FromSeconds(2),
+        AnswerLimit = TimeSpan.FromSeconds(10);
 
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
@@ -38,14 +40,28 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
 
     public async Task<List<S3Endpoint>> ListAsync(CancellationToken cancellationToken)
     {
-        var registered = (await _info.ListAsync(Prefix, cancellationToken)).Entries.Select(entry => Records.TryParse(Holder.Parser, entry.Value.Span)).OfType<Holder>();
+        var registered = (await _info.ListAsync(Prefix, cancellationToken))
+            .Entries.Select(entry => Records.TryParse(Holder.Parser, entry.Value.Span))
+            .OfType<Holder>();
         // Some members are asked as well: an endpoint of a flock that was just sealed has not registered yet.
-        var members = FileNetwork.LiveMembers(network.View.Current).Take(S3Limits.MaxEndpoints).Select(FileNetwork.HolderOf);
+        var members = FileNetwork
+            .LiveMembers(network.View.Current)
+            .Take(S3Limits.MaxEndpoints)
+            .Select(FileNetwork.HolderOf);
         List<S3Endpoint> found = own is null ? [] : [new S3Endpoint(own) { IsSelf = true }];
-        foreach (var batch in registered.UnionBy(members, holder => holder.NodeId).Where(holder => holder.NodeId != network.Self.NodeId).Chunk(S3Limits.MaxEndpoints))
+        foreach (
+            var batch in registered
+                .UnionBy(members, holder => holder.NodeId)
+                .Where(holder => holder.NodeId != network.Self.NodeId)
+                .Chunk(S3Limits.MaxEndpoints)
+        )
         {
             if (found.Count < S3Limits.MaxEndpoints)
-                found.AddRange((await Task.WhenAll(batch.Select(holder => AskAsync(holder, cancellationToken)))).OfType<S3Endpoint>());
+                found.AddRange(
+                    (
+                        await Task.WhenAll(batch.Select(holder => AskAsync(holder, cancellationToken)))
+                    ).OfType<S3Endpoint>()
+                );
         }
         return [.. found.Take(S3Limits.MaxEndpoints)];
     }
@@ -57,10 +73,17 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
             if (await network.ResolveAsync(holder, cancellationToken) is not { } member)
                 return null;
             var peer = new S3Peer.S3PeerClient(node.Peers.Connect(member));
-            var answer = await peer.DescribeAsync(new S3Empty(), deadline: network.DeadlineIn(AnswerLimit), cancellationToken: cancellationToken);
-            return P256Keys.IsPublicKey(answer.PublicKey.Span) ? new S3Endpoint(answer) { Node = member.Name, IsSelf = false } : null;
+            var answer = await peer.DescribeAsync(
+                new S3Empty(),
+                deadline: network.DeadlineIn(AnswerLimit),
+                cancellationToken: cancellationToken
+            );
+            return P256Keys.IsPublicKey(answer.PublicKey.Span)
+                ? new S3Endpoint(answer) { Node = member.Name, IsSelf = false }
+                : null;
         }
-        catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }

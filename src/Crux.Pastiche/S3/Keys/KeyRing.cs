@@ -60,7 +60,9 @@ internal sealed class KeyRing : IDisposable
         await _lookups.WaitAsync(cancellationToken);
         try
         {
-            return KeyFormat.IsAccessKey(accessKey) ? await _node.Get<IGroupInfo>().GetAsync(KeyFormat.KeysPrefix + accessKey, cancellationToken) : null;
+            return KeyFormat.IsAccessKey(accessKey)
+                ? await _node.Get<IGroupInfo>().GetAsync(KeyFormat.KeysPrefix + accessKey, cancellationToken)
+                : null;
         }
         finally
         {
@@ -70,14 +72,22 @@ internal sealed class KeyRing : IDisposable
 
     private Credential Open(string accessKey, ReadOnlyMemory<byte> raw)
     {
-        if (_opened.TryGetValue(accessKey, out var known) && known.Raw.Span.SequenceEqual(raw.Span) && _node.Operators.RoleOf(known.Signer) >= OperatorRole.Operate)
+        if (
+            _opened.TryGetValue(accessKey, out var known)
+            && known.Raw.Span.SequenceEqual(raw.Span)
+            && _node.Operators.RoleOf(known.Signer) >= OperatorRole.Operate
+        )
             return known.Credential;
         if (!KeyFormat.TryRead(raw, out var document, out var record) || record.AccessKey != accessKey)
             throw Unknown("There is no such access key. Make one with 'crux s3 key new NAME'.");
         if (document.FindProblem(KeyFormat.Kind, _node.Facts.FlockId, _node.Operators.RoleOf) is { } problem)
             throw Unknown($"The access key is not valid: {problem}.");
-        var secret = record.ForEndpoints.Values.Select(encrypted => KeyFormat.Decrypt(encrypted, accessKey, _own)).FirstOrDefault(it => it is not null)
-            ?? throw Unknown($"The access key was made for other endpoints. Run 'crux s3 key share {record.Name} --on {_node.Facts.Name}'.");
+        var secret = record
+            .ForEndpoints.Values.Select(encrypted => KeyFormat.Decrypt(encrypted, accessKey, _own))
+            .FirstOrDefault(it => it is not null)
+            ?? throw Unknown(
+                $"The access key was made for other endpoints. Run 'crux s3 key share {record.Name} --on {_node.Facts.Name}'."
+            );
         if (_opened.Count > S3Limits.MaxAccessKeys)
         {
             _opened.Clear();

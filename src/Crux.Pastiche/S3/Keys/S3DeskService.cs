@@ -14,32 +14,58 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
 
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
-    public override async Task<EndpointList> ListEndpoints(S3Empty request, ServerCallContext context) => new() { Endpoints = { await endpoints.ListAsync(context.CancellationToken) } };
+    public override async Task<EndpointList> ListEndpoints(S3Empty request, ServerCallContext context) =>
+        new() { Endpoints = { await endpoints.ListAsync(context.CancellationToken) } };
 
-    public override async Task<KeyList> ListKeys(S3Empty request, ServerCallContext context) => new()
-    {
-        Keys =
+    public override async Task<KeyList> ListKeys(S3Empty request, ServerCallContext context) =>
+        new()
         {
-            (await ReadKeysAsync(context.CancellationToken)).Select(key =>
-                new SignedKey { Document = ByteString.CopyFrom(key.Entry.Value.Span), Signer = node.Operators.NameOf(key.Document.Signer), Problem = ProblemOf(key.Document) ?? "" }),
-        },
-    };
+            Keys =
+            {
+                (await ReadKeysAsync(context.CancellationToken)).Select(key => new SignedKey
+                {
+                    Document = ByteString.CopyFrom(key.Entry.Value.Span),
+                    Signer = node.Operators.NameOf(key.Document.Signer),
+                    Problem = ProblemOf(key.Document) ?? "",
+                }),
+            },
+        };
 
     public override async Task<S3Empty> PutKey(SignedKey request, ServerCallContext context)
     {
         if (!KeyFormat.TryRead(request.Document.Memory, out var document, out var record))
-            throw PasticheFault.Invalid("The S3 key is malformed or too large. Compare 'crux --version' with 'fulcrum --version'.");
+            throw PasticheFault.Invalid(
+                "The S3 key is malformed or too large. Compare 'crux --version' with 'fulcrum --version'."
+            );
         if (ProblemOf(document) is { } problem)
-            throw new RpcException(new Status(StatusCode.PermissionDenied, $"The S3 key was not stored: {problem}. See 'crux operator list'."));
-        InfoWrite[] writes = [new(KeyFormat.KeysPrefix + record.AccessKey, request.Document.ToByteArray()), new(KeyFormat.LockKey, [])];
+            throw new RpcException(
+                new Status(
+                    StatusCode.PermissionDenied,
+                    $"The S3 key was not stored: {problem}. See 'crux operator list'."
+                )
+            );
+        InfoWrite[] writes =
+        [
+            new(KeyFormat.KeysPrefix + record.AccessKey, request.Document.ToByteArray()),
+            new(KeyFormat.LockKey, []),
+        ];
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var unchanged = new InfoCondition(KeyFormat.LockKey, (await _info.GetAsync(KeyFormat.LockKey, context.CancellationToken))?.Revision ?? 0);
-            var others = (await ReadKeysAsync(context.CancellationToken)).FindAll(key => key.Record.AccessKey != record.AccessKey);
+            var unchanged = new InfoCondition(
+                KeyFormat.LockKey,
+                (await _info.GetAsync(KeyFormat.LockKey, context.CancellationToken))?.Revision ?? 0
+            );
+            var others = (await ReadKeysAsync(context.CancellationToken)).FindAll(key =>
+                key.Record.AccessKey != record.AccessKey
+            );
             if (others.Exists(key => key.Record.Name == record.Name))
-                throw PasticheFault.Refused($"There is an S3 key named {record.Name} already. Choose another name, or run 'crux s3 key rm {record.Name}' first.");
+                throw PasticheFault.Refused(
+                    $"There is an S3 key named {record.Name} already. Choose another name, or run 'crux s3 key rm {record.Name}' first."
+                );
             if (others.Count >= S3Limits.MaxAccessKeys)
-                throw PasticheFault.Refused($"There are {others.Count} S3 keys, which is the limit. Remove one with 'crux s3 key rm NAME'.");
+                throw PasticheFault.Refused(
+                    $"There are {others.Count} S3 keys, which is the limit. Remove one with 'crux s3 key rm NAME'."
+                );
             if ((await _info.CommitAsync(new([unchanged], writes), context.CancellationToken)).Succeeded)
                 return new S3Empty();
         }
@@ -50,14 +76,22 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
     {
         var named = (await ReadKeysAsync(context.CancellationToken)).FindAll(key => key.Record.Name == request.Name);
         if (named.Count == 0)
-            throw new RpcException(new Status(StatusCode.NotFound, $"There is no S3 key named {request.Name}. See 'crux s3 key ls'."));
-        await _info.CommitAsync(new([], [.. named.Select(key => new InfoWrite(key.Entry.Key, null))]), context.CancellationToken);
+            throw new RpcException(
+                new Status(StatusCode.NotFound, $"There is no S3 key named {request.Name}. See 'crux s3 key ls'.")
+            );
+        await _info.CommitAsync(
+            new([], [.. named.Select(key => new InfoWrite(key.Entry.Key, null))]),
+            context.CancellationToken
+        );
         return new S3Empty();
     }
 
-    private string? ProblemOf(SignedDocument document) => document.FindProblem(KeyFormat.Kind, node.Facts.FlockId, node.Operators.RoleOf);
+    private string? ProblemOf(SignedDocument document) =>
+        document.FindProblem(KeyFormat.Kind, node.Facts.FlockId, node.Operators.RoleOf);
 
-    private async Task<List<(InfoEntry Entry, SignedDocument Document, KeyRecord Record)>> ReadKeysAsync(CancellationToken cancellationToken)
+    private async Task<List<(InfoEntry Entry, SignedDocument Document, KeyRecord Record)>> ReadKeysAsync(
+        CancellationToken cancellationToken
+    )
     {
         var keys = new List<(InfoEntry, SignedDocument, KeyRecord)>();
         foreach (var entry in (await _info.ListAsync(KeyFormat.KeysPrefix, cancellationToken)).Entries)

@@ -19,7 +19,9 @@ internal sealed class AttributeOperations(ObjectIndex index)
         if (wanted.Except(Names, StringComparer.OrdinalIgnoreCase).Any())
             throw S3Exception.Invalid($"{Header} must list some of {string.Join(", ", Names)}.");
         var record = await index.GetAsync(request.Bucket, request.Key, request.Aborted);
-        request.Response.Headers.LastModified = DateTimeOffset.FromUnixTimeSeconds(record.ModifiedUnixSeconds).ToString("R");
+        request.Response.Headers.LastModified = DateTimeOffset
+            .FromUnixTimeSeconds(record.ModifiedUnixSeconds)
+            .ToString("R");
         if (!Conditions.AllowRead(request.Headers, record))
         {
             request.Response.StatusCode = StatusCodes.Status304NotModified;
@@ -33,7 +35,9 @@ internal sealed class AttributeOperations(ObjectIndex index)
             StorageClass,
             Element("ObjectSize", record.SizeBytes),
         ];
-        var chosen = attributes.Where(attribute => wanted.Contains(attribute?.Name.LocalName, StringComparer.OrdinalIgnoreCase));
+        var chosen = attributes.Where(attribute =>
+            wanted.Contains(attribute?.Name.LocalName, StringComparer.OrdinalIgnoreCase)
+        );
         await WriteAsync(request.Response, Element("GetObjectAttributesResponse", chosen));
     }
 
@@ -51,7 +55,14 @@ internal sealed class AttributeOperations(ObjectIndex index)
             Element("NextPartNumberMarker", last),
             Element("MaxParts", count),
             Element("IsTruncated", last < parts.Count),
-            page.Select(part => Element(
-                "Part", Element("PartNumber", part.Number), Element("Size", part.SizeBytes), ChecksumChoice.ValuesOf(part.Checksums))));
+            page.Select(part =>
+                Element(
+                    "Part",
+                    Element("PartNumber", part.Number),
+                    Element("Size", part.SizeBytes),
+                    ChecksumChoice.ValuesOf(part.Checksums)
+                )
+            )
+        );
     }
 }

@@ -35,26 +35,46 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
     public async Task GetAsync(S3Request request)
     {
         var (record, response) = (await index.GetAsync(request.Bucket, request.Key, request.Aborted), request.Response);
-        (response.Headers.ETag, response.Headers.LastModified) = (record.Etag, DateTimeOffset.FromUnixTimeSeconds(record.ModifiedUnixSeconds).ToString("R"));
+        (response.Headers.ETag, response.Headers.LastModified) = (
+            record.Etag,
+            DateTimeOffset.FromUnixTimeSeconds(record.ModifiedUnixSeconds).ToString("R")
+        );
         if (!Conditions.AllowRead(request.Headers, record))
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return;
         }
         var part = FindPart(request, record);
-        var range = part is not null ? (part.Offset, part.SizeBytes)
-            : Conditions.AllowRange(request.Headers, record) ? Conditions.RangeOf(request.Headers.Range, record.SizeBytes) : null;
+        var range =
+            part is not null ? (part.Offset, part.SizeBytes)
+            : Conditions.AllowRange(request.Headers, record)
+                ? Conditions.RangeOf(request.Headers.Range, record.SizeBytes)
+            : null;
         var (offset, length) = range ?? (0, record.SizeBytes);
         ObjectHeaders.Write(record, request.Target, response.Headers);
         response.ContentLength = length;
         // Content-Range can't describe an empty part.
         if (range is not null && length > 0)
-            (response.StatusCode, response.Headers.ContentRange) = (StatusCodes.Status206PartialContent, $"bytes {offset}-{offset + length - 1}/{record.SizeBytes}");
+            (response.StatusCode, response.Headers.ContentRange) = (
+                StatusCodes.Status206PartialContent,
+                $"bytes {offset}-{offset + length - 1}/{record.SizeBytes}"
+            );
         if ((range is null || part is not null) && request.Headers["x-amz-checksum-mode"] == "ENABLED")
-            ObjectHeaders.WriteChecksums(part?.Checksums ?? record.Checksums, ChecksumChoice.TypeOf(record), response.Headers);
+            ObjectHeaders.WriteChecksums(
+                part?.Checksums ?? record.Checksums,
+                ChecksumChoice.TypeOf(record),
+                response.Headers
+            );
         if (HttpMethods.IsHead(request.Http.Request.Method))
             return;
-        await foreach (var block in pastiche.Reader.ReadAnywhereAsync(Checksum.Parse(record.Checksum), offset, length, request.Aborted))
+        await foreach (
+            var block in pastiche.Reader.ReadAnywhereAsync(
+                Checksum.Parse(record.Checksum),
+                offset,
+                length,
+                request.Aborted
+            )
+        )
             await response.Body.WriteAsync(block, request.Aborted);
     }
 
@@ -75,9 +95,22 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
         var algorithm = ChecksumChoice.AlgorithmOf(request.Headers);
         var replacesHeaders = Replaces(request, "x-amz-metadata-directive");
         var replacesTags = Replaces(request, "x-amz-tagging-directive");
-        var changesSomething = replacesHeaders || replacesTags || algorithm is not null || request.Headers.ContainsKey("x-amz-storage-class");
-        if (!changesSomething && SourceOf(request) is var source && source.Bucket == request.Bucket && source.Key == request.Key)
-            throw new S3Exception(400, "InvalidRequest", "A copy of an object to itself must replace its metadata, its tags or its checksum.");
+        var changesSomething =
+            replacesHeaders
+            || replacesTags
+            || algorithm is not null
+            || request.Headers.ContainsKey("x-amz-storage-class");
+        if (
+            !changesSomething
+            && SourceOf(request) is var source
+            && source.Bucket == request.Bucket
+            && source.Key == request.Key
+        )
+            throw new S3Exception(
+                400,
+                "InvalidRequest",
+                "A copy of an object to itself must replace its metadata, its tags or its checksum."
+            );
         if (replacesHeaders)
         {
             record.Headers.Clear();
@@ -99,21 +132,26 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
         if (source.Query.Any(parameter => parameter is not { Key: "versionId", Value: NullVersion }))
             throw S3Exception.NoSuchVersion();
         var record = await index.GetAsync(source.Bucket, source.Key, request.Aborted);
-        return Conditions.AllowRead(request.Headers, record, CopySource + "-") ? record : throw S3Exception.PreconditionFailed();
+        return Conditions.AllowRead(request.Headers, record, CopySource + "-")
+            ? record
+            : throw S3Exception.PreconditionFailed();
     }
 
     private static RequestTarget SourceOf(S3Request request)
     {
         var text = $"{request.Headers[CopySource]}";
-        return RequestTarget.Parse("/" + (text.StartsWith("%2F", StringComparison.OrdinalIgnoreCase) ? text[3..] : text.TrimStart('/')));
+        return RequestTarget.Parse(
+            "/" + (text.StartsWith("%2F", StringComparison.OrdinalIgnoreCase) ? text[3..] : text.TrimStart('/'))
+        );
     }
 
-    private static bool Replaces(S3Request request, string header) => (string?)request.Headers[header] switch
-    {
-        null or "COPY" => false,
-        "REPLACE" => true,
-        _ => throw S3Exception.Invalid($"{header} must be COPY or REPLACE."),
-    };
+    private static bool Replaces(S3Request request, string header) =>
+        (string?)request.Headers[header] switch
+        {
+            null or "COPY" => false,
+            "REPLACE" => true,
+            _ => throw S3Exception.Invalid($"{header} must be COPY or REPLACE."),
+        };
 
     /// <summary>The part that a read asks for, if any. It also answers with the number of parts. An object without parts is its own part 1.</summary>
     private static ObjectPart? FindPart(S3Request request, ObjectRecord record)
@@ -127,7 +165,9 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
         if (parts is not null)
             request.Response.Headers["x-amz-mp-parts-count"] = $"{parts.Count}";
         parts ??= [new ObjectPart(1, 0, record.SizeBytes, record.Checksums)];
-        return number <= parts.Count ? parts[number - 1] : throw new S3Exception(400, "InvalidPart", $"The object's last part is {parts.Count}.");
+        return number <= parts.Count
+            ? parts[number - 1]
+            : throw new S3Exception(400, "InvalidPart", $"The object's last part is {parts.Count}.");
     }
 
     private async Task<XElement> LinkAsync(S3Request request, ObjectRecord record, string? algorithm)
@@ -139,7 +179,11 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
             await ReplaceChecksumAsync(record, algorithm, request.Aborted);
         await (isHere ? writer.LinkAsync(request, record) : StoreElsewhereAsync(request, record));
         return Element(
-            "CopyObjectResult", Time("LastModified", record.ModifiedUnixSeconds), Element("ETag", record.Etag), ChecksumChoice.Describe(record));
+            "CopyObjectResult",
+            Time("LastModified", record.ModifiedUnixSeconds),
+            Element("ETag", record.Etag),
+            ChecksumChoice.Describe(record)
+        );
     }
 
     // Passing the content through again makes its holders confirm it, so that it is not collected with its source meanwhile.

@@ -10,10 +10,11 @@ internal sealed class TagOperations(ObjectIndex index)
 {
     public async Task GetAsync(S3Request request)
     {
-        var tags = request.Key.Length > 0
-            ? (await index.GetAsync(request.Bucket, request.Key, request.Aborted)).Tags
-            : await index.FindBucketTagsAsync(request.Bucket, request.Aborted)
-                ?? throw new S3Exception(404, "NoSuchTagSet", "The bucket has no tags.");
+        var tags =
+            request.Key.Length > 0
+                ? (await index.GetAsync(request.Bucket, request.Key, request.Aborted)).Tags
+                : await index.FindBucketTagsAsync(request.Bucket, request.Aborted)
+                    ?? throw new S3Exception(404, "NoSuchTagSet", "The bucket has no tags.");
         await WriteAsync(request.Response, Tags.Describe(tags));
     }
 

@@ -12,7 +12,12 @@ namespace Crux.Pastiche.S3.Operations;
 
 /// <summary>Completes a multipart upload: it joins the parts into one file of pastiche. A repeated request gets the same answer.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class UploadCompletion(UploadStore uploads, ObjectIndex index, ObjectWriter writer, PasticheParts pastiche)
+internal sealed class UploadCompletion(
+    UploadStore uploads,
+    ObjectIndex index,
+    ObjectWriter writer,
+    PasticheParts pastiche
+)
 {
     /// <summary>By upload id. The limit on requests at once bounds it.</summary>
     private readonly ConcurrentDictionary<string, Task> _running = new(StringComparer.Ordinal);
@@ -42,10 +47,18 @@ internal sealed class UploadCompletion(UploadStore uploads, ObjectIndex index, O
         var claimed = Digest.Algorithms.Where(name => request.Headers.ContainsKey(Digest.HeaderPrefix + name)).ToList();
         var choice = ChecksumChoice.Of(upload);
         if (choice is null && claimed is [var algorithm, ..])
-            return new ChecksumChoice(algorithm, IsComposite: composite is not null && Matches(request, algorithm, composite));
+            return new ChecksumChoice(
+                algorithm,
+                IsComposite: composite is not null && Matches(request, algorithm, composite)
+            );
         var type = $"{request.Headers[ChecksumChoice.TypeHeader]}".ToUpperInvariant();
-        if (choice is not null && (claimed.Exists(name => name != choice.Algorithm) || (type.Length > 0 && type != choice.Type)))
-            throw ChecksumChoice.Refused($"The upload was started with a {choice.Type} checksum in {choice.Algorithm.ToUpperInvariant()}.");
+        if (
+            choice is not null
+            && (claimed.Exists(name => name != choice.Algorithm) || (type.Length > 0 && type != choice.Type))
+        )
+            throw ChecksumChoice.Refused(
+                $"The upload was started with a {choice.Type} checksum in {choice.Algorithm.ToUpperInvariant()}."
+            );
         return choice;
     }
 
@@ -81,7 +94,8 @@ internal sealed class UploadCompletion(UploadStore uploads, ObjectIndex index, O
             Element("Bucket", request.Bucket),
             Element("Key", request.Key),
             Element("ETag", record.Etag),
-            ChecksumChoice.Describe(record));
+            ChecksumChoice.Describe(record)
+        );
     }
 
     // A client that has lost patience repeats its request while the first still runs.
@@ -134,7 +148,11 @@ internal sealed class UploadCompletion(UploadStore uploads, ObjectIndex index, O
         if (parts.Zip(parts.Skip(1)).Any(pair => pair.First.Number >= pair.Second.Number))
             throw new S3Exception(400, "InvalidPartOrder", "The parts must be listed in ascending order.");
         if (parts.SkipLast(1).Any(it => it.Part.SizeBytes < S3Limits.MinPartBytes))
-            throw new S3Exception(400, "EntityTooSmall", $"Every part but the last needs at least {S3Limits.MinPartBytes >> 20} MiB.");
+            throw new S3Exception(
+                400,
+                "EntityTooSmall",
+                $"Every part but the last needs at least {S3Limits.MinPartBytes >> 20} MiB."
+            );
         return parts;
     }
 
@@ -144,7 +162,8 @@ internal sealed class UploadCompletion(UploadStore uploads, ObjectIndex index, O
             throw S3Exception.MalformedXml();
         var part = uploads.GetPart(upload, number);
         bool HasChecksum(string name) =>
-            TextOf(entry, ChecksumChoice.ElementOf(name)) is not { Length: > 0 } claimed || claimed == part.Checksums.GetValueOrDefault(name);
+            TextOf(entry, ChecksumChoice.ElementOf(name)) is not { Length: > 0 } claimed
+            || claimed == part.Checksums.GetValueOrDefault(name);
         var matches = EtagIn(entry) == part.Etag.Trim('"') && Digest.Algorithms.All(HasChecksum);
         return matches ? (number, part) : throw UploadStore.InvalidPart(number);
     }

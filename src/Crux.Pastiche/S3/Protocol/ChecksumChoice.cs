@@ -20,7 +20,9 @@ internal sealed record ChecksumChoice(string Algorithm, bool IsComposite)
     {
         var algorithm = $"{headers[AlgorithmHeader]}".ToLowerInvariant();
         if (algorithm.Length > 0 && !Digest.Algorithms.Contains(algorithm))
-            throw Refused($"{AlgorithmHeader} must be one of {string.Join(", ", Digest.Algorithms).ToUpperInvariant()}.");
+            throw Refused(
+                $"{AlgorithmHeader} must be one of {string.Join(", ", Digest.Algorithms).ToUpperInvariant()}."
+            );
         return algorithm.Length > 0 ? algorithm : null;
     }
 
@@ -47,7 +49,9 @@ internal sealed record ChecksumChoice(string Algorithm, bool IsComposite)
 
     /// <summary>Null if the object has no checksum. A composite one ends in a hyphen and the number of parts.</summary>
     public static string? TypeOf(ObjectRecord record) =>
-        record.Checksums.Values.Select(value => value.Contains('-', StringComparison.Ordinal) ? Composite : FullObject).FirstOrDefault();
+        record
+            .Checksums.Values.Select(value => value.Contains('-', StringComparison.Ordinal) ? Composite : FullObject)
+            .FirstOrDefault();
 
     public static string ElementOf(string algorithm) => $"Checksum{algorithm.ToUpperInvariant()}";
 
@@ -55,7 +59,8 @@ internal sealed record ChecksumChoice(string Algorithm, bool IsComposite)
         checksums.Select(checksum => S3Xml.Element(ElementOf(checksum.Key), checksum.Value));
 
     /// <summary>The elements for an object's checksums and their type.</summary>
-    public static List<XElement?> Describe(ObjectRecord record) => [.. ValuesOf(record.Checksums), S3Xml.Optional("ChecksumType", TypeOf(record))];
+    public static List<XElement?> Describe(ObjectRecord record) =>
+        [.. ValuesOf(record.Checksums), S3Xml.Optional("ChecksumType", TypeOf(record))];
 
     public static S3Exception Refused(string message) => new(400, "InvalidRequest", message);
 }

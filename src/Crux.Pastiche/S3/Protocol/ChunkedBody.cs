@@ -10,10 +10,13 @@ namespace Crux.Pastiche.S3.Protocol;
 /// <param name="signatures">Null if the chunks are unsigned.</param>
 internal sealed class ChunkedBody(PipeReader input, SignatureChain? signatures) : IDisposable
 {
-    private const int MaxLineBytes = 512, MaxTrailerLines = 16;
+    private const int MaxLineBytes = 512,
+        MaxTrailerLines = 16;
 
     private readonly Stream _bytes = input.AsStream(leaveOpen: true);
-    private readonly IncrementalHash? _hash = signatures is null ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly IncrementalHash? _hash = signatures is null
+        ? null
+        : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private string _signature = "";
     private long _left;
     private bool _hasEnded;
@@ -67,7 +70,13 @@ internal sealed class ChunkedBody(PipeReader input, SignatureChain? signatures) 
                 throw S3Exception.Incomplete();
         }
         Trailer.Remove("x-amz-trailer-signature", out var signature);
-        if (Trailer.Count > 0 && signatures?.AcceptTrailer(string.Concat(Trailer.Select(header => $"{header.Key}:{header.Value}\n")), signature ?? "") == false)
+        if (
+            Trailer.Count > 0
+            && signatures?.AcceptTrailer(
+                string.Concat(Trailer.Select(header => $"{header.Key}:{header.Value}\n")),
+                signature ?? ""
+            ) == false
+        )
             throw S3Exception.WrongSignature();
     }
 

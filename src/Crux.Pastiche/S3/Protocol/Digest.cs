@@ -6,7 +6,9 @@ namespace Crux.Pastiche.S3.Protocol;
 /// <summary>A running checksum of one of the algorithms that S3 clients use.</summary>
 internal sealed class Digest : IDisposable
 {
-    public const string HeaderPrefix = "x-amz-checksum-", Md5 = "md5", Sha256 = "sha256";
+    public const string HeaderPrefix = "x-amz-checksum-",
+        Md5 = "md5",
+        Sha256 = "sha256";
 
     /// <summary>Those that may follow <see cref="HeaderPrefix"/>.</summary>
     public static readonly string[] Algorithms = ["crc32", "crc32c", "crc64nvme", "sha1", Sha256];
@@ -39,7 +41,12 @@ internal sealed class Digest : IDisposable
 
     public static string EtagOf(byte[] md5, string suffix = "") => $"\"{Convert.ToHexStringLower(md5)}{suffix}\"";
 
-    public static S3Exception Mismatch(string algorithm) => new(400, "BadDigest", $"The content does not match its {algorithm.ToUpperInvariant()} checksum. Nothing was stored.");
+    public static S3Exception Mismatch(string algorithm) =>
+        new(
+            400,
+            "BadDigest",
+            $"The content does not match its {algorithm.ToUpperInvariant()} checksum. Nothing was stored."
+        );
 
     public void Append(ReadOnlyMemory<byte> block)
     {

@@ -4,7 +4,13 @@ using Microsoft.AspNetCore.Http;
 namespace Crux.Pastiche.S3.Protocol;
 
 /// <summary>A request whose signature has been checked. Its body has not been read.</summary>
-internal sealed record S3Request(HttpContext Http, RequestTarget Target, Credential Credential, string PayloadHash, SignatureChain Signatures)
+internal sealed record S3Request(
+    HttpContext Http,
+    RequestTarget Target,
+    Credential Credential,
+    string PayloadHash,
+    SignatureChain Signatures
+)
 {
     public string Bucket => Target.Bucket;
 

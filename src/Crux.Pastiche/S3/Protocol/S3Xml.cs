@@ -14,8 +14,18 @@ internal static class S3Xml
     private static readonly byte[] Declaration = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"u8.ToArray();
 
     // Keys may have control characters, which S3 writes as character references.
-    private static readonly XmlWriterSettings Writing = new() { OmitXmlDeclaration = true, CheckCharacters = false, NewLineHandling = NewLineHandling.Entitize, Encoding = new UTF8Encoding(false) };
-    private static readonly XmlReaderSettings Reading = new() { DtdProcessing = DtdProcessing.Prohibit, CheckCharacters = false };
+    private static readonly XmlWriterSettings Writing = new()
+    {
+        OmitXmlDeclaration = true,
+        CheckCharacters = false,
+        NewLineHandling = NewLineHandling.Entitize,
+        Encoding = new UTF8Encoding(false),
+    };
+    private static readonly XmlReaderSettings Reading = new()
+    {
+        DtdProcessing = DtdProcessing.Prohibit,
+        CheckCharacters = false,
+    };
 
     /// <summary>Clients give up on a silent answer after about a minute.</summary>
     private static readonly TimeSpan KeepAlivePeriod = TimeSpan.FromSeconds(15);
@@ -29,21 +39,34 @@ internal static class S3Xml
     public static XElement? Optional(string name, string? text) => text is null ? null : Element(name, text);
 
     public static XElement Time(string name, long unixSeconds) =>
-        Element(name, DateTimeOffset.FromUnixTimeSeconds(unixSeconds).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
+        Element(
+            name,
+            DateTimeOffset
+                .FromUnixTimeSeconds(unixSeconds)
+                .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+        );
 
-    public static IEnumerable<XElement> Children(XElement? parent, string name) => parent?.Elements().Where(child => child.Name.LocalName == name) ?? [];
+    public static IEnumerable<XElement> Children(XElement? parent, string name) =>
+        parent?.Elements().Where(child => child.Name.LocalName == name) ?? [];
 
     public static string? TextOf(XElement? parent, string name) => Children(parent, name).FirstOrDefault()?.Value;
 
     /// <summary>The verified body of a request; null if it is empty.</summary>
     public static async Task<XElement?> ReadAsync(S3Request request, bool hasChecksums = true)
     {
-        static S3Exception TooLong() => new(400, "MaxMessageLengthExceeded", $"An XML body has at most {S3Limits.MaxXmlBytes >> 20} MiB.");
+        static S3Exception TooLong() =>
+            new(400, "MaxMessageLengthExceeded", $"An XML body has at most {S3Limits.MaxXmlBytes >> 20} MiB.");
         if (request.Headers.ContentLength > S3Limits.MaxXmlBytes)
             throw TooLong();
         using var payload = new Payload(request, hasChecksums);
         using var body = new MemoryStream();
-        await BlockPump.RunAsync(payload.ReadAsync, [.. payload.Consumers(hasSha256: false), block => body.Write(body.Length < S3Limits.MaxXmlBytes ? block.Span : throw TooLong())]);
+        await BlockPump.RunAsync(
+            payload.ReadAsync,
+            [
+                .. payload.Consumers(hasSha256: false),
+                block => body.Write(body.Length < S3Limits.MaxXmlBytes ? block.Span : throw TooLong()),
+            ]
+        );
         payload.Verify(new ObjectRecord());
         return body.Length == 0 ? null : Parse(body.ToArray());
     }

@@ -12,7 +12,9 @@ internal static class Tags
     /// <summary>Reads the header of an upload, which has the form of a URL's query.</summary>
     public static Dictionary<string, string> Parse(string header)
     {
-        var pairs = header.Split('&', StringSplitOptions.RemoveEmptyEntries).Select(pair => RequestTarget.Split(pair, '='));
+        var pairs = header
+            .Split('&', StringSplitOptions.RemoveEmptyEntries)
+            .Select(pair => RequestTarget.Split(pair, '='));
         return Checked(pairs.Select(pair => (Decode(pair.Before), Decode(pair.After))), S3Limits.MaxObjectTags);
     }
 
@@ -20,7 +22,8 @@ internal static class Tags
     {
         if (Children(body, "TagSet").ToList() is not [var set])
             throw S3Exception.MalformedXml();
-        var tags = Children(set, "Tag").Select(tag => (TextOf(tag, "Key") ?? throw S3Exception.MalformedXml(), TextOf(tag, "Value") ?? ""));
+        var tags = Children(set, "Tag")
+            .Select(tag => (TextOf(tag, "Key") ?? throw S3Exception.MalformedXml(), TextOf(tag, "Value") ?? ""));
         return Checked(tags, maxCount);
     }
 
@@ -37,7 +40,9 @@ internal static class Tags
         foreach (var (key, value) in pairs)
         {
             if (key.Length is 0 or > S3Limits.MaxTagKeyLength || value.Length > S3Limits.MaxTagValueLength)
-                throw Invalid($"A tag's key has 1 to {S3Limits.MaxTagKeyLength} characters, and its value up to {S3Limits.MaxTagValueLength}.");
+                throw Invalid(
+                    $"A tag's key has 1 to {S3Limits.MaxTagKeyLength} characters, and its value up to {S3Limits.MaxTagValueLength}."
+                );
             if (!IsText(key) || !IsText(value))
                 throw Invalid("A tag must be valid Unicode without control characters.");
             if (!tags.TryAdd(key, value))
@@ -49,9 +54,11 @@ internal static class Tags
     }
 
     // The XML reader lets half a surrogate pair through, which the record could not store.
-    private static bool IsText(string text) => !text.Any(char.IsControl) && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) == text;
+    private static bool IsText(string text) =>
+        !text.Any(char.IsControl) && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) == text;
 
-    private static string Decode(string text) => RequestTarget.TryDecode(text) ?? throw Invalid($"{Header} must be percent-encoded UTF-8.");
+    private static string Decode(string text) =>
+        RequestTarget.TryDecode(text) ?? throw Invalid($"{Header} must be percent-encoded UTF-8.");
 
     private static S3Exception Invalid(string message) => new(400, "InvalidTag", message);
 }

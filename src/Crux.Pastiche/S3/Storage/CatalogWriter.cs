@@ -42,7 +42,9 @@ internal sealed class CatalogWriter(IGroupInfo info, TimeProvider time, NodeId n
     private bool _isWriting;
 
     public async Task<(Catalog Catalog, long Revision)> ReadAsync(CancellationToken cancellationToken) =>
-        await info.GetAsync(Key, cancellationToken) is { } entry ? (Catalog.Parser.ParseFrom(entry.Value.Span), entry.Revision) : (new(), 0);
+        await info.GetAsync(Key, cancellationToken) is { } entry
+            ? (Catalog.Parser.ParseFrom(entry.Value.Span), entry.Revision)
+            : (new(), 0);
 
     /// <summary>If this throws, nothing was written, unless it was cancelled or the message says that the outcome is unknown.</summary>
     public Task CommitAsync(PendingChange change)
@@ -107,7 +109,11 @@ internal sealed class CatalogWriter(IGroupInfo info, TimeProvider time, NodeId n
     /// <summary>Returns false if the changes can't be committed together. Then none was.</summary>
     private async Task<bool> TryCommitAsync(IReadOnlyList<PendingChange> changes, CancellationToken stopping)
     {
-        var receipt = new Receipt { Endpoint = _endpoint, Change = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) };
+        var receipt = new Receipt
+        {
+            Endpoint = _endpoint,
+            Change = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
+        };
         var (catalog, revision) = await ReadAsync(stopping);
         for (var attempt = 1; attempt <= MaxAttempts; attempt++)
         {
@@ -118,7 +124,10 @@ internal sealed class CatalogWriter(IGroupInfo info, TimeProvider time, NodeId n
             if (changes.Count > 1 && batch.SizeBytes > MaxBatchBytes)
                 return false;
             Add(receipt, batch.Catalog);
-            var transaction = new InfoTransaction([new(Key, revision), .. batch.Conditions], [.. batch.Writes, new(Key, batch.Catalog.ToByteArray())]);
+            var transaction = new InfoTransaction(
+                [new(Key, revision), .. batch.Conditions],
+                [.. batch.Writes, new(Key, batch.Catalog.ToByteArray())]
+            );
             bool isApplied;
             try
             {
@@ -144,7 +153,11 @@ internal sealed class CatalogWriter(IGroupInfo info, TimeProvider time, NodeId n
     }
 
     /// <summary>Returns whether the transaction was applied.</summary>
-    private async Task<bool> SendAsync(InfoTransaction transaction, Receipt receipt, CancellationToken cancellationToken)
+    private async Task<bool> SendAsync(
+        InfoTransaction transaction,
+        Receipt receipt,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -156,7 +169,11 @@ internal sealed class CatalogWriter(IGroupInfo info, TimeProvider time, NodeId n
         }
     }
 
-    private async Task<bool> SettleAsync(InfoTransaction transaction, Receipt receipt, CancellationToken cancellationToken)
+    private async Task<bool> SettleAsync(
+        InfoTransaction transaction,
+        Receipt receipt,
+        CancellationToken cancellationToken
+    )
     {
         var start = time.GetTimestamp();
         while (true)

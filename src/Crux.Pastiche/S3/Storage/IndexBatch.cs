@@ -71,6 +71,8 @@ internal sealed class IndexBatch(IGroupInfo info, Catalog catalog, CancellationT
     {
         if (_writes.TryGetValue(key, out var written))
             return IndexChange.ValueOf(written);
-        return _stored.TryGetValue(key, out var stored) ? stored : _stored[key] = (await info.GetAsync(key, stopping))?.Value;
+        return _stored.TryGetValue(key, out var stored)
+            ? stored
+            : _stored[key] = (await info.GetAsync(key, stopping))?.Value;
     }
 }

@@ -14,10 +14,12 @@ internal sealed class IndexChange(Catalog catalog, Func<string, ValueTask<ReadOn
     public Dictionary<string, byte[]?> Writes { get; } = [];
 
     /// <summary>A plain cast would turn null into an empty value.</summary>
-    public static ReadOnlyMemory<byte>? ValueOf(byte[]? written) => written is null ? default(ReadOnlyMemory<byte>?) : written.AsMemory();
+    public static ReadOnlyMemory<byte>? ValueOf(byte[]? written) =>
+        written is null ? default(ReadOnlyMemory<byte>?) : written.AsMemory();
 
     public void Add(InfoWrite write) => Writes[write.Key] = write.Value;
 
     /// <summary>A key's value with this change so far; null if it has none.</summary>
-    public ValueTask<ReadOnlyMemory<byte>?> ReadAsync(string key) => Writes.TryGetValue(key, out var written) ? new(ValueOf(written)) : read(key);
+    public ValueTask<ReadOnlyMemory<byte>?> ReadAsync(string key) =>
+        Writes.TryGetValue(key, out var written) ? new(ValueOf(written)) : read(key);
 }

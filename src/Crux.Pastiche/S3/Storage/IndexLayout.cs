@@ -24,7 +24,9 @@ internal static class IndexLayout
 
     /// <summary>A record that has its own key; null if it is missing or damaged.</summary>
     public static ObjectRecord? Parse(ReadOnlyMemory<byte>? value) =>
-        value is { } stored && Records.TryParse(ObjectRecord.Parser, stored.Span) is { } record && Checksum.TryParse(record.Checksum, out _, out _)
+        value is { } stored
+        && Records.TryParse(ObjectRecord.Parser, stored.Span) is { } record
+        && Checksum.TryParse(record.Checksum, out _, out _)
             ? record
             : null;
 

@@ -11,5 +11,8 @@ internal sealed class KeyOrder : IComparer<string>
         return RankAt(x, common) - RankAt(y, common);
     }
 
-    private static int RankAt(ReadOnlySpan<char> key, int index) => index == key.Length ? -1 : char.IsSurrogate(key[index]) ? key[index] + char.MaxValue : key[index];
+    private static int RankAt(ReadOnlySpan<char> key, int index) =>
+        index == key.Length ? -1
+        : char.IsSurrogate(key[index]) ? key[index] + char.MaxValue
+        : key[index];
 }

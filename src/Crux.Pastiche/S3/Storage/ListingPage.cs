@@ -6,12 +6,23 @@ internal sealed record ListingPage(List<ListedObject> Objects, List<string> Pref
 {
     /// <param name="sorted">In <see cref="KeyOrder"/>.</param>
     /// <param name="delimiter">Keys that have it after the prefix are rolled up into one entry; empty for none.</param>
-    public static ListingPage Of(IEnumerable<ListedObject> sorted, string prefix, string delimiter, string after, int maxEntries)
+    public static ListingPage Of(
+        IEnumerable<ListedObject> sorted,
+        string prefix,
+        string delimiter,
+        string after,
+        int maxEntries
+    )
     {
         var page = new ListingPage([], [], null);
-        foreach (var record in sorted.Where(record => maxEntries > 0 && record.Key.StartsWith(prefix, StringComparison.Ordinal)))
+        foreach (
+            var record in sorted.Where(record =>
+                maxEntries > 0 && record.Key.StartsWith(prefix, StringComparison.Ordinal)
+            )
+        )
         {
-            var cut = delimiter.Length == 0 ? -1 : record.Key.IndexOf(delimiter, prefix.Length, StringComparison.Ordinal);
+            var cut =
+                delimiter.Length == 0 ? -1 : record.Key.IndexOf(delimiter, prefix.Length, StringComparison.Ordinal);
             var entry = cut < 0 ? record.Key : record.Key[..(cut + delimiter.Length)];
             if (KeyOrder.Instance.Compare(entry, after) <= 0)
                 continue;

@@ -9,17 +9,25 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
     private readonly Catalog _catalog = change.Catalog;
     private readonly BucketRecord _usage = BucketOf(change.Catalog, bucket);
 
-    public static BucketRecord BucketOf(Catalog catalog, string bucket) => catalog.Buckets.TryGetValue(bucket, out var record)
-        ? record
-        : throw new S3Exception(404, "NoSuchBucket", "The bucket does not exist. This endpoint takes only path-style URLs.");
+    public static BucketRecord BucketOf(Catalog catalog, string bucket) =>
+        catalog.Buckets.TryGetValue(bucket, out var record)
+            ? record
+            : throw new S3Exception(
+                404,
+                "NoSuchBucket",
+                "The bucket does not exist. This endpoint takes only path-style URLs."
+            );
 
     /// <summary>The keys of group info that the edit of an object reads.</summary>
     public static string[] ReadsOf(Catalog catalog, string bucket, string key) =>
-        catalog.PagedObjects > 0 ? [IndexLayout.KeyOf(bucket, key), PageCodec.KeyOf(bucket, key)] : [IndexLayout.KeyOf(bucket, key)];
+        catalog.PagedObjects > 0
+            ? [IndexLayout.KeyOf(bucket, key), PageCodec.KeyOf(bucket, key)]
+            : [IndexLayout.KeyOf(bucket, key)];
 
     /// <summary>Whether a record is within the limits, whatever it replaces. If not, only the edit itself can tell.</summary>
     public static bool HasRoom(Catalog catalog, ObjectRecord record) =>
-        IsWithinLimits(catalog, moreObjects: 1, record.CalculateSize()) && (catalog.PagedObjects > 0 || GetsOwnKey(catalog, record));
+        IsWithinLimits(catalog, moreObjects: 1, record.CalculateSize())
+        && (catalog.PagedObjects > 0 || GetsOwnKey(catalog, record));
 
     /// <param name="replace">Gets what is there now, and returns what is to be there, or null. It throws to refuse.</param>
     public async Task ApplyAsync(IEnumerable<string> keys, Func<ObjectRecord?, ObjectRecord?> replace)
@@ -31,10 +39,12 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
             throw Full();
     }
 
-    private static S3Exception Full() => new(
-        403,
-        "QuotaExceeded",
-        $"A flock holds at most {S3Limits.MaxObjects:N0} objects, with {S3Limits.MaxIndexBytes >> 20} MiB of keys and metadata. Delete some.");
+    private static S3Exception Full() =>
+        new(
+            403,
+            "QuotaExceeded",
+            $"A flock holds at most {S3Limits.MaxObjects:N0} objects, with {S3Limits.MaxIndexBytes >> 20} MiB of keys and metadata. Delete some."
+        );
 
     private static bool IsWithinLimits(Catalog catalog, int moreObjects, int moreBytes) =>
         catalog.Buckets.Values.Sum(it => it.Objects) + moreObjects <= S3Limits.MaxObjects
@@ -42,7 +52,8 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
 
     private static bool GetsOwnKey(Catalog catalog, ObjectRecord record) =>
         catalog.Buckets.Values.Sum(it => it.Objects) - catalog.PagedObjects < S3Limits.MaxUnpagedObjects
-        && catalog.Buckets.Values.Sum(it => it.IndexBytes) - catalog.PagedBytes + record.CalculateSize() <= S3Limits.MaxUnpagedBytes;
+        && catalog.Buckets.Values.Sum(it => it.IndexBytes) - catalog.PagedBytes + record.CalculateSize()
+            <= S3Limits.MaxUnpagedBytes;
 
     private async Task ApplyAsync(string key, Func<ObjectRecord?, ObjectRecord?> replace)
     {
@@ -64,7 +75,9 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
             page.Objects.Add(new BucketObject { Bucket = bucket, Record = record });
         if (isPaged || paged is not null)
             change.Writes[pageKey] = PageCodec.Write(page);
-        foreach (var old in new[] { own, paged?.Record }.Where(old => old is not null && old.Checksum != record?.Checksum))
+        foreach (
+            var old in new[] { own, paged?.Record }.Where(old => old is not null && old.Checksum != record?.Checksum)
+        )
             change.Add(ReleasedFiles.Release(Checksum.Parse(old!.Checksum), now));
     }
 

@@ -33,33 +33,56 @@ internal sealed class ObjectIndex : IDisposable
     public long NowUnixSeconds => _time.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>Callers share the result, and must not change it.</summary>
-    public Task<Catalog> ReadCatalogAsync(CancellationToken cancellationToken) => _catalogRead.RunAsync(cancellationToken);
+    public Task<Catalog> ReadCatalogAsync(CancellationToken cancellationToken) =>
+        _catalogRead.RunAsync(cancellationToken);
 
     public async Task<BucketRecord> GetBucketAsync(string bucket, CancellationToken cancellationToken) =>
         BucketOf(await ReadCatalogAsync(cancellationToken), bucket);
 
     /// <summary>All keys share the buckets, so one that exists is the caller's own, and stays as it is.</summary>
-    public Task CreateBucketAsync(string bucket, string region, CancellationToken cancellationToken) => CommitAsync(change =>
-    {
-        if (!IsBucketName(bucket))
-            throw new S3Exception(400, "InvalidBucketName", "A bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens, and starts and ends with a letter or digit.");
-        change.Catalog.Buckets.TryAdd(bucket, new BucketRecord { CreatedUnixSeconds = NowUnixSeconds, Region = region });
-        return change.Catalog.Buckets.Count > S3Limits.MaxBuckets
-            ? throw new S3Exception(400, "TooManyBuckets", $"A flock has at most {S3Limits.MaxBuckets} buckets.")
-            : Task.CompletedTask;
-    }, cancellationToken);
+    public Task CreateBucketAsync(string bucket, string region, CancellationToken cancellationToken) =>
+        CommitAsync(
+            change =>
+            {
+                if (!IsBucketName(bucket))
+                    throw new S3Exception(
+                        400,
+                        "InvalidBucketName",
+                        "A bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens, and starts and ends with a letter or digit."
+                    );
+                change.Catalog.Buckets.TryAdd(
+                    bucket,
+                    new BucketRecord { CreatedUnixSeconds = NowUnixSeconds, Region = region }
+                );
+                return change.Catalog.Buckets.Count > S3Limits.MaxBuckets
+                    ? throw new S3Exception(
+                        400,
+                        "TooManyBuckets",
+                        $"A flock has at most {S3Limits.MaxBuckets} buckets."
+                    )
+                    : Task.CompletedTask;
+            },
+            cancellationToken
+        );
 
-    public Task DeleteBucketAsync(string bucket, CancellationToken cancellationToken) => CommitAsync(change =>
-    {
-        if (BucketOf(change.Catalog, bucket).Objects > 0)
-            throw new S3Exception(409, "BucketNotEmpty", "The bucket still has objects.");
-        change.Catalog.Buckets.Remove(bucket);
-        change.Add(new InfoWrite(BucketTagsPrefix + bucket, null));
-        return Task.CompletedTask;
-    }, cancellationToken);
+    public Task DeleteBucketAsync(string bucket, CancellationToken cancellationToken) =>
+        CommitAsync(
+            change =>
+            {
+                if (BucketOf(change.Catalog, bucket).Objects > 0)
+                    throw new S3Exception(409, "BucketNotEmpty", "The bucket still has objects.");
+                change.Catalog.Buckets.Remove(bucket);
+                change.Add(new InfoWrite(BucketTagsPrefix + bucket, null));
+                return Task.CompletedTask;
+            },
+            cancellationToken
+        );
 
     /// <summary>Null if the bucket has no tags.</summary>
-    public async Task<IDictionary<string, string>?> FindBucketTagsAsync(string bucket, CancellationToken cancellationToken)
+    public async Task<IDictionary<string, string>?> FindBucketTagsAsync(
+        string bucket,
+        CancellationToken cancellationToken
+    )
     {
         var created = (await GetBucketAsync(bucket, cancellationToken)).CreatedUnixSeconds;
         var entry = await _info.GetAsync(BucketTagsPrefix + bucket, cancellationToken);
@@ -67,12 +90,24 @@ internal sealed class ObjectIndex : IDisposable
         return record?.BucketCreatedUnixSeconds == created ? record.Tags : null;
     }
 
-    public Task SetBucketTagsAsync(string bucket, IDictionary<string, string> tags, CancellationToken cancellationToken) => CommitAsync(change =>
-    {
-        var record = new BucketTags { BucketCreatedUnixSeconds = BucketOf(change.Catalog, bucket).CreatedUnixSeconds, Tags = { tags } };
-        change.Add(new InfoWrite(BucketTagsPrefix + bucket, tags.Count > 0 ? record.ToByteArray() : null));
-        return Task.CompletedTask;
-    }, cancellationToken);
+    public Task SetBucketTagsAsync(
+        string bucket,
+        IDictionary<string, string> tags,
+        CancellationToken cancellationToken
+    ) =>
+        CommitAsync(
+            change =>
+            {
+                var record = new BucketTags
+                {
+                    BucketCreatedUnixSeconds = BucketOf(change.Catalog, bucket).CreatedUnixSeconds,
+                    Tags = { tags },
+                };
+                change.Add(new InfoWrite(BucketTagsPrefix + bucket, tags.Count > 0 ? record.ToByteArray() : null));
+                return Task.CompletedTask;
+            },
+            cancellationToken
+        );
 
     /// <summary>Null if the object or its bucket does not exist.</summary>
     public async Task<ObjectRecord?> FindAsync(string bucket, string key, CancellationToken cancellationToken)
@@ -82,7 +117,9 @@ internal sealed class ObjectIndex : IDisposable
         if (IndexLayout.Parse(await ReadAsync(IndexLayout.KeyOf(bucket, key), cancellationToken)) is { } record)
             return record;
         var pageKey = PageCodec.KeyOf(bucket, key);
-        return IndexLayout.Find(PageCodec.Read(pageKey, await ReadAsync(pageKey, cancellationToken)), bucket, key)?.Record;
+        return IndexLayout
+            .Find(PageCodec.Read(pageKey, await ReadAsync(pageKey, cancellationToken)), bucket, key)
+            ?.Record;
     }
 
     /// <exception cref="S3Exception">The object or its bucket does not exist.</exception>
@@ -96,17 +133,31 @@ internal sealed class ObjectIndex : IDisposable
 
     /// <summary>One page of a bucket's objects; see <see cref="ListingPage.Of"/>.</summary>
     public Task<ListingPage> ListAsync(
-        string bucket, string prefix, string delimiter, string after, int maxEntries, CancellationToken cancellationToken) =>
+        string bucket,
+        string prefix,
+        string delimiter,
+        string after,
+        int maxEntries,
+        CancellationToken cancellationToken
+    ) =>
         _lister.ListAsync(bucket, index => index.List(bucket, prefix, delimiter, after, maxEntries), cancellationToken);
 
     public async Task<IEnumerable<FileReference>> ListReferencesAsync(CancellationToken cancellationToken) =>
         from entry in (await _info.ListAsync(IndexLayout.Root, cancellationToken)).Entries
         from stored in IndexLayout.ObjectsOf(entry.Key, entry.Value)
-        select new FileReference(Checksum.Parse(stored.Record.Checksum), $"the object s3://{stored.Bucket}/{stored.Record.Key}");
+        select new FileReference(
+            Checksum.Parse(stored.Record.Checksum),
+            $"the object s3://{stored.Bucket}/{stored.Record.Key}"
+        );
 
     /// <summary>Throws what <see cref="ChangeAsync"/> would throw now, so that an upload is refused before it is sent.</summary>
     /// <param name="demand">Gets what is there now, and throws to refuse. Null if the put has no conditions.</param>
-    public async Task CheckAsync(string bucket, ObjectRecord record, Action<ObjectRecord?>? demand, CancellationToken cancellationToken)
+    public async Task CheckAsync(
+        string bucket,
+        ObjectRecord record,
+        Action<ObjectRecord?>? demand,
+        CancellationToken cancellationToken
+    )
     {
         var catalog = await ReadCatalogAsync(cancellationToken);
         BucketOf(catalog, bucket);
@@ -124,8 +175,12 @@ internal sealed class ObjectIndex : IDisposable
     /// <param name="replace">Gets what is there now, and returns what is to be there, or null. It throws to refuse.</param>
     /// <param name="publication">Is committed in the same transaction.</param>
     public Task ChangeAsync(
-        string bucket, IReadOnlyList<string> keys, Func<ObjectRecord?, ObjectRecord?> replace,
-        CancellationToken cancellationToken, Publication? publication = null)
+        string bucket,
+        IReadOnlyList<string> keys,
+        Func<ObjectRecord?, ObjectRecord?> replace,
+        CancellationToken cancellationToken,
+        Publication? publication = null
+    )
     {
         async Task PlanAsync(IndexChange change)
         {
@@ -138,12 +193,14 @@ internal sealed class ObjectIndex : IDisposable
                 change.Add(write);
         }
 
-        return _catalog.CommitAsync(new PendingChange(PlanAsync, cancellationToken)
-        {
-            Reads = catalog => keys.SelectMany(key => ReadsOf(catalog, bucket, key)),
-            // A publication reads group info itself, and would not see another one in the same transaction.
-            Writes = publication is null ? 2 * keys.Count : CatalogWriter.MaxWrites,
-        });
+        return _catalog.CommitAsync(
+            new PendingChange(PlanAsync, cancellationToken)
+            {
+                Reads = catalog => keys.SelectMany(key => ReadsOf(catalog, bucket, key)),
+                // A publication reads group info itself, and would not see another one in the same transaction.
+                Writes = publication is null ? 2 * keys.Count : CatalogWriter.MaxWrites,
+            }
+        );
     }
 
     public void Dispose()
@@ -152,8 +209,10 @@ internal sealed class ObjectIndex : IDisposable
         _lister.Dispose();
     }
 
-    private static bool IsBucketName(string name) => name is [not ('.' or '-'), _, .., not ('.' or '-')] and { Length: <= 63 }
-        && name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter is '.' or '-') && !name.Contains("..", StringComparison.Ordinal);
+    private static bool IsBucketName(string name) =>
+        name is [not ('.' or '-'), _, .., not ('.' or '-')] and { Length: <= 63 }
+        && name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter is '.' or '-')
+        && !name.Contains("..", StringComparison.Ordinal);
 
     private Task CommitAsync(Func<IndexChange, Task> plan, CancellationToken cancellationToken) =>
         _catalog.CommitAsync(new PendingChange(plan, cancellationToken));

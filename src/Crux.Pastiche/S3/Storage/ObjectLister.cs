@@ -16,7 +16,11 @@ internal sealed class ObjectLister(IGroupInfo info, CatalogWriter catalog, TimeP
     private volatile SortedIndex? _index;
     private ITimer? _expiry;
 
-    public async Task<ListingPage> ListAsync(string bucket, Func<SortedIndex, ListingPage> list, CancellationToken cancellationToken)
+    public async Task<ListingPage> ListAsync(
+        string bucket,
+        Func<SortedIndex, ListingPage> list,
+        CancellationToken cancellationToken
+    )
     {
         await _listing.WaitAsync(cancellationToken);
         using var turn = new Lease(() => _listing.Release());
@@ -40,7 +44,11 @@ internal sealed class ObjectLister(IGroupInfo info, CatalogWriter catalog, TimeP
         _listing.Dispose();
     }
 
-    private async Task<bool> TryCatchUpAsync(SortedIndex index, long catalogRevision, CancellationToken cancellationToken)
+    private async Task<bool> TryCatchUpAsync(
+        SortedIndex index,
+        long catalogRevision,
+        CancellationToken cancellationToken
+    )
     {
         // An earlier revision that the index does not have comes from a restored backup.
         if (catalogRevision <= index.Revision)
@@ -56,7 +64,8 @@ internal sealed class ObjectLister(IGroupInfo info, CatalogWriter catalog, TimeP
                     return index.CatalogRevision == catalogRevision;
             }
         }
-        catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem)
+            when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
         {
             // The changes are no longer kept, or the node has too many watches.
         }

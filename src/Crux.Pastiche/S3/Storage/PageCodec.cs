@@ -18,7 +18,10 @@ internal static class PageCodec
     public const int MaxBytes = 256 << 10;
 
     private const byte Version = 1;
-    private const int HeadBytes = 5, Digits = 3, Quality = 2, WindowBits = 16;
+    private const int HeadBytes = 5,
+        Digits = 3,
+        Quality = 2,
+        WindowBits = 16;
 
     public static string KeyOf(string bucket, string key) =>
         Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{bucket}/{key}")))[..Digits];
@@ -30,7 +33,11 @@ internal static class PageCodec
             return null;
         var plain = page.ToByteArray();
         if (plain.Length > MaxBytes)
-            throw new S3Exception(403, "QuotaExceeded", "The index has no room for this key. Use another key, or less metadata.");
+            throw new S3Exception(
+                403,
+                "QuotaExceeded",
+                "The index has no room for this key. Use another key, or less metadata."
+            );
         var packed = new byte[HeadBytes + BrotliEncoder.GetMaxCompressedLength(plain.Length)];
         packed[0] = Version;
         BinaryPrimitives.WriteInt32BigEndian(packed.AsSpan(1), plain.Length);
@@ -41,18 +48,30 @@ internal static class PageCodec
 
     /// <param name="value">Null if the page is not stored.</param>
     /// <exception cref="GroupInfoException">It can't be read. Taking it for empty would have its objects' files deleted.</exception>
-    public static ObjectPage Read(string key, ReadOnlyMemory<byte>? value) => value is not { } stored ? new() : TryRead(stored.Span)
-        ?? throw new GroupInfoException(
-            InfoFault.Refused, $"The S3 index at {key} is damaged, or a newer release wrote it. Upgrade this node, or restore that key.");
+    public static ObjectPage Read(string key, ReadOnlyMemory<byte>? value) =>
+        value is not { } stored
+            ? new()
+            : TryRead(stored.Span)
+                ?? throw new GroupInfoException(
+                    InfoFault.Refused,
+                    $"The S3 index at {key} is damaged, or a newer release wrote it. Upgrade this node, or restore that key."
+                );
 
     private static ObjectPage? TryRead(ReadOnlySpan<byte> packed)
     {
-        if (packed is not [Version, _, _, _, _, ..] || BinaryPrimitives.ReadInt32BigEndian(packed[1..]) is not (> 0 and <= MaxBytes and var size))
+        if (
+            packed is not [Version, _, _, _, _, ..]
+            || BinaryPrimitives.ReadInt32BigEndian(packed[1..]) is not (> 0 and <= MaxBytes and var size)
+        )
             return null;
         var plain = new byte[size];
         if (!BrotliDecoder.TryDecompress(packed[HeadBytes..], plain, out var length) || length != size)
             return null;
         var page = Records.TryParse(ObjectPage.Parser, plain);
-        return page?.Objects.All(it => it.Record is not null && Checksum.TryParse(it.Record.Checksum, out _, out _)) == true ? page : null;
+        return
+            page?.Objects.All(it => it.Record is not null && Checksum.TryParse(it.Record.Checksum, out _, out _))
+            == true
+            ? page
+            : null;
     }
 }

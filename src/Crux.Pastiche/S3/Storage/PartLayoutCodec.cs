@@ -58,5 +58,6 @@ internal static class PartLayoutCodec
         && layout.Runs.Sum(run => (long)run.Count) is > 0 and <= S3Limits.MaxParts
         && layout.Runs.Sum(run => run.SizeBytes * run.Count) == sizeBytes;
 
-    private static ulong HashOf(string uploadId) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(uploadId)));
+    private static ulong HashOf(string uploadId) =>
+        BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(uploadId)));
 }

@@ -33,7 +33,9 @@ internal sealed class SortedIndex
     public ListingPage List(string bucket, string prefix, string delimiter, string after, int maxEntries)
     {
         var first = new ListedObject(bucket, KeyOrder.Instance.Compare(prefix, after) > 0 ? prefix : after);
-        var found = _sorted.GetViewBetween(first, new(bucket + '\0', "")).TakeWhile(it => it.Key.StartsWith(prefix, StringComparison.Ordinal));
+        var found = _sorted
+            .GetViewBetween(first, new(bucket + '\0', ""))
+            .TakeWhile(it => it.Key.StartsWith(prefix, StringComparison.Ordinal));
         return ListingPage.Of(found, prefix, delimiter, after, maxEntries);
     }
 
@@ -41,7 +43,10 @@ internal sealed class SortedIndex
     {
         if (key == CatalogWriter.Key)
             CatalogRevision = revision;
-        ListedObject[] objects = [.. IndexLayout.ObjectsOf(key, value).Select(it => Describe(it, IndexLayout.IsPage(key)))];
+        ListedObject[] objects =
+        [
+            .. IndexLayout.ObjectsOf(key, value).Select(it => Describe(it, IndexLayout.IsPage(key))),
+        ];
         if (_byStoredKey.Remove(key, out var before))
             Array.ForEach(before, it => _sorted.Remove(it));
         Array.ForEach(objects, it => _sorted.Add(it));
@@ -54,6 +59,13 @@ internal sealed class SortedIndex
         // All objects of a bucket share one string.
         _bucketNames.TryAdd(stored.Bucket, stored.Bucket);
         var record = stored.Record;
-        return new(_bucketNames[stored.Bucket], record.Key, record.Etag, record.SizeBytes, record.ModifiedUnixSeconds, isPaged);
+        return new(
+            _bucketNames[stored.Bucket],
+            record.Key,
+            record.Etag,
+            record.SizeBytes,
+            record.ModifiedUnixSeconds,
+            isPaged
+        );
     }
 }

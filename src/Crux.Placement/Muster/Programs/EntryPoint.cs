@@ -11,18 +11,25 @@ namespace Crux.Placement.Muster.Programs;
 public sealed record EntryPoint(string Exec, string Function, bool SelfRegistering, string Arch = "")
 {
     /// <summary>The record that publishes this program now.</summary>
-    public MusterRecord ToRecord(string horde, InstanceName instance, string filename, Checksum archive, long sizeBytes) => new()
-    {
-        Horde = horde,
-        Api = instance.Api,
-        Instance = instance.ToString(),
-        Filename = filename,
-        Function = Function,
-        PublishedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
-        Checksum = archive.ToString(),
-        SizeBytes = sizeBytes,
-        Exec = Exec,
-        SelfRegistering = SelfRegistering,
-        Arch = Arch,
-    };
+    public MusterRecord ToRecord(
+        string horde,
+        InstanceName instance,
+        string filename,
+        Checksum archive,
+        long sizeBytes
+    ) =>
+        new()
+        {
+            Horde = horde,
+            Api = instance.Api,
+            Instance = instance.ToString(),
+            Filename = filename,
+            Function = Function,
+            PublishedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            Checksum = archive.ToString(),
+            SizeBytes = sizeBytes,
+            Exec = Exec,
+            SelfRegistering = SelfRegistering,
+            Arch = Arch,
+        };
 }

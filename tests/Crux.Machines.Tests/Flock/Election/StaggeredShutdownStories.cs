@@ -16,10 +16,17 @@ public sealed class StaggeredShutdownStories
         Assert.All(flock.Living, node =>
         {
             Assert.True(node.Machine.Election.LacksMajority, VoterStories.Describe(flock));
-            Assert.Equal([last.Address], node.Machine.Election.Voters.Where(voter => voter.Presence != VoterPresence.Here).Select(voter => voter.Address));
+            Assert.Equal(
+                [last.Address],
+                node.Machine.Election.Voters.Where(voter => voter.Presence != VoterPresence.Here)
+                    .Select(voter => voter.Address)
+            );
         });
         RefoundingStories.Refound(flock, flock.Living.First());
-        Assert.True(flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null && flock.IsAtOne(), Patience), VoterStories.Describe(flock));
+        Assert.True(
+            flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null && flock.IsAtOne(), Patience),
+            VoterStories.Describe(flock)
+        );
     }
 
     [Fact]
@@ -29,7 +36,14 @@ public sealed class StaggeredShutdownStories
 
         flock.Start(TestFlock.HostOf(last.Address));
 
-        Assert.True(flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null && flock.Living.All(node => node.Machine.Election is { VotersHere: 3, UnledSince: null }), Patience));
+        Assert.True(
+            flock.RunUntil(
+                () =>
+                    VoterStories.LeaderOf(flock) is not null
+                    && flock.Living.All(node => node.Machine.Election is { VotersHere: 3, UnledSince: null }),
+                Patience
+            )
+        );
     }
 
     private static (TestFlock Flock, TestNode Last) RestartAllButLast(int count, ulong seed)
