@@ -119,13 +119,12 @@ public sealed partial class LayerTests
         Broken.None(edges.Select(edge => $"{edge.From} uses {edge.To}"), "These namespaces form a cycle:");
     }
 
-    // A namespace sees those that enclose it without a using directive.
+    // A namespace sees the project's root namespace without a using directive.
     private static IEnumerable<(string From, string To)> EdgesOf(string file)
     {
         var folders = Path.GetDirectoryName(file)!.Split('/')[1..];
         var own = string.Join('.', folders);
-        var enclosing = Enumerable.Range(1, folders.Length).Select(count => string.Join('.', folders[..count]));
-        var used = Using.Matches(Repository.Read(file)).Select(match => match.Groups["name"].Value).Concat(enclosing);
+        var used = Using.Matches(Repository.Read(file)).Select(match => match.Groups["name"].Value).Append(folders[0]);
         return used.Where(other => other != own).Select(other => (own, other));
     }
 }

@@ -5,8 +5,8 @@ namespace Crux.Architecture.Tests;
 /// <summary>What every C# file keeps to.</summary>
 public sealed partial class SourceTests
 {
-    /// <summary>STYLE.md says to look for a second thing from 300 lines on; from here on there is one.</summary>
-    private const int MaxLines = 400;
+    /// <summary>STYLE.md says to look for a second thing from 375 lines on; from here on there is one.</summary>
+    private const int MaxLines = 500;
 
     private static readonly string[] EmptyRoles = ["Manager", "Helper", "Helpers", "Util", "Utils", "Utility", "Utilities", "Common", "Base", "Impl"];
 

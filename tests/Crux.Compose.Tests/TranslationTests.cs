@@ -34,6 +34,7 @@ public sealed class TranslationTests
         Assert.Equal(
             """
             # From compose.yaml. Keep it in that folder as shop.khan.
+            # Variables: DB_PASSWORD
 
             run shop-web after shop-migrate {
               image "registry.example/shop:2"

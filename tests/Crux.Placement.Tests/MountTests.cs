@@ -211,6 +211,7 @@ public sealed class MountTests
     public void The_mount_of_a_sidecar_has_one_writer_and_binds_its_main_service()
     {
         DemandOneWriter();
+        _flock.Nodes[0].FilledPaths.Add("/srv/data");
         _flock.RunContainers($"run web1 {{ env A = 1 }}\nrun side1 beside web1 {{ {Data} }}");
 
         _flock.RunContainers($"run web1 {{ env A = 2 }}\nrun side1 beside web1 {{ {Data} }}");

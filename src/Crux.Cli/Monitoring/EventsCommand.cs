@@ -52,31 +52,18 @@ internal static class EventsCommand
                     Limit = parsed.GetValue(limit),
                     SinceUnixMs = parsed.GetValue(since),
                 };
-                return parsed.GetValue(follow)
-                    ? run.FollowAsync(
-                        end =>
-                            run.AskAsync(
-                                async (node, stop) =>
-                                    await FollowAsync(
-                                        run,
-                                        await MonitorClient.OnAsync(run, node, parsed.GetValue(on), stop),
-                                        question,
-                                        stop
-                                    ),
-                                end
-                            ),
-                        token
-                    )
-                    : run.AskAsync(
-                        async (node, stop) =>
-                            await ShowAsync(
-                                run,
-                                await MonitorClient.OnAsync(run, node, parsed.GetValue(on), stop),
-                                question,
-                                stop
-                            ),
-                        token
+                var follows = parsed.GetValue(follow);
+                return follows
+                    ? run.FollowAsync(end => run.AskAsync(AskAsync, end), token)
+                    : run.AskAsync(AskAsync, token);
+
+                async Task<int> AskAsync(NodeConnection node, CancellationToken stop)
+                {
+                    var monitor = await MonitorClient.OnAsync(run, node, parsed.GetValue(on), stop);
+                    return await (
+                        follows ? FollowAsync(run, monitor, question, stop) : ShowAsync(run, monitor, question, stop)
                     );
+                }
             }
         );
         return command;

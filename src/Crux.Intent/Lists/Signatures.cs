@@ -48,24 +48,33 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
         };
 
     /// <summary>For all documents of one version, with what to do.</summary>
-    public string? CheckService(ListedService service) =>
-        service.Sources.List is { } list && CheckList(list.List) is { } ofList
-            ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
-        : service.Sources.Artifact is { } artifact
-        && (
-            artifact.Published is { } record && HordeOf(record) != service.Horde
-                ? "it was published in another horde"
-                : CheckArtifact(artifact)
-        )
-            is { } ofArtifact
-            ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
-        : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest
-            ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
-        : service.Sources.Shared.Select(CheckShared).FirstOrDefault(problem => problem is not null);
+    public string? CheckService(ListedService service)
+    {
+        var sources = service.Sources;
+        if (sources.List is { } list && CheckList(list.List) is { } ofList)
+            return $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again";
+        if (sources.Artifact is { } artifact && CheckArtifactOf(service, artifact) is { } ofArtifact)
+        {
+            var update = $"crux update {service.Name} --to {service.Instance}";
+            return $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run '{update}'";
+        }
+        if (sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest)
+            return RefusalOfManifest(service.Name, ofManifest);
+        return sources.Shared.Select(CheckShared).FirstOrDefault(problem => problem is not null);
+    }
+
+    private static string RefusalOfManifest(string owner, string problem) =>
+        $"nodes refuse the manifest of {owner}: {problem}. An operator must change it, which signs it again";
+
+    // Another horde's publisher must not choose what this one runs.
+    private string? CheckArtifactOf(ListedService service, Document artifact) =>
+        artifact.Published is { } record && HordeOf(record) != service.Horde
+            ? "it was published in another horde"
+            : CheckArtifact(artifact);
 
     private string? CheckShared(Document document) =>
         document.Manifest!.App is var owner && CheckManifest(document, owner) is { } problem
-            ? $"nodes refuse the manifest of {owner}: {problem}. An operator must change it, which signs it again"
+            ? RefusalOfManifest(owner, problem)
             : null;
 
     private string? CheckManifest(Document document, string service) =>

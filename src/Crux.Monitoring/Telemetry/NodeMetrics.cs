@@ -97,27 +97,25 @@ internal sealed class NodeMetrics : IDisposable
         var totals = new RunningTotals<(string Service, string Outcome)>();
         _meter.CreateObservableCounter(
             "crux.trust.calls",
-            () =>
-                totals
-                    .Update(
-                        NodeAnswers
-                            .Outcomes(_node.Calls)
-                            .Select(it =>
-                                (
-                                    (ServiceNames.ApiOf(it.Calls.Target.Name), it.Outcome),
-                                    $"{it.Calls.Caller} {it.Calls.Target} {it.Outcome} {it.Calls.Path}",
-                                    (double)it.Calls.Count
-                                )
-                            )
-                    )
-                    .Select(it => new Measurement<double>(
-                        it.Value,
-                        new("crux.service", it.Key.Service),
-                        new("crux.outcome", it.Key.Outcome)
-                    )),
+            MeasureCalls,
             "{call}",
             "Calls to this node's services, by what the trust rules decided."
         );
+
+        IEnumerable<Measurement<double>> MeasureCalls()
+        {
+            var counts =
+                from it in NodeAnswers.Outcomes(_node.Calls)
+                let series = (ServiceNames.ApiOf(it.Calls.Target.Name), it.Outcome)
+                let source = $"{it.Calls.Caller} {it.Calls.Target} {it.Outcome} {it.Calls.Path}"
+                select (series, source, (double)it.Calls.Count);
+            foreach (var total in totals.Update(counts))
+                yield return new(
+                    total.Value,
+                    new("crux.service", total.Key.Service),
+                    new("crux.outcome", total.Key.Outcome)
+                );
+        }
     }
 
     private void AddInstances(Func<IReadOnlyList<ResourceUse>> usage)

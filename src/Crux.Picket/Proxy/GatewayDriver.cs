@@ -9,6 +9,7 @@ using Crux.Linux;
 using Crux.Node.Systems;
 using Crux.Picket.Discovery;
 using Crux.Picket.Hosting;
+using Crux.Plumbing;
 
 namespace Crux.Picket.Proxy;
 
@@ -99,7 +100,7 @@ public sealed class GatewayDriver
         );
 
     public Task RunAsync(CancellationToken stopping) =>
-        UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
+        Loops.UntilFirstEndsAsync(stopping, token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync);
 
     /// <summary>Has the ports of an instance opened before it starts. They stay open at least until the result is disposed.</summary>
     /// <exception cref="InstanceRefusedException">A port is in use, or the gateway does not start.</exception>
@@ -171,19 +172,6 @@ public sealed class GatewayDriver
         }
     }
 
-    private static async Task UntilFirstEndsAsync(
-        Func<CancellationToken, Task>[] loops,
-        CancellationToken cancellationToken
-    )
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = Array.ConvertAll(loops, loop => loop(ending.Token));
-        var first = await Task.WhenAny(running);
-        await ending.CancelAsync();
-        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first;
-    }
-
     private List<HostUse> ListHostUses(IEnumerable<(InstanceSpec Spec, uint User)> instances) =>
         HostUses.Of(instances.Select(it => (it.Spec, _picket.Last.Group != 0 ? it.User : Libc.EffectiveUser())));
 
@@ -226,16 +214,14 @@ public sealed class GatewayDriver
             return;
         }
         Volatile.Write(ref _seenMs, Libc.BootMs);
-        await UntilFirstEndsAsync(
-            [
-                token => _links.RunAsync(listener, token),
-                _starter.RunAsync,
-                PublishAsync,
-                LoadHordesAsync,
-                token => SignalAsync(_node.View.WatchAsync(token)),
-                token => SignalAsync(_node.Rules.WatchAsync(token)),
-            ],
-            stopping
+        await Loops.UntilFirstEndsAsync(
+            stopping,
+            token => _links.RunAsync(listener, token),
+            _starter.RunAsync,
+            PublishAsync,
+            LoadHordesAsync,
+            token => SignalAsync(_node.View.WatchAsync(token)),
+            token => SignalAsync(_node.Rules.WatchAsync(token))
         );
     }
 

@@ -16,7 +16,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, 
     {
         Program = Path.Combine(AppContext.BaseDirectory, "fulcrum"),
         // An upgrade of the package keeps the path.
-        Build = $"{Plumbing.RunningBuild.Version} {typeof(GatewayStarter).Module.ModuleVersionId}",
+        Build = $"{Plumbing.RunningBuild.Version} {typeof(GatewayHost).Module.ModuleVersionId}",
         Folder = folder.Root,
     };
 

@@ -75,13 +75,8 @@ public sealed class TrustDriver : IAsyncDisposable
         if (lineage != 0)
             _machine.Enter(lineage);
         // Before anybody can ask: a node that knows of rules and has lost them must not answer as one that has none.
-        Step(() =>
-        {
-            _machine.Recall(clock.Now(), remembered, _outbox);
-            // Every sealed flock has an order. So this node was stopped between its joining and the first of them.
-            if (lineage != 0 && kept is null && remembered.Count == 0)
-                _machine.Arrive(clock.Now(), new("", "", lineage, 0, default) { HasAllOrders = false }, _outbox);
-        });
+        // One that knows of none serves at once: a flock without rules may have no order at all, and no leader to say so.
+        Step(() => _machine.Recall(clock.Now(), remembered, _outbox));
     }
 
     /// <summary>Where the rules are put up.</summary>
@@ -111,12 +106,7 @@ public sealed class TrustDriver : IAsyncDisposable
     }
 
     /// <summary>Starts the loop.</summary>
-    public void Start()
-    {
-        if (_machine.Arrival == Arrival.AwaitingOrders)
-            _arriving = Task.Run(AwaitOrdersAsync);
-        _loop.Start();
-    }
+    public void Start() => _loop.Start();
 
     /// <summary>Takes an order that the flock has authenticated; orders of other kinds are none of its business.</summary>
     public Task LearnAsync(OperatorOrder order, CancellationToken cancellationToken) =>

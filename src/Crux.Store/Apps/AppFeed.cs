@@ -80,27 +80,7 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
                 await foreach (
                     var batch in queue.Reader.ReadAllAsync(cancellationToken).Where(batch => batch.Revision > listedAt)
                 )
-                {
-                    yield return new Pairs
-                    {
-                        Revision = batch.Revision,
-                        Entries =
-                        {
-                            batch
-                                .Writes.Where(write => write.HasValue)
-                                .Select(write => new Pair
-                                {
-                                    Key = write.Key[root.Length..],
-                                    Value = write.Value,
-                                    Revision = batch.Revision,
-                                }),
-                        },
-                        Deleted =
-                        {
-                            batch.Writes.Where(write => !write.HasValue).Select(write => write.Key[root.Length..]),
-                        },
-                    };
-                }
+                    yield return ChangesOf(batch, root);
             }
             finally
             {
@@ -121,5 +101,26 @@ internal sealed class AppFeed(GroupInfoSystem system, MonotonicClock clock)
             if (own.Writes.Count > 0 && !queue.Writer.TryWrite(own))
                 queue.Writer.TryComplete();
         }
+    }
+
+    private static Pairs ChangesOf(Batch batch, string root)
+    {
+        var changes = new Pairs { Revision = batch.Revision };
+        foreach (var write in batch.Writes)
+        {
+            var key = write.Key[root.Length..];
+            if (write.HasValue)
+                changes.Entries.Add(
+                    new Pair
+                    {
+                        Key = key,
+                        Value = write.Value,
+                        Revision = batch.Revision,
+                    }
+                );
+            else
+                changes.Deleted.Add(key);
+        }
+        return changes;
     }
 }

@@ -146,7 +146,7 @@ public sealed class DoNoHarmTests
             flock.Write("grown.khan", "run grown1 x3 { exec \"/bin/sleep\" \"7203\" }"),
             "--wait"
         );
-        var restore = flock.StartCrux("info", "restore", backup, "--force");
+        var restore = flock.StartCrux("info", "restore", backup, "--force", "--no-hold");
         Assert.True(await restore.WaitForExitAsync(RunningFlock.Limit, Cancel) == 0, restore.Story);
         Assert.Matches(@"stops\s+them:\s+late1\.", restore.Error);
         Assert.Matches(@"their\s+instances:\s+grown1\.", restore.Error);
