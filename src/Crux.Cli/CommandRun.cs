@@ -11,10 +11,24 @@ using Grpc.Core;
 namespace Crux.Cli;
 
 /// <summary>One run of one command: what it was told, and where its answer goes. Every failure ends here as a sentence and an exit code.</summary>
-internal sealed class CommandRun(Terminal terminal, GlobalOptions options, ParseResult parsed)
+internal sealed class CommandRun(Terminal terminal, GlobalOptions options, ParseResult parsed) : IReply
 {
+    private const string ClearScreen = "\e[H\e[J";
+
     private readonly List<string> _warnings = [];
     private JsonObject? _answer;
+    private Session? _session;
+    private string? _shownDraft;
+
+    // TRANSITION begins
+    public Session Session => _session ??= new(Connection, this);
+
+    public static implicit operator Session(CommandRun run) => run.Session;
+
+    public static implicit operator CommandRun(Session session) => (CommandRun)session.Caller;
+
+    public (int Code, string Message) Explain(RpcException problem) => NodeErrors.Explain(problem, Connection, Facts);
+    // TRANSITION ends
 
     public Terminal Terminal => terminal;
 
@@ -51,11 +65,21 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         }
     }
 
+    public bool IsProgram => IsJson;
+
+    public bool IsRemote => terminal.Caller is not null;
+
+    public bool CanConfirm => terminal.IsTyped && terminal.IsWatched;
+
+    /// <summary>Which node is asked, and as whom.</summary>
+    public SessionOptions Connection =>
+        new(SocketPath, Timeout) { Host = Host, NodeId = parsed.GetValue(options.NodeId), KeyPath = parsed.GetValue(options.OperatorKey), Interceptor = terminal.Caller?.Signer };
+
     private TaughtCommand? Taught => parsed.CommandResult.Command as TaughtCommand;
 
-    private bool TakesHorde => Taught is { IsInHorde: true };
+    private CallSetup Setup => new(Taught!, CruxCommand.PathOf(parsed), new CommandLineValues(parsed));
 
-    private bool IsDryRun => parsed.CommandResult.Command.Options.OfType<Option<bool>>().Any(it => it.Name == "--dry-run" && parsed.GetValue(it));
+    private OperationFacts Facts => Taught is null ? new(CruxCommand.PathOf(parsed)) : Setup.Facts;
 
     /// <summary>Gives the answer: one line of JSON, written as the command ends, or what <paramref name="table"/> writes for people at once.</summary>
     public void Answer<T>(Func<T> json, Action<Terminal> table)
@@ -64,27 +88,93 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             _answer = CruxJson.Node(json());
         else
             table(terminal);
+        ShowWarnings();
     }
 
     /// <summary>Writes one answer of many: a line of JSON for each, at once.</summary>
     public void Tell<T>(Func<T> json, Action<Terminal> line)
     {
+        ShowWarnings();
         if (IsJson)
             terminal.Out.WriteLine(CruxJson.Text(json()));
         else
             line(terminal);
     }
 
-    /// <summary>A sentence under the answer that a reader must not miss. In JSON it is one of its <c>warnings</c>.</summary>
+    // TRANSITION begins
     public void Warn(string text)
     {
-        if (text.Length == 0)
-            return;
-        if (IsJson)
+        if (text.Length > 0)
             _warnings.Add(text);
-        else
-            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), text);
+        ShowWarnings();
     }
+    // TRANSITION ends
+
+    /// <summary>It is written under the answer, or as soon as the operation shows anything else. In JSON it is one of the <c>warnings</c>.</summary>
+    void ICaller.Warn(string text) => _warnings.Add(text);
+
+    public void Report(string line)
+    {
+        ShowWarnings();
+        if (!IsJson)
+            terminal.Out.WriteLine(line);
+    }
+
+    public void Log(string line) => terminal.Error.WriteLine(line);
+
+    public void LogWarning(string text) => Paragraph.Write(terminal.Error, terminal, new Cell("!", Tone.Warn), text);
+
+    public IProgressDisplay StartProgress()
+    {
+        ShowWarnings();
+        return new ProgressLine(terminal);
+    }
+
+    public async Task<bool> ConfirmAsync(string question, CancellationToken cancellationToken)
+    {
+        ShowWarnings();
+        await terminal.Error.WriteAsync($"{question} [y/N] ");
+        using var input = new StreamReader(terminal.OpenInput());
+        var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
+        return answer?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    public Stream OpenInput() => terminal.OpenInput();
+
+    public string? Variable(string name) => terminal.Variable(name);
+
+    public bool MayRead(string path) => terminal.Caller?.HasSent(path) != false;
+
+    public IReply StartDraft()
+    {
+        var text = new StringWriter(System.Globalization.CultureInfo.InvariantCulture);
+        return new CommandRun(terminal with { Out = text, Error = text }, options, parsed);
+    }
+
+    /// <summary>On a screen the draft replaces the last one, and elsewhere it follows it.</summary>
+    public void Replace(IReply draft)
+    {
+        var collected = (CommandRun)draft;
+        collected.WriteAnswer();
+        var text = collected.Terminal.Out.ToString();
+        if (text == _shownDraft)
+            return;
+
+        var isScreen = !IsJson && terminal.Width is not null && terminal.Variable("TERM") is not (null or "dumb");
+        var gap = _shownDraft is null || IsJson ? "" : "\n";
+        terminal.Out.Write((isScreen ? ClearScreen : gap) + text);
+        _shownDraft = text;
+    }
+
+    /// <summary>Runs the operation of the command.</summary>
+    public Task<int> CallAsync(CancellationToken cancellationToken) =>
+        GuardAsync(
+            token =>
+            {
+                var call = Setup.Read(Connection);
+                return call.IsEndless ? FollowAsync(end => EndAsync(stop => RunAsync(call, stop), end), token) : RunAsync(call, token);
+            },
+            cancellationToken);
 
     /// <summary>Runs a command that goes on until Ctrl-C, or until nobody reads what it writes: neither cuts anything short.</summary>
     public async Task<int> FollowAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken)
@@ -99,14 +189,10 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     /// <summary>Runs a command that asks the node.</summary>
     public Task<int> AskAsync(Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken) => GuardAsync(
-        async token =>
+        token =>
         {
-            var horde = ChooseHorde();
-            if (Host is { } host)
-                return await AskThereAsync(host, horde, command, token);
-            using var node = await NodeConnection.OpenAsync(SocketPath, Timeout, token, terminal.Caller?.Signer);
-            await node.EnterAsync(horde, token);
-            return await AskOpenAsync(node, command, token);
+            Setup.DemandKey(Connection);
+            return RunAsync(new Call((session, _, stop) => command(session.Node, stop)) { Horde = NamedHorde }, token);
         },
         cancellationToken);
 
@@ -137,24 +223,18 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         {
             return ExitCode.Interrupted;
         }
-        catch (Failure failure)
+        catch (Exception problem) when (NodeErrors.FailureOf(problem, Connection, Facts) is { } failure)
         {
+            if (failure.Details is { } details && IsJson)
+                _answer = CruxJson.Node(details);
             return Fail(failure.ExitCode, failure.Message);
-        }
-        catch (RpcException problem)
-        {
-            var (code, message) = Explain(problem);
-            return Fail(code, message);
-        }
-        catch (IOException problem)
-        {
-            return Fail(ExitCode.Refused, $"{problem.Message.TrimEnd('.')}. Check the path, its permissions and the free space.");
         }
     }
 
     /// <summary>Says why there is no answer, or not a whole one, in the form that was asked for. The message then ends with what to do next.</summary>
     public int Fail(int code, string message)
     {
+        ShowWarnings();
         message = NextStep.Ensure(message, code, CruxCommand.PathOf(parsed));
         if (!IsJson)
             Complain(message);
@@ -177,8 +257,18 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         }
     }
 
+    private void ShowWarnings()
+    {
+        if (IsJson)
+            return;
+        foreach (var warning in _warnings)
+            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), warning);
+        _warnings.Clear();
+    }
+
     private void WriteAnswer()
     {
+        ShowWarnings();
         if (_answer is null)
             return;
         _answer["warnings"] = new JsonArray([.. _warnings.Select(text => JsonValue.Create(text))]);
@@ -187,13 +277,17 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         _warnings.Clear();
     }
 
-    private string ChooseHorde()
+    private async Task<int> RunAsync(Call call, CancellationToken cancellationToken)
     {
-        var path = CruxCommand.PathOf(parsed);
-        var horde = HordeChoice.Of(path, TakesHorde, NamedHorde ?? parsed.GetValue(options.Horde), options.DefaultHorde);
-        if (Taught is { Arguments: [var first, ..] } command && command.Has(Traits.ChangesNamed) && parsed.GetResult(first) is { Tokens: [var name, ..] })
-            HordeChoice.DemandShortName(path, name.Value);
-        return horde;
+        var horde = call.Horde ?? parsed.GetValue(options.Horde);
+        using var session = _session = new Session(Setup.Complete(Connection, horde, options.DefaultHorde), this);
+        if (call.NeedsNode)
+        {
+            await session.ConnectAsync(cancellationToken);
+            await NameFlockAsync(session.Node, cancellationToken);
+        }
+
+        return await session.RunAsync(() => call.RunAsync(session, this, cancellationToken), cancellationToken);
     }
 
     // The current context is not on the command line, so the reader of a terminal or a log must be told where a change goes.
@@ -207,82 +301,4 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     }
 
     private bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
-
-    private async Task<int> AskThereAsync(string host, string horde, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
-    {
-        using var remote = new RemoteNode(host, parsed.GetValue(options.OperatorKey), parsed.GetValue(options.NodeId), Timeout) { IsForHorde = horde.Length > 0 };
-        using var node = await NodeConnection.OpenAsync(remote, Timeout, cancellationToken, terminal.Caller?.Signer);
-        await node.EnterAsync(horde, cancellationToken);
-        if (remote.IsToTell)
-            await LearnAsync(remote.Known, node, cancellationToken);
-        return await AskOpenAsync(node, command, cancellationToken);
-    }
-
-    // An order that the flock may not have heard of is no success, whatever the command said of it.
-    private async Task<int> AskOpenAsync(NodeConnection node, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
-    {
-        await NameFlockAsync(node, cancellationToken);
-        node.Believed = parsed.GetValue(options.Believe) ?? [];
-        node.IsDryRun = IsDryRun;
-        try
-        {
-            var code = await command(node, cancellationToken);
-            Warn(node.Scrutiny?.Unkept ?? "");
-            Warn(node.Unheard);
-            return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
-        }
-        catch (Exception problem) when (cancellationToken.IsCancellationRequested && node.Taken is { } order && problem is not Failure { ExitCode: ExitCode.Interrupted })
-        {
-            throw new Failure(ExitCode.Interrupted, $"Order {order} was accepted and stays in effect, but the command did not finish. See 'crux audit'.");
-        }
-        catch (RpcException lost) when (node.Taken is { } order && !OperatorOrders.IsRefusal(lost.StatusCode))
-        {
-            throw new Failure(ExitCode.Timeout, $"Order {order} was accepted and stays in effect, but the node stopped answering before the command finished. See 'crux audit' on any member.");
-        }
-    }
-
-    private async Task LearnAsync(KnownNodes known, NodeConnection node, CancellationToken cancellationToken)
-    {
-        var reply = await node.Operator.ListMembersAsync(new ListMembersRequest(), node.Within(cancellationToken));
-        var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        try
-        {
-            known.Learn(
-                [.. reply.Members.Select(member => (NodeId.Read(member.NodeId.Span), member.Name))],
-                reply.Settled && reply.Unnamed == 0,
-                keys.ShutOut.Select(other => NodeId.Read(other.NodeId.Span)));
-        }
-        catch (Failure unkept)
-        {
-            // A key on a medium that can only be read: this node answers all the same, and the next one has to be named again.
-            Paragraph.Write(terminal.Error, terminal, new Cell("!", Tone.Warn), unkept.Message);
-        }
-    }
-
-    public (int Code, string Message) Explain(RpcException problem) => problem.StatusCode switch
-    {
-        // A Failure inside came from our own way to the socket, and says it best.
-        _ when problem.Status.DebugException?.GetBaseException() is Failure failure => (failure.ExitCode, failure.Message),
-        StatusCode.DeadlineExceeded => (ExitCode.Timeout,
-            $"The node accepted the call but did not answer within {SpanText.Brief(Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
-            + TimeoutAdvice.For(CruxCommand.PathOf(parsed), Taught?.CheckWith, parsed.CommandResult.Command.Options.Contains(options.Believe))),
-        StatusCode.InvalidArgument => (ExitCode.Usage, problem.Status.Detail),
-        StatusCode.Unimplemented => (ExitCode.Refused,
-            "This node's fulcrum doesn't know that command: its version differs from crux's. Compare 'crux --version' with 'fulcrum --version'."),
-        StatusCode.Aborted when problem.Status.DebugException is null => (ExitCode.Refused, problem.Status.Detail),
-        StatusCode.PermissionDenied when problem.Status.Detail == ScopeRefusals.NoHorde && !TakesHorde => (ExitCode.Refused,
-            $"This key belongs to a horde, and 'crux {CruxCommand.PathOf(parsed)}' needs a key of the whole flock. Ask an operator of the flock."),
-        StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
-        StatusCode.FailedPrecondition when problem.Trailers.Get(StopText.Trailer) is not null => (ExitCode.No, problem.Status.Detail),
-        StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
-        StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null && Host is { } host => (ExitCode.Refused,
-            $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, "
-            + "the network failed, or the node is stopping. "
-            + (TakesHorde ? "The key of a horde needs --horde." : "This command needs a key of the whole flock, not that of a horde.")
-            + " See 'crux operator list' on a node."),
-        StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null => (ExitCode.Unreachable,
-            $"The process on the socket {SocketPath} is not a node, or the node is stopping. See 'systemctl status fulcrum'."),
-        StatusCode.Unavailable => (ExitCode.Unreachable, $"The node is stopping: {problem.Status.Detail}. See 'systemctl status fulcrum'."),
-        _ => (ExitCode.Refused, $"The node refused: {problem.Status.Detail} ({problem.StatusCode}). See 'journalctl -u fulcrum'."),
-    };
 }

@@ -46,9 +46,9 @@ internal static class CruxCommand
         }
         if (parsed.Action is ParseErrorAction)
             return Misread(parsed, new CommandRun(terminal, options, parsed), root);
-        if (Typos.OptionAsName(parsed) is { } stray)
+        if (MistypedWords.OptionAsName(parsed) is { } stray)
         {
-            var guess = Typos.Closest(stray, Typos.WordsOf(parsed.CommandResult.Command, root)) is { } word ? $" Did you mean '{word}'?" : "";
+            var guess = Typos.Closest(stray, MistypedWords.WordsOf(parsed.CommandResult.Command, root)) is { } word ? $" Did you mean '{word}'?" : "";
             return new CommandRun(terminal, options, parsed).Fail(ExitCode.Usage, $"'{stray}' is not an option of this command.{guess}");
         }
         return await parsed.InvokeAsync(configuration, cancellationToken);
@@ -93,7 +93,7 @@ internal static class CruxCommand
     {
         var command = parsed.CommandResult.Command;
         var path = command is RootCommand ? "crux" : $"crux {PathOf(parsed)}";
-        var typo = parsed.UnmatchedTokens.Select(token => Typos.Closest(token, Typos.WordsOf(command, root))).FirstOrDefault(word => word is not null);
+        var typo = parsed.UnmatchedTokens.Select(token => Typos.Closest(token, MistypedWords.WordsOf(command, root))).FirstOrDefault(word => word is not null);
         // The library lists choices one a line; an error is a sentence here.
         var problem = parsed.Errors[0].Message.TrimEnd('.').ReplaceLineEndings("\n").Replace(":\n\t", ": ", StringComparison.Ordinal).Replace("\n\t", ", ", StringComparison.Ordinal);
         // And the name of a C# type helps nobody.

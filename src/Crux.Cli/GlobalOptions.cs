@@ -11,6 +11,8 @@ internal sealed class GlobalOptions
     /// <summary>Not the option's default value, which help would print as 00:00:05.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
+    public const string AllowStopName = "--allow-stop", BelieveName = "--believe";
+
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
 
     private readonly Terminal _terminal;
@@ -65,7 +67,7 @@ internal sealed class GlobalOptions
     }
 
     /// <summary>The environment variable that names the operator's key.</summary>
-    public const string OperatorKeyVariable = "CRUX__OPERATOR_KEY";
+    public const string OperatorKeyVariable = SessionOptions.KeyVariable;
 
     /// <summary>The environment variable that names the node to ask.</summary>
     public const string HostVariable = "CRUX__HOST";
@@ -89,13 +91,13 @@ internal sealed class GlobalOptions
     public Option<string?> Horde { get; }
 
     /// <summary>Only on the commands that can take a node from an instance.</summary>
-    public Option<bool> AllowStop { get; } = new("--allow-stop")
+    public Option<bool> AllowStop { get; } = new(AllowStopName)
     {
         Description = "Also if this stops running instances without a replacement",
     };
 
     /// <summary>Only of the commands that give orders.</summary>
-    public Option<string[]> Believe { get; } = new("--believe") { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };
+    public Option<string[]> Believe { get; } = new(BelieveName) { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };
 
     public Option<bool> Json { get; }
 

@@ -15,7 +15,7 @@ internal static class OperatorChange
         var claimed = await node.GetAuthorityAsync(cancellationToken);
         var roster = claimed.ProveRoster();
         var made = default(string);
-        using var file = new OrderedFile(run.Terminal);
+        using var file = new OrderedFile(run);
         Id128 key;
         if (publicKeyPath is not null)
             key = OperatorRoster.KeyOf(ReadPublic(publicKeyPath));

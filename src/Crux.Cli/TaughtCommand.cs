@@ -13,5 +13,28 @@ internal class TaughtCommand(string name, string description, Traits traits = Tr
 
     public bool IsInHorde => Has(Traits.InHorde) || Parents.OfType<TaughtCommand>().Any(parent => parent.IsInHorde);
 
+    /// <summary>Null for a command that runs no operation, such as <c>crux sim</c>. The API serves only those that have one.</summary>
+    public IBinding? Binding { get; private set; }
+
+    /// <summary>Whether it signs something with the operator's key.</summary>
+    public bool NeedsKey { get; private set; }
+
+    
+
+    public void NeedKey(GlobalOptions options)
+    {
+        Add(options.Believe);
+        NeedsKey = true;
+    }
+
+    /// <summary>Makes it run an operation with the request that <paramref name="read"/> makes.</summary>
+    public Binding<TRequest> Reads<TRequest>(Terminal terminal, GlobalOptions options, Func<Values, TRequest> read)
+    {
+        var binding = new Binding<TRequest>(read);
+        Binding = binding;
+        SetAction((parsed, cancellationToken) => new CommandRun(terminal, options, parsed).CallAsync(cancellationToken));
+        return binding;
+    }
+
     public bool Has(Traits trait) => (traits & trait) != 0;
 }

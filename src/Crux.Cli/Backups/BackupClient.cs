@@ -23,7 +23,7 @@ internal sealed class BackupClient(CommandRun run, NodeConnection node, Cancella
     public bool HasBegunRestore { get; private set; }
 
     public async Task<BackupState> GetStateAsync(string subject = "") =>
-        await _desk.GetStateAsync(new() { Subject = subject }, MusterLookup.Within(node, cancellationToken));
+        await _desk.GetStateAsync(new() { Subject = subject }, node.WithinElection(cancellationToken));
 
     /// <summary>The oldest first.</summary>
     public async Task<List<Snapshot>> ListAsync(string subject = "")

@@ -46,7 +46,7 @@ internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyLi
         var (node, token) = (client.Node, client.Cancellation);
         var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(
             new() { Full = true },
-            MusterLookup.Within(node, token)
+            node.WithinElection(token)
         );
         var hordes = new HordeClient(client.Run, node, keyPath, listing, token);
         var hasFailed = false;

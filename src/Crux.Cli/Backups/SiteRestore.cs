@@ -243,7 +243,7 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
     {
         var info = new Store.Wire.Info.InfoClient(client.Node.Invoker);
         var items = (
-            await RetryAsync(client, () => info.ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation)))
+            await RetryAsync(client, () => info.ListAllAsync("", client.Node.WithinElection(client.Cancellation)))
         ).Items;
         if (
             items.Any(item => item.Key == HoldKey)
@@ -340,7 +340,7 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         await FindUnfinishedAsync(client);
         var present = await new Store.Wire.Info.InfoClient(client.Node.Invoker).ListAllAsync(
             "",
-            MusterLookup.Within(client.Node, client.Cancellation)
+            client.Node.WithinElection(client.Cancellation)
         );
         var info = _plan.Site.ForNewNodes(present.Items);
         // This may be a trial, while the site itself goes on writing to the target.
@@ -375,7 +375,7 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         await client.GetFlockIdAsync();
         var keys = await new S3Desk.S3DeskClient(client.Node.Invoker).ListKeysAsync(
             new(),
-            MusterLookup.Within(client.Node, client.Cancellation)
+            client.Node.WithinElection(client.Cancellation)
         );
         foreach (var signed in keys.Keys)
         {

@@ -37,7 +37,7 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
         return ExitCode.Ok;
 
         static string Quote(string name) =>
-            $"\"{PlacementText.Printable(name).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+            $"\"{Words.Printable(name).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
     }
 
     public Func<BuildStep, string, CancellationToken, Task<T>> Announcing<T>(
@@ -110,6 +110,6 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
     private void Write(TextWriter to, string line)
     {
         lock (_ended)
-            to.WriteLine(PlacementText.Printable(line));
+            to.WriteLine(Words.Printable(line));
     }
 }

@@ -74,7 +74,7 @@ internal sealed class FlockCache(
             };
         var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
             Prefix,
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
         return new FlockCache(
             run,
@@ -135,7 +135,7 @@ internal sealed class FlockCache(
                 );
             await _info.CommitAsync(
                 new CommitRequest { Writes = { write } },
-                MusterLookup.Within(node, cancellationToken)
+                node.WithinElection(cancellationToken)
             );
         }
     }
@@ -151,7 +151,7 @@ internal sealed class FlockCache(
                 async () =>
                 {
                     var outputs = 0;
-                    var isOld = (await _info.ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken)))
+                    var isOld = (await _info.ListAllAsync(Prefix, node.WithinElection(cancellationToken)))
                         .Items.OrderByDescending(item => item.Revision)
                         .Select(item => (item.Key, Files: WordsOf(item.Value).Skip(1).Select(ChecksumOf).ToList()))
                         .ToLookup(it => (outputs += it.Files.Count) > MaxOutputs);
@@ -167,7 +167,7 @@ internal sealed class FlockCache(
                     )
                         await _info.CommitAsync(
                             new CommitRequest { Writes = { writes }, Force = true },
-                            MusterLookup.Within(node, cancellationToken)
+                            node.WithinElection(cancellationToken)
                         );
                 },
                 cancellationToken

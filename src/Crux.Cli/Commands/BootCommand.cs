@@ -33,7 +33,7 @@ internal static class BootCommand
             {
                 var table = new TextTable("STEP", "STATE", "TOOK", "AFTER", "");
                 foreach (var step in steps)
-                    table.Add(new Cell(step.Name, Tone.Strong), Words.Painted(step.State), Took(step), step.After.Count > 0 ? string.Join(", ", step.After) : "-", Detail(step));
+                    table.Add(new Cell(step.Name, Tone.Strong), Paint.Of(step.State), Took(step), step.After.Count > 0 ? string.Join(", ", step.After) : "-", Detail(step));
                 table.Write(terminal);
             });
         foreach (var failed in steps.Where(step => step.State == BootState.Failed))

@@ -23,7 +23,7 @@ internal static class FlockAbsorbCommand
             ],
         };
         command.Add(survivor);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.Add(yes);
         survivor.Validators.Add(result =>
         {

@@ -16,7 +16,7 @@ internal static class FlockAcceptLossCommand
         {
             Examples = [("crux flock accept-loss --operator-key prod.operator", "after losing half of the machines; see 'crux members' first")],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

@@ -23,7 +23,7 @@ internal static class FlockRefoundCommand
                 ("crux flock refound --operator-key prod.operator --yes", "do it"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.Add(yes);
         command.SetAction((parsed, token) =>
         {

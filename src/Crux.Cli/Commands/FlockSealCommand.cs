@@ -24,7 +24,7 @@ internal static class FlockSealCommand
                 ("crux flock seal --solo --operator-key prod.operator", "a flock of one machine"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.Add(expect);
         command.Add(solo);
         command.Validators.Add(result =>

@@ -42,7 +42,7 @@ internal static class KeyCommand
                 ("crux key rotate --operator-key prod.operator --exclude node17", "does not wait for node17; it asks for the keys when it can"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.Add(exclude);
         command.SetAction((parsed, token) =>
         {

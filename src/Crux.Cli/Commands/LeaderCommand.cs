@@ -44,7 +44,7 @@ internal static class LeaderCommand
                 terminal.Out.WriteLine(status.LeaderFenced ? $"Voters elected it: fenced, {Words.TermOf(status)}." : $"Nobody elected it yet: provisional, {Words.TermOf(status)}.");
                 if (status.Voters.Count > 0)
                     terminal.Out.WriteLine($"The voters are {OneLine.Of(string.Join(", ", status.Voters))}.");
-                terminal.Out.WriteLine($"Its steward is {Words.Painted(status.Steward).For(terminal)}.");
+                terminal.Out.WriteLine($"Its steward is {Paint.Of(status.Steward).For(terminal)}.");
             });
         if (status.Outside)
             run.Warn("Ask a member, or see 'crux status' for what keeps this node out.");

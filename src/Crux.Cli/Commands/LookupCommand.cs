@@ -71,7 +71,7 @@ internal static class LookupCommand
             Cell[] row =
             [
                 rank is { } place ? $"{place}" : new Cell("-", Tone.Faint), new Cell(entry.Instance, rank is null ? Tone.Faint : Tone.Strong),
-                entry.NetId, entry.Address, Words.Painted(entry.Status),
+                entry.NetId, entry.Address, Paint.Of(entry.Status),
             ];
             table.Add(why ? [.. row, offer.Reason] : row);
         }

@@ -57,9 +57,9 @@ internal static class NodeAttributeCommands
         {
             // The guard may wait longer than --timeout for proctor, so a node that does not answer is found first.
             await node.Operator.GetBootAsync(new(), node.Within(stop));
-            var guard = new StopGuard(run, node);
+            var guard = new StopGuard(run);
             await guard.CheckAsync(new() { OwnNode = true, SetAttributes = { request.Set }, UnsetAttributes = { request.Unset } }, stop);
-            var reply = await node.Operator.SetAttributesAsync(request, MusterLookup.Within(node, stop));
+            var reply = await node.Operator.SetAttributesAsync(request, node.WithinElection(stop));
             await guard.ConfirmAsync(stop);
             var attributes = new SortedDictionary<string, string>(reply.Attributes, StringComparer.Ordinal);
             run.Answer(() => new AttributesJson(attributes), terminal =>

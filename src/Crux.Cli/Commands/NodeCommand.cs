@@ -50,7 +50,7 @@ internal static class NodeCommand
             Examples = [($"crux node {name} node17 --operator-key prod.operator", example)],
         };
         command.Add(nodes);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

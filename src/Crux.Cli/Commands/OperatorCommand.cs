@@ -45,7 +45,7 @@ internal static class OperatorCommand
         command.Add(name);
         command.Add(role);
         command.Add(UnsetVariable.Refuse(key));
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
@@ -63,7 +63,7 @@ internal static class OperatorCommand
             Examples = [("crux operator remove night --operator-key prod.operator", "its earlier orders stay in effect")],
         };
         command.Add(name);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

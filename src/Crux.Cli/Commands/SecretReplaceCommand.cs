@@ -24,7 +24,7 @@ internal static class SecretReplaceCommand
         };
         command.Add(file);
         command.Add(yes);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
@@ -44,7 +44,7 @@ internal static class SecretReplaceCommand
         // Offered first, and written before it is ordered: a secret that only the flock knows would lock new machines out.
         var offer = await OfferAsync(node, flock, keyPath, cancellationToken);
         Write(flock, path);
-        using var file = new OrderedFile(run.Terminal);
+        using var file = new OrderedFile(run);
         file.IsAt(path);
         await OperatorOrders.GiveAsync(node, keyPath, OrderKind.ReplaceSecret, offer.Payload, cancellationToken, file);
         // Not by the generation's number: a leader that has not heard of the order makes keys as well.

@@ -52,7 +52,7 @@ internal static class ServicesCommand
         }
         var table = new TextTable("INSTANCE", "AT", "ADDRESS", "STATUS", "");
         foreach (var entry in entries)
-            table.Add(new Cell(entry.Instance, Tone.Strong), entry.NetId, entry.Address, Words.Painted(entry.Status), entry.StatusReason);
+            table.Add(new Cell(entry.Instance, Tone.Strong), entry.NetId, entry.Address, Paint.Of(entry.Status), entry.StatusReason);
         table.Write(terminal);
     }
 }

@@ -25,7 +25,7 @@ internal static class TrustChangeCommands
         command.Add(from);
         command.Add(to);
         command.Add(methods);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) => ChangeAsync(new CommandRun(terminal, options, parsed), parsed.GetValue(key)!, sheet =>
         {
             var (caller, target) = (sheet.Party(parsed.GetValue(from)!), sheet.Party(parsed.GetValue(to)!).AsService());
@@ -45,7 +45,7 @@ internal static class TrustChangeCommands
         var key = options.OperatorKey;
         var command = new TaughtCommand("drop", "Removes rules. In strict mode, running calls that no other rule allows are ended.") { Examples = [("crux trust drop 3fa94c01 --operator-key prod.operator", "remove one rule")] };
         command.Add(ids);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) => ChangeAsync(new CommandRun(terminal, options, parsed), parsed.GetValue(key)!, sheet =>
             [.. parsed.GetValue(ids)!.Select(id => RuleChange.Drop(
                 sheet.Set.Rules.FirstOrDefault(rule => RuleSheet.IdOf(rule) == id) ?? throw new Failure(ExitCode.Refused, $"There is no rule {id}. See 'crux trust rules'.")))], token));
@@ -64,7 +64,7 @@ internal static class TrustChangeCommands
         };
         command.Add(mode);
         command.Add(target);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) => ChangeAsync(new CommandRun(terminal, options, parsed), parsed.GetValue(key)!, sheet =>
         {
             var whose = parsed.GetValue(target) is { } named ? sheet.Party(named).AsService() : new TrustParty(TrustParty.Any, TrustParty.Any);

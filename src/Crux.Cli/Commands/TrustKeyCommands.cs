@@ -19,7 +19,7 @@ internal static class TrustKeyCommands
         command.Add(nodes);
         command.Add(service);
         command.Add(UnsetVariable.Refuse(to));
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) => RestoreAsync(
             new CommandRun(terminal, options, parsed), parsed.GetValue(options.OperatorKey)!, new(parsed.GetValue(nodes)!, parsed.GetValue(service)!, parsed.GetValue(to) ?? "", ForGood: false), token));
         return command;

@@ -22,7 +22,7 @@ internal static class TrustRevokeCommand
         command.Add(service);
         command.Add(UnsetVariable.Refuse(to));
         command.Add(forGood);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

@@ -21,28 +21,8 @@ internal static class WatchCommand
                 ("crux watch --json | jq -r 'select(.kind == \"leader\").text'", "leaders only"),
             ],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.FollowAsync(end => run.AskAsync((node, stop) => FollowAsync(run, node, stop), end), token);
-        });
+        command.Reads(terminal, options, _ => default(NoRequest)).Streams<Event, EventJson>(NodeEvents.WatchAsync, EventJson.Of, (screen, _, happened) => Write(happened, screen), isEndless: _ => true);
         return command;
-    }
-
-    private static async Task<int> FollowAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
-    {
-        // No deadline on the stream: the node's silence means that nothing happens. Its name comes under the deadline, so a hung node is found out.
-        var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), node.Within(cancellationToken));
-        using var call = node.Operator.WatchEvents(new WatchEventsRequest(), new CallOptions(cancellationToken: cancellationToken));
-        await call.ResponseHeadersAsync;
-        if (!run.IsJson)
-            await run.Terminal.Error.WriteLineAsync(OneLine.Of($"Watching {status.Node.Name} ({status.FlockId}); Ctrl-C ends."));
-        await foreach (var happened in call.ResponseStream.ReadAllAsync(cancellationToken))
-        {
-            run.Tell(() => new EventJson(Words.At(happened.UnixMs), happened.Kind, happened.Text), terminal => Write(happened, terminal));
-            await run.Terminal.Out.FlushAsync(cancellationToken);
-        }
-        throw new Failure(ExitCode.Unreachable, "The node has stopped. See 'systemctl status fulcrum'.");
     }
 
     private static void Write(Event happened, Terminal terminal)

@@ -22,7 +22,7 @@ internal static class MusterChangeCommands
             var name = run.Parsed.GetValue(instance)!.ToString();
             var reply = await new MusterDesk.MusterDeskClient(node.Invoker).RemoveAsync(
                 new RemoveRecordRequest { Instance = name },
-                MusterLookup.Within(node, token)
+                node.WithinElection(token)
             );
             run.Answer(
                 () => new MusterChangeJson(name, reply.Instances),
@@ -56,12 +56,12 @@ internal static class MusterChangeCommands
                 ? (
                     await desk.SetRetentionAsync(
                         RuleOf(text, run.Parsed.GetValue(api) ?? ""),
-                        MusterLookup.Within(node, token)
+                        node.WithinElection(token)
                     )
                 ).Instances
                 : [];
             var rules = (
-                await desk.ListRetentionAsync(new ListRetentionRequest(), MusterLookup.Within(node, token))
+                await desk.ListRetentionAsync(new ListRetentionRequest(), node.WithinElection(token))
             ).Rules.ToDictionary(rule => rule.Api, rule => rule.Count);
             rules.Remove("", out var fallback);
             run.Answer(
@@ -90,7 +90,7 @@ internal static class MusterChangeCommands
             Arguments = { instance },
             Examples = [("crux muster approve galumph2_4", "for an S3 key without --publish")],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             var (name, keyPath) = (

@@ -59,7 +59,7 @@ internal static class MusterCommand
     {
         var found = await MusterLookup.ListAsync(node, filter, cancellationToken);
         var isFiltered = !filter.Equals(new ListMusterRequest());
-        var within = MusterLookup.Within(node, cancellationToken);
+        var within = node.WithinElection(cancellationToken);
         var listing =
             found.Count == 0
                 ? new FileListing()

@@ -9,9 +9,6 @@ namespace Crux.Cli.Files;
 /// <summary>Reads muster records from a node.</summary>
 internal static class MusterLookup
 {
-    /// <summary>The least time for a call. Group info retries through an election before it says what is wrong.</summary>
-    private static readonly TimeSpan ShortestLimit = TimeSpan.FromSeconds(30);
-
     /// <summary>
     /// The record of exactly this instance, or else of the newest instance of this api; null if there is none.
     /// Its signature is checked here, so a node can't make the operator sign a checksum that no operator published.
@@ -90,7 +87,7 @@ internal static class MusterLookup
     {
         var reply = await new MusterDesk.MusterDeskClient(node.Invoker).ListAsync(
             filter,
-            Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
         var found = new List<(MusterRecord, SignedDocument, MusterEntry)>();
         foreach (var entry in reply.Entries)
@@ -104,11 +101,4 @@ internal static class MusterLookup
         }
         return found;
     }
-
-    /// <summary>The options for a call that reaches group info, possibly after a long upload.</summary>
-    public static CallOptions Within(NodeConnection node, CancellationToken cancellationToken) =>
-        new(
-            deadline: new[] { node.Deadline, DateTime.UtcNow + ShortestLimit }.Max(),
-            cancellationToken: cancellationToken
-        );
 }

@@ -96,7 +96,7 @@ internal static class NodeChoice
         {
             var reply = await node.Operator.ListMembersAsync(
                 new ListMembersRequest { Attributes = withAttributes },
-                MusterLookup.Within(node, cancellationToken)
+                node.WithinElection(cancellationToken)
             );
             var missing = (long)reply.Unnamed - reply.UnnamedUnreachable;
             if (missing <= 0 || missing >= before)

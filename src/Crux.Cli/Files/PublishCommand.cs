@@ -59,7 +59,7 @@ internal static class PublishCommand
                 ("crux publish docker://registry.example/db:17 --as db_17", "an image"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             var (parsed, source) = (run.Parsed, run.Parsed.GetValue(path)!);

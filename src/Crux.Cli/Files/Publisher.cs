@@ -133,7 +133,7 @@ internal static class Publisher
         );
         return await new MusterDesk.MusterDeskClient(node.Invoker).PublishAsync(
             new PublishRequest { Document = ByteString.CopyFrom(document) },
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
     }
 

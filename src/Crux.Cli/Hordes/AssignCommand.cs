@@ -123,7 +123,7 @@ internal static class AssignCommand
             Array.ForEach(removed ?? [], key => values.Remove(key));
             Array.ForEach(pairs, pair => values[pair[0]] = pair[1]);
         }
-        var guard = new StopGuard(client.Run, client.Node);
+        var guard = new StopGuard(client.Run);
         await guard.CheckAsync(
             new() { HordeRecords = { records.Concat(deletions).Select(HordeClient.Check) } },
             client.Options.CancellationToken

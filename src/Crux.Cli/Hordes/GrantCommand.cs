@@ -90,7 +90,7 @@ internal static class GrantCommand
     private static async Task AddAsync(HordeClient client, HordeRecord record, string role, string? publicKeyPath)
     {
         var (grant, made) = (record.Grant, default(string));
-        using var file = new OrderedFile(client.Run.Terminal);
+        using var file = new OrderedFile(client.Run);
         // The name is checked before it becomes that of a file.
         (grant.Role, grant.Key) = (role, ((Id128)1).ToString());
         if (client.Book.Find(HordeClient.Check(record)) is { } stored && publicKeyPath is null)

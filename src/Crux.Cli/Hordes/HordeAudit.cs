@@ -22,7 +22,7 @@ internal static class HordeAudit
         {
             using var call = new HordeDesk.HordeDeskClient(node.Invoker).ListAudit(
                 new(),
-                MusterLookup.Within(node, cancellationToken)
+                node.WithinElection(cancellationToken)
             );
             return await call
                 .ResponseStream.ReadAllAsync(cancellationToken)

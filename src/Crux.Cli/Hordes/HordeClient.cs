@@ -28,7 +28,7 @@ internal sealed class HordeClient(
 
     public HordeDesk.HordeDeskClient Calls { get; } = new(node.Invoker);
 
-    public CallOptions Options => MusterLookup.Within(node, cancellationToken);
+    public CallOptions Options => node.WithinElection(cancellationToken);
 
     /// <exception cref="Failure">The command names none.</exception>
     public string Horde =>
@@ -58,7 +58,7 @@ internal sealed class HordeClient(
                         await node.GetAuthorityAsync(stop);
                         var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(
                             new() { Full = true },
-                            MusterLookup.Within(node, stop)
+                            node.WithinElection(stop)
                         );
                         await action(new(run, node, parsed.GetValue(options.OperatorKey), listing, stop));
                         return ExitCode.Ok;

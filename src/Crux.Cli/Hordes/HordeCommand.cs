@@ -65,7 +65,7 @@ internal static class HordeCommand
                 );
             var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
             await settings.ApplyAsync(client, record);
-            var guard = new StopGuard(client.Run, client.Node);
+            var guard = new StopGuard(client.Run);
             await guard.CheckAsync(
                 new() { HordeRecords = { HordeClient.Check(record) } },
                 client.Options.CancellationToken

@@ -112,7 +112,7 @@ internal static class InfoBackupCommands
             (await node.GetAuthorityAsync(cancellationToken)).Reply,
             new Store.Wire.Info.InfoClient(node.Invoker)
         );
-        var present = await info.GetStatusAsync(new() { Local = true }, MusterLookup.Within(node, cancellationToken));
+        var present = await info.GetStatusAsync(new() { Local = true }, node.WithinElection(cancellationToken));
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
         var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
         BackupItems.AddHold(backup, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -213,7 +213,7 @@ internal static class InfoBackupCommands
             await run.Terminal.Error.WriteLineAsync("Looking for the present store...");
         var present = await info.GetStatusAsync(
             new() { Local = isForced },
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
         if (present.Problem.Length == 0 && !isForced)
         {

@@ -58,7 +58,7 @@ internal static class InfoKeeperCommands
         {
             var reply = await new Store.Wire.Info.InfoClient(node.Invoker).CheckAsync(
                 new(),
-                MusterLookup.Within(node, stop)
+                node.WithinElection(stop)
             );
             var logs = reply
                 .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
@@ -98,7 +98,7 @@ internal static class InfoKeeperCommands
         {
             var status = await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(
                 new(),
-                MusterLookup.Within(node, cancellationToken)
+                node.WithinElection(cancellationToken)
             );
             if (status.Problem.Length == 0 && !status.Keepers.Any(it => it.Keeper.Learner) && isDone(status))
                 return status;
@@ -123,7 +123,7 @@ internal static class InfoKeeperCommands
                 ExitCode.Usage,
                 "Give --add NODE, --remove NODE or both, or only --auto. 'crux info status' shows the keepers."
             );
-        var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), MusterLookup.Within(node, cancellationToken));
+        var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), node.WithinElection(cancellationToken));
         var joining = await FindMembersAsync(node, added, cancellationToken);
         var revision = (await info.GetAsync(new() { Key = InfoLimits.ChosenKeepersKey }, call))
             .Items.FirstOrDefault()

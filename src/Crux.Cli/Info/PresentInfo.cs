@@ -45,7 +45,7 @@ internal sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revisio
         async Task<PresentInfo> ReadHordesAsync()
         {
             var desk = new HordeDesk.HordeDeskClient(node.Invoker);
-            var listing = await desk.ReadAsync(new() { Full = true }, MusterLookup.Within(node, cancellationToken));
+            var listing = await desk.ReadAsync(new() { Full = true }, node.WithinElection(cancellationToken));
             var items = listing
                 .Entries.Select(entry => new Item
                 {

@@ -76,5 +76,5 @@ internal sealed partial class CruxJson : JsonSerializerContext
     public static string Text(JsonObject answer) => answer.ToJsonString(Form);
 
     /// <summary>An answer to which keys can be added.</summary>
-    public static JsonObject Node<T>(T answer) => JsonSerializer.SerializeToNode(answer, Form.GetTypeInfo(typeof(T)))!.AsObject();
+    public static JsonObject Node<T>(T answer) => JsonSerializer.SerializeToNode(answer, Form.GetTypeInfo(answer!.GetType()))!.AsObject();
 }

@@ -33,7 +33,7 @@ internal sealed class ManifestClient(
 
     public ManifestAdmin.ManifestAdminClient Admin { get; } = new(node.Invoker);
 
-    public CallOptions Call => MusterLookup.Within(node, cancellationToken);
+    public CallOptions Call => node.WithinElection(cancellationToken);
 
     public Failure Missing => new(ExitCode.No, $"{app} has no manifest. See 'crux manifest list'.");
 
@@ -104,7 +104,7 @@ internal sealed class ManifestClient(
                 throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
             var next = Manifest.Sign(key.Signer, flockId, body);
             var changes = ManifestDiff.Between(current, next);
-            var guard = new StopGuard(run, node);
+            var guard = new StopGuard(run);
             // A secret can't change where a service runs.
             if (changes.Count > 0 && secrets is null)
             {

@@ -20,9 +20,9 @@ internal static class ManifestCommand
             ManifestWriteCommands.CreateDelete(terminal, options),
         };
 
-    public static Command Signing(this Command command, GlobalOptions options)
+    public static Command Signing(this TaughtCommand command, GlobalOptions options)
     {
-        OperatorOrders.NeedKey(command, options);
+        ((TaughtCommand)command).NeedKey(options);
         return command;
     }
 

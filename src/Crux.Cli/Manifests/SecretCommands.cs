@@ -155,7 +155,7 @@ internal static class SecretCommands
             using var root = await InfoCommand.ReadRootKeyAsync(node, run.Parsed.GetValue(options.OperatorKey)!, stop);
             var stored = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
                 ManifestKeys.Secrets,
-                MusterLookup.Within(node, stop)
+                node.WithinElection(stop)
             );
             var result = await UnlockAsync(node, root, stored.Items, stop);
             run.Answer(
@@ -183,7 +183,7 @@ internal static class SecretCommands
         if (keys.Keys.Count > 0)
             await new ManifestAdmin.ManifestAdminClient(node.Invoker).UnlockAsync(
                 keys,
-                MusterLookup.Within(node, cancellationToken)
+                node.WithinElection(cancellationToken)
             );
         return new UnlockJson(stored.Count, keys.Keys.Count);
     }

@@ -86,7 +86,7 @@ internal static class FulcrumUpdate
     {
         var status = await new Overlays.OverlaysClient(node.Invoker).PauseAsync(
             new OverlayQuery(),
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
         run.Answer(
             () => FulcrumUpdateJson.Of(status),
@@ -114,7 +114,7 @@ internal static class FulcrumUpdate
     public static async Task<OverlayStatus> GetStatusAsync(NodeConnection node, CancellationToken cancellationToken) =>
         await new Overlays.OverlaysClient(node.Invoker).GetStatusAsync(
             new OverlayQuery(),
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
 
     private static OverlayRollout Existing(OverlayRollout rollout) =>

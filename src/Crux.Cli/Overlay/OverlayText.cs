@@ -91,7 +91,7 @@ internal static class OverlayText
                     return;
                 terminal.Out.WriteLine(new Cell($"Its last output on {failed.Name}:").Text);
                 foreach (var line in failed.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-                    terminal.Out.WriteLine($"  | {PlacementText.Printable(line)}");
+                    terminal.Out.WriteLine($"  | {Words.Printable(line)}");
             }
         );
 

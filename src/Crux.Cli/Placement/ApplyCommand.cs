@@ -38,7 +38,7 @@ internal static class ApplyCommand
         command.Add(ChangeFlags.RemoveOrphans);
         command.Add(ChangeFlags.Pull);
         waiting.AddTo(command);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
                 var (run, keyPath) = (client.Run, client.Run.Parsed.GetValue(options.OperatorKey)!);

@@ -42,7 +42,7 @@ internal static class ExecCommand
                 ("crux exec -it web1 -- sh", "a shell"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
                 var (run, parsed) = (client.Run, client.Run.Parsed);

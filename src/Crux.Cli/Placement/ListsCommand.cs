@@ -51,7 +51,7 @@ internal static class ListsCommand
                             screen.Out.Write(
                                 screen.Width is null
                                     ? lists[0].Source
-                                    : string.Join('\n', lists[0].Source.Split('\n').Select(PlacementText.Printable))
+                                    : string.Join('\n', lists[0].Source.Split('\n').Select(Words.Printable))
                             );
                     }
                 );

@@ -150,7 +150,7 @@ internal static class LogsCommand
         if (terminal.Width is not null || line.Bytes is null)
         {
             terminal.Out.WriteLine(
-                $"{origin.For(terminal)} {(terminal.Width is null ? line.Text : PlacementText.Printable(line.Text))}"
+                $"{origin.For(terminal)} {(terminal.Width is null ? line.Text : Words.Printable(line.Text))}"
             );
             return;
         }

@@ -8,13 +8,19 @@ using Grpc.Core;
 namespace Crux.Cli.Placement;
 
 /// <summary>The placement service of the node that a command asks. Each call has its own deadline, since commands may wait for minutes.</summary>
-internal sealed class PlacementClient(CommandRun run, NodeConnection node)
+internal sealed class PlacementClient(Session session)
 {
-    public CommandRun Run => run;
+    // TRANSITION begins
+    public PlacementClient(CommandRun run, NodeConnection node) : this(run.Session) { }
 
-    public NodeConnection Node => node;
+    public CommandRun Run => session;
+    // TRANSITION ends
 
-    public Placements.PlacementsClient Calls { get; } = new(node.Invoker);
+    public Session Session => session;
+
+    public NodeConnection Node => session.Node;
+
+    public Placements.PlacementsClient Calls { get; } = new(session.Node.Invoker);
 
     /// <summary>The action of a command that asks the placement service.</summary>
     public static Func<System.CommandLine.ParseResult, CancellationToken, Task<int>> Action(
@@ -29,7 +35,7 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
         };
 
     /// <summary>For a call that reaches group info.</summary>
-    public CallOptions Options(CancellationToken cancellationToken) => MusterLookup.Within(node, cancellationToken);
+    public CallOptions Options(CancellationToken cancellationToken) => Node.WithinElection(cancellationToken);
 
     /// <summary>The whole answer. If the request asks for a summary it is one, also from a node without proctor.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken)
@@ -65,7 +71,7 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
     )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(run.Timeout);
+        limit.CancelAfter(session.Timeout);
         try
         {
             return await parts.MoveNext(limit.Token);

@@ -101,12 +101,8 @@ internal static class PlacementText
             ).Text
         );
         foreach (var line in lines.TakeLast(MaxOutputLines))
-            to.WriteLine($"  | {Printable(line)}");
+            to.WriteLine($"  | {Words.Printable(line)}");
     }
-
-    /// <summary>A program's line without the control characters that a terminal would act on.</summary>
-    public static string Printable(string line) =>
-        string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
 
     /// <summary>What the kernel has done to an instance, when, and what to do.</summary>
     public static string Describe(InstanceState instance, KernelAction action)

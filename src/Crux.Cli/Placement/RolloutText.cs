@@ -55,11 +55,11 @@ internal static class RolloutText
     public static void Write(Terminal terminal, ServiceState service, string lastOutput)
     {
         foreach (var line in Ladder(service))
-            terminal.Out.WriteLine(PlacementText.Printable(line));
+            terminal.Out.WriteLine(Words.Printable(line));
         if (lastOutput.Length > 0)
             terminal.Out.WriteLine("The failing instance's last output:");
         foreach (var line in lastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-            terminal.Out.WriteLine($"  | {PlacementText.Printable(line)}");
+            terminal.Out.WriteLine($"  | {Words.Printable(line)}");
     }
 
     public static void WriteTable(

@@ -61,7 +61,7 @@ internal static class RunCommand
             ],
         };
         waiting.AddTo(command);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
                 var (parsed, run) = (client.Run.Parsed, client.Run);

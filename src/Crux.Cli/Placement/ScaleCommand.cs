@@ -37,7 +37,7 @@ internal static class ScaleCommand
             ],
         };
         waiting.AddTo(command);
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
                 var (run, keyPath) = (client.Run, client.Run.Parsed.GetValue(options.OperatorKey)!);

@@ -62,7 +62,7 @@ internal static class VolumeCommand
                 ("crux volume rm db1.2.data --lost", "its machine has died"),
             ],
         };
-        OperatorOrders.NeedKey(remove, options);
+        remove.NeedKey(options);
         remove.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
             {
                 var parsed = client.Run.Parsed;

@@ -62,7 +62,7 @@ internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, Ca
     {
         var flockId = await GetFlockIdAsync();
         foreach (
-            var signed in (await _desk.ListKeysAsync(new S3Empty(), MusterLookup.Within(node, cancellationToken))).Keys
+            var signed in (await _desk.ListKeysAsync(new S3Empty(), node.WithinElection(cancellationToken))).Keys
         )
         {
             if (!KeyFormat.TryRead(signed.Document.Memory, out var document, out var key) || key.Name != name)
@@ -113,7 +113,7 @@ internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, Ca
     private async Task<List<S3Endpoint>> StoreAsync(KeyRecord key, KeySecret secret, IReadOnlyList<string> nodes)
     {
         await GetFlockIdAsync();
-        var all = await _desk.ListEndpointsAsync(new S3Empty(), MusterLookup.Within(node, cancellationToken));
+        var all = await _desk.ListEndpointsAsync(new S3Empty(), node.WithinElection(cancellationToken));
         var endpoints = Choose([.. all.Endpoints], nodes, publishes: S3KeyJson.Of(key).Publishes.Count > 0);
         foreach (var endpoint in endpoints)
             key.ForEndpoints[endpoint.Node] = KeyFormat.Encrypt(
@@ -124,7 +124,7 @@ internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, Ca
             );
         await _desk.PutKeyAsync(
             new SignedKey { Document = await SignAsync(KeyFormat.Kind, key) },
-            MusterLookup.Within(node, cancellationToken)
+            node.WithinElection(cancellationToken)
         );
         return endpoints;
     }

@@ -48,7 +48,7 @@ internal static class S3Command
         {
             var reply = await new S3Desk.S3DeskClient(node.Invoker).ListEndpointsAsync(
                 new S3Empty(),
-                MusterLookup.Within(node, token)
+                node.WithinElection(token)
             );
             var endpoints = reply
                 .Endpoints.Select(it => new S3EndpointsJson.Endpoint(it.Node, it.Url))
@@ -84,7 +84,7 @@ internal static class S3Command
                 ("crux s3 key new ci --publish web --on node1", "for a build machine"),
             ],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             using var own = OperatorOrders.Read(run.Parsed.GetValue(options.OperatorKey)!);
@@ -119,7 +119,7 @@ internal static class S3Command
             Options = { on },
             Examples = [("crux s3 key share ci --on node7", "after node7 got an endpoint")],
         };
-        OperatorOrders.NeedKey(command, options);
+        command.NeedKey(options);
         return command.Asking(terminal, options, async (run, node, token) =>
         {
             using var own = OperatorOrders.Read(run.Parsed.GetValue(options.OperatorKey)!);
@@ -137,7 +137,7 @@ internal static class S3Command
         {
             var reply = await new S3Desk.S3DeskClient(node.Invoker).ListKeysAsync(
                 new S3Empty(),
-                MusterLookup.Within(node, token)
+                node.WithinElection(token)
             );
             var found = reply
                 .Keys.SelectMany(signed =>
@@ -165,7 +165,7 @@ internal static class S3Command
         }.Asking(terminal, options, async (run, node, token) =>
         {
             var request = new KeyName { Name = run.Parsed.GetValue(name)! };
-            await new S3Desk.S3DeskClient(node.Invoker).RemoveKeyAsync(request, MusterLookup.Within(node, token));
+            await new S3Desk.S3DeskClient(node.Invoker).RemoveKeyAsync(request, node.WithinElection(token));
             run.Answer(
                 () => new S3KeyJson.Removal(request.Name),
                 screen => screen.Out.WriteLine($"Removed the S3 key {request.Name}.")

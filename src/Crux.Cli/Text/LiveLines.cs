@@ -15,7 +15,7 @@ internal sealed class LiveLines(Terminal terminal) : IDisposable
         var width = (terminal.Width ?? Terminal.DefaultWidth) - 1;
         var next = lines
             .Take(MaxLines)
-            .Select(line => PlacementText.Printable(line[..Math.Min(line.Length, width)]))
+            .Select(line => Words.Printable(line[..Math.Min(line.Length, width)]))
             .ToList();
         if (!next.SequenceEqual(_shown))
             terminal.Error.Write(

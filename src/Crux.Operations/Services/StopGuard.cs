@@ -11,13 +11,13 @@ namespace Crux.Cli.Placement;
 /// Asks proctor what a change of a manifest, a node or a horde would stop without a replacement, and refuses it without <c>--allow-stop</c>.
 /// If proctor can't be asked, the change is made: the instances then stay, and are shown as out of place.
 /// </summary>
-internal sealed class StopGuard(CommandRun run, NodeConnection node)
+internal sealed class StopGuard(Session session)
 {
     /// <summary>A dean reads its node's attributes every two seconds.</summary>
     private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10),
         LookPeriod = TimeSpan.FromMilliseconds(200);
 
-    private readonly PlacementClient _client = new(run, node);
+    private readonly PlacementClient _client = new(session);
     private List<UnreplacedStop> _stops = [];
 
     /// <summary>Exclusive instances that the change moves. That needs no flag, but proctor stops none of them without an order.</summary>
@@ -36,9 +36,9 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         _stops = [.. reply.Stops];
         _moves = [.. reply.Moves];
         _obstacle = reply.Unavailable.Length > 0 ? reply.Unavailable : null;
-        if (_stops.Count > 0 && !run.AllowsStop)
+        if (_stops.Count > 0 && !session.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
-        reply.Warnings.ToList().ForEach(run.Warn);
+        reply.Warnings.ToList().ForEach(session.Warn);
     }
 
     /// <summary>The same for a dry run, which only warns.</summary>
@@ -46,17 +46,17 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     {
         _query = query;
         var reply = await AskAsync(cancellationToken);
-        reply.Warnings.ToList().ForEach(run.Warn);
+        reply.Warnings.ToList().ForEach(session.Warn);
         if (reply.Stops.Count > 0)
-            run.Warn($"This would stop {StopText.Describe(reply.Stops)} It needs --allow-stop.");
+            session.Warn($"This would stop {StopText.Describe(reply.Stops)} It needs --allow-stop.");
     }
 
     /// <summary>Call it after the change. It lets proctor stop what the check has found.</summary>
     public async Task ConfirmAsync(CancellationToken cancellationToken)
     {
-        if (_obstacle is not null && run.AllowsStop)
+        if (_obstacle is not null && session.AllowsStop)
         {
-            run.Warn(
+            session.Warn(
                 $"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
                     + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop."
             );
@@ -69,7 +69,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         if (_stops.Count == 0)
             return;
         await OrderAsync(_stops, onlyMoves: false, cancellationToken);
-        run.Warn($"This stops {StopText.Describe(_stops)}");
+        session.Warn($"This stops {StopText.Describe(_stops)}");
     }
 
     // Without the node's new attributes, proctor would drop an order as done, and check the next command against the old ones.
@@ -95,7 +95,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     {
         try
         {
-            return await _client.Calls.CheckStopsAsync(_query, MusterLookup.Within(node, cancellationToken));
+            return await _client.Calls.CheckStopsAsync(_query, _client.Options(cancellationToken));
         }
         catch (RpcException problem)
             when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)

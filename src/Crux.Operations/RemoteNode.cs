@@ -28,7 +28,7 @@ internal sealed class RemoteNode : IDisposable
         if (_address.Port == 0)
             _address = _address.WithPort(CruxNodeOptions.DefaultPort);
         if (keyPath is null)
-            throw new Failure(ExitCode.Usage, $"--host needs authentication: name your key with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, or add --context NAME.");
+            throw new Failure(ExitCode.Usage, $"--host needs authentication: name your key with --operator-key FILE or {SessionOptions.KeyVariable}, or add --context NAME.");
         if (nodeId is not null)
             _pinned = NodeId.TryParse(nodeId, out var id) ? id : throw new Failure(ExitCode.Usage, $"'{nodeId}' is no node's id: 32 hexadecimal digits, as 'crux status' shows them on that machine.");
         _timeout = timeout;

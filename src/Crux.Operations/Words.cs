@@ -57,12 +57,6 @@ internal static class Words
         ? $"term {status.Token.Term}"
         : $"term {status.Token.Term} of lineage {TokenJson.Of(status.Token).Lineage[..LineageDigits]}, lease {(status.LeaseLeft is { } left ? $"{SpanText.Brief(left.ToTimeSpan())} left" : "claimed")}";
 
-    public static Cell Painted(StewardState state) => new(Of(state), state switch { StewardState.Ready => Tone.Good, StewardState.Rebuilding => Tone.Warn, _ => Tone.Bad });
-
-    public static Cell Painted(Status status) => new(Of(status), status switch { Status.Serving => Tone.Good, Status.Unhealthy => Tone.Bad, _ => Tone.Warn });
-
-    public static Cell Painted(BootState state) => new(Of(state), state switch { BootState.Done => Tone.Good, BootState.Failed => Tone.Bad, BootState.Idle => Tone.Faint, _ => Tone.Warn });
-
     /// <summary>Why an answer may be less than all, for people; empty where it is all.</summary>
     public static string About(StewardState steward, string note) => steward switch
     {
@@ -71,6 +65,10 @@ internal static class Words
         StewardState.Rebuilding => "The steward is rebuilding the registry: this answer may be incomplete. See 'crux leader'.",
         _ => "",
     };
+
+    /// <summary>A program's line without the control characters that a terminal would act on.</summary>
+    public static string Printable(string line) =>
+        string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
 
     public static string Bytes(ulong bytes) => bytes switch
     {

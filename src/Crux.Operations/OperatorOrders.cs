@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Security.Cryptography;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
@@ -11,17 +10,6 @@ namespace Crux.Cli;
 /// <summary>Signs what an operator orders, here and with the operator's key, and hands it to the local node.</summary>
 internal static class OperatorOrders
 {
-    /// <summary>For every command that gives an order.</summary>
-    public static void NeedKey(Command command, GlobalOptions options)
-    {
-        command.Add(options.Believe);
-        command.Validators.Add(result =>
-        {
-            if (!options.NamesOperatorKey(result))
-                result.AddError($"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}. It is the NAME.operator file from 'crux secret new' or 'crux operator key'");
-        });
-    }
-
     /// <summary>Signs an order for the flock of the local node and gives it.</summary>
     /// <param name="node">Who is given the order.</param>
     /// <param name="keyPath">The operator's key.</param>

@@ -5,7 +5,7 @@ internal static class TimeoutAdvice
 {
     /// <summary>A sentence with a leading space; empty for a command that only reads.</summary>
     /// <param name="path">The command, such as <c>node set</c>.</param>
-    /// <param name="check">Its <see cref="TaughtCommand.CheckWith"/>.</param>
+    /// <param name="check">Its <see cref="OperationFacts.CheckWith"/>.</param>
     /// <param name="givesOrders">Whether it signs an order. A timeout after the order was sent is reported by <see cref="OperatorOrders"/>.</param>
     public static string For(string path, string? check, bool givesOrders) =>
         check is not null ? $" The change may still take effect: check with '{check}'."

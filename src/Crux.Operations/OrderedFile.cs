@@ -6,7 +6,7 @@ namespace Crux.Cli;
 /// A file with a secret that counts only once an order holds. Where the order certainly does not, the file goes; where it may, it stays: nobody
 /// could make it again.
 /// </summary>
-internal sealed class OrderedFile(Terminal terminal) : IDisposable
+internal sealed class OrderedFile(ICaller caller) : IDisposable
 {
     private string? _path;
     private bool _mayHold;
@@ -29,7 +29,7 @@ internal sealed class OrderedFile(Terminal terminal) : IDisposable
         if (_path is null || _isTold)
             return;
         if (_mayHold)
-            Paragraph.Write(terminal.Error, terminal, new Cell("!", Tone.Warn), $"Keep {_path}: the order that activates it was sent, and there is no other copy. 'crux audit' shows whether it was taken.");
+            caller.LogWarning( $"Keep {_path}: the order that activates it was sent, and there is no other copy. 'crux audit' shows whether it was taken.");
         else
             File.Delete(_path);
     }

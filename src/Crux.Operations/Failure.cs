@@ -8,4 +8,7 @@ internal sealed class Failure(int exitCode, string message) : Exception(message)
 
     /// <summary>Somebody is there, who may not be asked by this user.</summary>
     public bool IsForbidden { get; init; }
+
+    /// <summary>A record with what is known all the same, such as the errors of a list. A program gets it beside the error.</summary>
+    public object? Details { get; init; }
 }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 
 namespace Crux.Cli;
 
@@ -12,21 +11,6 @@ internal static class Typos
         .OrderBy(it => it.Distance).ThenBy(it => it.Word, StringComparer.Ordinal)
         .Select(it => it.Word)
         .FirstOrDefault();
-
-    /// <summary>What could stand after a command: its subcommands and options, and the global ones.</summary>
-    public static IEnumerable<string> WordsOf(Command command, RootCommand root) =>
-        command.Subcommands.Select(it => it.Name).Concat(command.Options.Concat(root.Options).Select(option => option.Name));
-
-    /// <summary>A mistyped option that was read as the name of a service or a job, which can't start with two dashes.</summary>
-    public static string? OptionAsName(ParseResult parsed)
-    {
-        foreach (var argument in parsed.CommandResult.Command.Arguments)
-        {
-            if (argument is { Name: "SERVICE" or "JOB" } && parsed.GetResult(argument) is { Tokens: [{ Value: ['-', '-', ..] word }] })
-                return word;
-        }
-        return null;
-    }
 
     // Letters to insert, drop, replace or swap with a neighbour.
     private static int Distance(string left, string right)

@@ -16,6 +16,8 @@ internal sealed class NodeConnection : IDisposable
     // A whole registry comes in one answer: tens of thousands of entries fit.
     private const int MaxAnswerBytes = 64 << 20;
 
+    private static readonly TimeSpan ElectionLimit = TimeSpan.FromSeconds(30);
+
     private readonly GrpcChannel _channel;
     private readonly AsyncLocal<string?> _hordeOfFlow = new();
     private readonly TimeSpan _timeout;
@@ -157,6 +159,9 @@ internal sealed class NodeConnection : IDisposable
 
     /// <summary>For a call that is one question and one answer.</summary>
     public CallOptions Within(CancellationToken cancellationToken) => new(deadline: Deadline, cancellationToken: cancellationToken);
+
+    /// <summary>For a call that reaches group info, which retries through an election before it says what is wrong.</summary>
+    public CallOptions WithinElection(CancellationToken cancellationToken) => new(deadline: new[] { Deadline, DateTime.UtcNow + ElectionLimit }.Max(), cancellationToken: cancellationToken);
 
     public void Dispose()
     {

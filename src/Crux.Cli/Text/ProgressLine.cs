@@ -3,17 +3,20 @@ using Crux.Cli.Text;
 namespace Crux.Cli.Files;
 
 /// <summary>Shows progress on stderr: one line that is rewritten on a screen, and elsewhere a changed line every few seconds.</summary>
-internal sealed class ProgressLine(Terminal terminal, TimeProvider? time = null) : IDisposable
+internal sealed class ProgressLine(Terminal terminal, TimeProvider? time = null) : IProgressDisplay
 {
     private static readonly TimeSpan ScreenPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly long _started = (time ?? TimeProvider.System).GetTimestamp();
+    private readonly LiveLines _lines = new(terminal);
     private TimeSpan _shownAt;
     private string? _logged;
     private (string Verb, TransferMeter Meter)? _transfer;
     private int _shownLength;
+
+    public bool HasRoomForLines => _lines.IsPossible;
 
     private TimeSpan Elapsed => _time.GetElapsedTime(_started);
 
@@ -47,9 +50,12 @@ internal sealed class ProgressLine(Terminal terminal, TimeProvider? time = null)
             Show($"{verb} {_transfer.Value.Meter.Describe(doneBytes, totalBytes, Elapsed)}{suffix}");
     }
 
+    public void ShowLines(IEnumerable<string> lines) => _lines.Show(HasRoomForLines ? lines : []);
+
     /// <summary>Erases the line on a screen.</summary>
     public void Dispose()
     {
+        _lines.Dispose();
         if (_shownLength > 0)
             terminal.Error.Write($"\r{new string(' ', _shownLength)}\r");
         _shownLength = 0;

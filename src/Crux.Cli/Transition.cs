@@ -1,0 +1,16 @@
+global using Crux.Cli.Api;
+global using Crux.Cli.Backups;
+global using Crux.Cli.Compose;
+global using Crux.Cli.Files;
+global using Crux.Cli.Hordes;
+global using Crux.Cli.Images;
+global using Crux.Cli.Info;
+global using Crux.Cli.Ingress;
+global using Crux.Cli.Json;
+global using Crux.Cli.Manifests;
+global using Crux.Cli.Manifests.Formats;
+global using Crux.Cli.Monitoring;
+global using Crux.Cli.Overlay;
+global using Crux.Cli.Placement;
+global using Crux.Cli.S3;
+global using Crux.Cli.Text;

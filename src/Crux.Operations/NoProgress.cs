@@ -1,0 +1,15 @@
+namespace Crux.Cli;
+
+/// <summary>For a step that nobody watches.</summary>
+internal sealed class NoProgress : IProgressDisplay
+{
+    public bool HasRoomForLines => false;
+
+    public void Show(string text) { }
+
+    public void Show(string verb, long doneBytes, long totalBytes, string suffix = "") { }
+
+    public void ShowLines(IEnumerable<string> lines) { }
+
+    public void Dispose() { }
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli;
+
+/// <summary>The request of an operation without parameters.</summary>
+internal readonly struct NoRequest;

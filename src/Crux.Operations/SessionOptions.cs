@@ -1,0 +1,34 @@
+using Grpc.Core.Interceptors;
+
+namespace Crux.Cli;
+
+/// <summary>Which node a <see cref="Session"/> asks and as whom, and what the operator has agreed to.</summary>
+/// <param name="Timeout">How long to wait for the node.</param>
+internal sealed record SessionOptions(string SocketPath, TimeSpan Timeout)
+{
+    /// <summary>The environment variable that names the operator's key.</summary>
+    public const string KeyVariable = "CRUX__OPERATOR_KEY";
+
+    /// <summary>The address of the node; null for the one behind the socket.</summary>
+    public string? Host { get; init; }
+
+    /// <summary>The id that the node at <see cref="Host"/> must have; null for any that the key knows.</summary>
+    public string? NodeId { get; init; }
+
+    public string? KeyPath { get; init; }
+
+    /// <summary>Empty for the whole flock.</summary>
+    public string Horde { get; init; } = "";
+
+    /// <summary>The ids of the doubts in which the operator takes the node's word.</summary>
+    public IReadOnlyList<string> Believed { get; init; } = [];
+
+    /// <summary>Whether a change may stop instances without a replacement.</summary>
+    public bool AllowsStop { get; init; }
+
+    /// <summary>Whether the operation only shows what it would change.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>Sees each call to the node.</summary>
+    public Interceptor? Interceptor { get; init; }
+}
