@@ -15,8 +15,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 {
     private const string ClearScreen = "\e[H\e[J";
 
-    private readonly List<string> _warnings = [];
-    private JsonObject? _answer;
+    private JsonAnswer _answer = new();
     private Session? _session;
     private string? _shownDraft;
 
@@ -67,13 +66,13 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public bool IsProgram => IsJson;
 
-    public bool IsRemote => terminal.Caller is not null;
+    public bool IsRemote => false;
 
     public bool CanConfirm => terminal.IsTyped && terminal.IsWatched;
 
     /// <summary>Which node is asked, and as whom.</summary>
     public SessionOptions Connection =>
-        new(SocketPath, Timeout) { Host = Host, NodeId = parsed.GetValue(options.NodeId), KeyPath = parsed.GetValue(options.OperatorKey), Interceptor = terminal.Caller?.Signer };
+        new(SocketPath, Timeout) { Host = Host, NodeId = parsed.GetValue(options.NodeId), KeyPath = parsed.GetValue(options.OperatorKey) };
 
     private TaughtCommand? Taught => parsed.CommandResult.Command as TaughtCommand;
 
@@ -85,7 +84,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public void Answer<T>(Func<T> json, Action<Terminal> table)
     {
         if (IsJson)
-            _answer = CruxJson.Node(json());
+            _answer.Set(json());
         else
             table(terminal);
         ShowWarnings();
@@ -105,13 +104,13 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public void Warn(string text)
     {
         if (text.Length > 0)
-            _warnings.Add(text);
+            _answer.Warnings.Add(text);
         ShowWarnings();
     }
     // TRANSITION ends
 
     /// <summary>It is written under the answer, or as soon as the operation shows anything else. In JSON it is one of the <c>warnings</c>.</summary>
-    void ICaller.Warn(string text) => _warnings.Add(text);
+    void ICaller.Warn(string text) => _answer.Warnings.Add(text);
 
     public void Report(string line)
     {
@@ -143,7 +142,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public string? Variable(string name) => terminal.Variable(name);
 
-    public bool MayRead(string path) => terminal.Caller?.HasSent(path) != false;
+    public bool MayRead(string path) => true;
 
     public IReply StartDraft()
     {
@@ -213,22 +212,15 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         }
     }
 
-    private async Task<int> EndAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken)
+    private Task<int> EndAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken) =>
+        FailureGuard.RunAsync(this, Connection, Facts, command, cancellationToken);
+
+    /// <summary>Ends a command line that can't be run.</summary>
+    public int Refuse(int code, string message)
     {
-        try
-        {
-            return await command(cancellationToken);
-        }
-        catch (Exception problem) when (cancellationToken.IsCancellationRequested && problem is not Failure { ExitCode: ExitCode.Interrupted })
-        {
-            return ExitCode.Interrupted;
-        }
-        catch (Exception problem) when (NodeErrors.FailureOf(problem, Connection, Facts) is { } failure)
-        {
-            if (failure.Details is { } details && IsJson)
-                _answer = CruxJson.Node(details);
-            return Fail(failure.ExitCode, failure.Message);
-        }
+        Fail(code, message);
+        WriteAnswer();
+        return code;
     }
 
     /// <summary>Says why there is no answer, or not a whole one, in the form that was asked for. The message then ends with what to do next.</summary>
@@ -236,12 +228,10 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     {
         ShowWarnings();
         message = NextStep.Ensure(message, code, CruxCommand.PathOf(parsed));
-        if (!IsJson)
-            Complain(message);
-        else if (_answer is null)
-            terminal.Out.WriteLine(CruxJson.Text(new ErrorAnswerJson(new ErrorJson(code, message))));
+        if (IsJson)
+            _answer.Fail(code, message);
         else
-            _answer["error"] = CruxJson.Node(new ErrorJson(code, message));
+            Complain(message);
         return code;
     }
 
@@ -261,20 +251,17 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     {
         if (IsJson)
             return;
-        foreach (var warning in _warnings)
+        foreach (var warning in _answer.Warnings)
             Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), warning);
-        _warnings.Clear();
+        _answer.Warnings.Clear();
     }
 
     private void WriteAnswer()
     {
         ShowWarnings();
-        if (_answer is null)
-            return;
-        _answer["warnings"] = new JsonArray([.. _warnings.Select(text => JsonValue.Create(text))]);
-        terminal.Out.WriteLine(CruxJson.Text(_answer));
-        _answer = null;
-        _warnings.Clear();
+        if (_answer.ToText() is { } text)
+            terminal.Out.WriteLine(text);
+        _answer = new();
     }
 
     private async Task<int> RunAsync(Call call, CancellationToken cancellationToken)

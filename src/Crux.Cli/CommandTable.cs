@@ -20,7 +20,7 @@ internal static class CommandTable
                 new("exec", Placement.ExecCommand.Create),
                 new("restart", Placement.ChangeCommands.CreateRestart),
                 new("update", Placement.UpdateCommand.Create),
-                new("dashboard", Dashboard.DashboardCommand.Create),
+                new("dashboard", (terminal, options) => DashboardCommand.Create(terminal, options, ListRoutes)),
             ]
         ),
         (
@@ -95,7 +95,7 @@ internal static class CommandTable
         (
             "Tools",
             [
-                new("api", Api.ApiCommand.Create),
+                new("api", (terminal, options) => ApiCommand.Create(terminal, options, ListRoutes)),
                 new("sim", SimCommand.Create),
                 new("completion", CompletionCommand.Create),
             ]
@@ -109,6 +109,13 @@ internal static class CommandTable
         foreach (var group in Groups)
             all.AddRange(group.Verbs);
         return all.Find(verb => verb.Name == firstWord) is { } named ? [named] : all;
+    }
+
+    /// <summary>The routes of the API, which come from the commands.</summary>
+    public static IReadOnlyList<ApiRoute> ListRoutes()
+    {
+        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, Variable = _ => null };
+        return ApiRoutes.Of(CruxCommand.Build(terminal, new GlobalOptions(terminal)));
     }
 
     internal sealed record Verb(string Name, Func<Terminal, GlobalOptions, Command> Create);

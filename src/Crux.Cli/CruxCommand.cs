@@ -29,7 +29,7 @@ internal static class CruxCommand
         }
         catch (Failure failure)
         {
-            return new CommandRun(terminal, options, parsed).Fail(failure.ExitCode, failure.Message);
+            return new CommandRun(terminal, options, parsed).Refuse(failure.ExitCode, failure.Message);
         }
         var configuration = new InvocationConfiguration
         {
@@ -42,14 +42,14 @@ internal static class CruxCommand
         if (arguments.ToList().FindIndex(NameText.IsDamaged) is >= 0 and var place)
         {
             var text = $"Argument {place + 1} is not valid UTF-8. Rename the file, or convert the text.";
-            return new CommandRun(terminal, options, parsed).Fail(ExitCode.Usage, text);
+            return new CommandRun(terminal, options, parsed).Refuse(ExitCode.Usage, text);
         }
         if (parsed.Action is ParseErrorAction)
             return Misread(parsed, new CommandRun(terminal, options, parsed), root);
         if (MistypedWords.OptionAsName(parsed) is { } stray)
         {
             var guess = Typos.Closest(stray, MistypedWords.WordsOf(parsed.CommandResult.Command, root)) is { } word ? $" Did you mean '{word}'?" : "";
-            return new CommandRun(terminal, options, parsed).Fail(ExitCode.Usage, $"'{stray}' is not an option of this command.{guess}");
+            return new CommandRun(terminal, options, parsed).Refuse(ExitCode.Usage, $"'{stray}' is not an option of this command.{guess}");
         }
         return await parsed.InvokeAsync(configuration, cancellationToken);
     }
@@ -99,7 +99,7 @@ internal static class CruxCommand
         // And the name of a C# type helps nobody.
         if (problem.IndexOf(" as expected type ", StringComparison.Ordinal) is > 0 and var end)
             problem = problem[..end];
-        return run.Fail(ExitCode.Usage, typo is null
+        return run.Refuse(ExitCode.Usage, typo is null
             ? $"{problem}. See '{path} --help'."
             : $"{problem}. Did you mean '{typo}'? See '{path} --help'.");
     }

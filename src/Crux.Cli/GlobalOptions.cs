@@ -103,9 +103,6 @@ internal sealed class GlobalOptions
 
     public Option<TimeSpan> Timeout { get; }
 
-    /// <summary>Whether an operator's key is named, by the option or by the environment. Validators ask this: they run before there are default values.</summary>
-    public bool NamesOperatorKey(CommandResult result) => result.GetResult(OperatorKey) is { Implicit: false } || FindOperatorKey() is not null;
-
     /// <summary>The option or variable that sets the current context aside; null if there is none.</summary>
     // Half of a context must never be joined with an address or a key that was meant for another flock.
     public string? OverrideOfContext(ParseResult parsed) =>
@@ -144,12 +141,18 @@ internal sealed class GlobalOptions
         return Path.IsPathRooted(usual) && File.Exists(usual) ? usual : null;
     }
 
+    /// <summary>Null if it is a valid value of <c>--timeout</c>.</summary>
+    public static string? FindTimeoutProblem(string text, out TimeSpan span)
+    {
+        if (!DurationText.TryParse(text, out span, out var problem))
+            return problem;
+        return span <= TimeSpan.Zero || span > LongestTimeout ? "--timeout is from 1ms to 1h." : null;
+    }
+
     private static TimeSpan ReadTimeout(ArgumentResult result)
     {
-        if (!SpanText.TryParse(result.Tokens.Single().Value, out var span, out var problem))
+        if (FindTimeoutProblem(result.Tokens.Single().Value, out var span) is { } problem)
             result.AddError(problem);
-        else if (span <= TimeSpan.Zero || span > LongestTimeout)
-            result.AddError("--timeout is from 1ms to 1h.");
         return span;
     }
 }

@@ -3,6 +3,9 @@ namespace Crux.Cli;
 /// <summary>Where the result of an operation goes: to a terminal, or into a response of the API.</summary>
 internal interface IReply : ICaller
 {
+    /// <summary>Set for a terminal over a WebSocket.</summary>
+    IRemoteTerminal? RemoteTerminal => null;
+
     /// <summary>Gives the one answer. Only the form that the reader wants is made.</summary>
     void Answer<T>(Func<T> json, Action<Terminal> text);
 

@@ -30,9 +30,15 @@ internal class TaughtCommand(string name, string description, Traits traits = Tr
     /// <summary>Makes it run an operation with the request that <paramref name="read"/> makes.</summary>
     public Binding<TRequest> Reads<TRequest>(Terminal terminal, GlobalOptions options, Func<Values, TRequest> read)
     {
+        SetAction((parsed, cancellationToken) => new CommandRun(terminal, options, parsed).CallAsync(cancellationToken));
+        return Reads(read);
+    }
+
+    /// <summary>The same for a command that only the API has.</summary>
+    public Binding<TRequest> Reads<TRequest>(Func<Values, TRequest> read)
+    {
         var binding = new Binding<TRequest>(read);
         Binding = binding;
-        SetAction((parsed, cancellationToken) => new CommandRun(terminal, options, parsed).CallAsync(cancellationToken));
         return binding;
     }
 

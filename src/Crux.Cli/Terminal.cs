@@ -38,9 +38,6 @@ internal sealed record Terminal
     /// <summary>Whether standard input is a keyboard.</summary>
     public bool IsTyped { get; init; }
 
-    /// <summary>Set if the command runs for a request of the JSON API.</summary>
-    public Api.ApiCaller? Caller { get; init; }
-
     /// <summary>Reads an environment variable.</summary>
     public required Func<string, string?> Variable { get; init; }
 

@@ -14,3 +14,4 @@ global using Crux.Cli.Overlay;
 global using Crux.Cli.Placement;
 global using Crux.Cli.S3;
 global using Crux.Cli.Text;
+global using Crux.Cli.Dashboard;

@@ -36,71 +36,56 @@ internal static class ApiRoutes
         "horde peer invite",
     ];
 
-    private static readonly ApiRoute[] Resources =
+    private static readonly Resource[] Resources =
     [
-        new("GET", "/status", "status", typeof(StatusJson)),
-        new("GET", "/nodes", "members", typeof(MembersJson)),
-        new("POST", "/nodes/{node}/drain", "node drain", typeof(ChangeJson)),
-        new("POST", "/nodes/{node}/undrain", "node undrain", typeof(ChangeJson)),
-        new("GET", "/instances", "ps", typeof(PsJson)),
-        new("GET", "/services", "services", typeof(ServicesJson)),
-        new("GET", "/services/{service}", "why", typeof(ExplanationJson)),
-        new("GET", "/services/{service}/logs", "logs", typeof(LogLineJson))
-        {
-            OtherAnswer = typeof(Ingress.AccessJson),
-        },
-        new("POST", "/services/{service}/restart", "restart", typeof(ChangeJson)),
-        new("POST", "/services/{service}/scale", "scale", typeof(ChangeJson)) { OtherAnswer = typeof(PlanJson) },
-        new("POST", "/services/{service}/exec", "exec", typeof(ExecJson)),
-        new("GET", "/services/{service}/terminal", "exec", null, RouteKind.Terminal),
-        new("GET", "/lists", "lists", typeof(ListsJson)),
-        new("GET", "/lists/{list}", "lists", typeof(ListsJson)),
-        new("POST", "/lists/{list}/plan", "plan", typeof(PlanJson), RouteKind.List),
-        new("PUT", "/lists/{list}", "apply", typeof(ChangeJson), RouteKind.List),
-        new("DELETE", "/lists/{list}", "delete", typeof(ChangeJson)),
-        new("GET", "/rollouts", "update status", typeof(UpdatesJson)),
-        new("GET", "/rollouts/{service}", "update status", typeof(UpdatesJson)) { OtherAnswer = typeof(ChangeJson) },
-        new("POST", "/rollouts/{api}", "update", typeof(ChangeJson)),
-        new("GET", "/rollouts/{service}/history", "update history", typeof(UpdatesJson)),
-        new("POST", "/rollouts/{service}/pause", "update pause", typeof(ChangeJson)),
-        new("POST", "/rollouts/{service}/resume", "update resume", typeof(ChangeJson)),
-        new("POST", "/rollouts/{service}/promote", "update promote", typeof(ChangeJson)),
-        new("POST", "/rollouts/{service}/revert", "update revert", typeof(ChangeJson)),
-        new("GET", "/jobs", "jobs", typeof(JobsJson)),
-        new("GET", "/jobs/{job}", "jobs", typeof(JobsJson)),
-        new("POST", "/jobs/{job}/run", "job run", typeof(ChangeJson)),
-        new("GET", "/volumes", "volume ls", typeof(VolumesJson)),
-        new("GET", "/volumes/{volume}/snapshots", "volume snapshots", typeof(SnapshotsJson)),
-        new("POST", "/volumes/{volume}/snapshots", "volume snapshot", typeof(SnapshotsJson)),
-        new("GET", "/hold", "hold", typeof(HoldJson)),
-        new("POST", "/hold/release", "hold release", typeof(ChangeJson)),
-        new("GET", "/programs", "muster", typeof(MusterJson)),
-        new("PUT", "/programs/{as}", "publish", typeof(PublishJson), RouteKind.Upload),
-        new("POST", "/files", "files put", typeof(PutJson), RouteKind.Upload),
-        new("GET", "/events", "events", typeof(FlockEventsJson)) { OtherAnswer = typeof(FlockEventJson) },
-        new("GET", "/audit", "audit", typeof(AuditJson)),
+        new("GET", "/status", "status"),
+        new("GET", "/nodes", "members"),
+        new("POST", "/nodes/{node}/drain", "node drain"),
+        new("POST", "/nodes/{node}/undrain", "node undrain"),
+        new("GET", "/instances", "ps"),
+        new("GET", "/services", "services"),
+        new("GET", "/services/{service}", "why"),
+        new("GET", "/services/{service}/logs", "logs"),
+        new("POST", "/services/{service}/restart", "restart"),
+        new("POST", "/services/{service}/scale", "scale"),
+        new("POST", "/services/{service}/exec", "exec"),
+        new("GET", "/services/{service}/terminal", "exec", RouteKind.Terminal),
+        new("GET", "/lists", "lists"),
+        new("GET", "/lists/{list}", "lists"),
+        new("POST", "/lists/{list}/plan", "plan", RouteKind.List),
+        new("PUT", "/lists/{list}", "apply", RouteKind.List),
+        new("DELETE", "/lists/{list}", "delete"),
+        new("GET", "/rollouts", "update status"),
+        new("GET", "/rollouts/{service}", "update status"),
+        new("POST", "/rollouts/{api}", "update"),
+        new("GET", "/rollouts/{service}/history", "update history"),
+        new("POST", "/rollouts/{service}/pause", "update pause"),
+        new("POST", "/rollouts/{service}/resume", "update resume"),
+        new("POST", "/rollouts/{service}/promote", "update promote"),
+        new("POST", "/rollouts/{service}/revert", "update revert"),
+        new("GET", "/jobs", "jobs"),
+        new("GET", "/jobs/{job}", "jobs"),
+        new("POST", "/jobs/{job}/run", "job run"),
+        new("GET", "/volumes", "volume ls"),
+        new("GET", "/volumes/{volume}/snapshots", "volume snapshots"),
+        new("POST", "/volumes/{volume}/snapshots", "volume snapshot"),
+        new("GET", "/hold", "hold"),
+        new("POST", "/hold/release", "hold release"),
+        new("GET", "/programs", "muster"),
+        new("PUT", "/programs/{as}", "publish", RouteKind.Upload),
+        new("POST", "/files", "files put", RouteKind.Upload),
+        new("GET", "/events", "events"),
+        new("GET", "/audit", "audit"),
     ];
 
-    public static IReadOnlyList<ApiRoute> All { get; } = Build();
-
-    private static List<ApiRoute> Build()
+    /// <param name="root">The tree of all commands.</param>
+    public static IReadOnlyList<ApiRoute> Of(Command root)
     {
-        var terminal = new Terminal
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            Variable = _ => null,
-        };
-        var commands = CommandsOf(CruxCommand.Build(terminal, new GlobalOptions(terminal)), "").ToList();
+        var commands = CommandsOf(root, "").ToList();
         var byVerb = commands.ToDictionary(it => it.Verb, it => it.Command);
-        var others = commands
-            .Where(it => IsServed(it.Verb, it.Command))
-            .Select(it => new ApiRoute("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb, null));
-        return
-        [
-            .. Resources.Concat(others).Select(route => Describe(route, byVerb[route.Verb])),
-            .. DashboardViews.Routes,
-        ];
+        var others = commands.Where(it => IsServed(it.Verb, it.Command)).Select(it => new Resource("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb));
+        var views = ViewRoutes.Create().Select(view => new ApiRoute("GET", $"/views/{view.Name}", view.Name, view, RouteKind.View));
+        return [.. Resources.Concat(others).Select(it => new ApiRoute(it.Method, it.Path, it.Verb, (TaughtCommand)byVerb[it.Verb], it.Kind)).Concat(views).Select(Describe)];
     }
 
     private static IEnumerable<(string Verb, Command Command)> CommandsOf(Command parent, string verb) =>
@@ -110,7 +95,7 @@ internal static class ApiRoutes
             .SelectMany(it => CommandsOf(it.Command, it.Verb).Prepend(it));
 
     private static bool IsServed(string verb, Command command) =>
-        command.Action is not null
+        command is TaughtCommand { Binding: not null }
         && !Local.Any(local => $"{verb} ".StartsWith($"{local} ", StringComparison.Ordinal))
         && !ParametersOf(command).Any(it => it is { IsRequired: true, IsLocal: true });
 
@@ -122,8 +107,9 @@ internal static class ApiRoutes
             .Concat(command.Options.Where(it => !it.Hidden).Select(ApiParameter.Of))
             .DistinctBy(it => it.Name);
 
-    private static ApiRoute Describe(ApiRoute route, Command command)
+    private static ApiRoute Describe(ApiRoute route)
     {
+        var command = route.Command;
         var own = ParametersOf(command).Where(it => !it.IsLocal && it.Symbol!.Name != "--tty").ToList();
         var plain = own.Where(it => it.Kind != ParameterKind.File);
         IEnumerable<ApiParameter> parameters = route.Kind switch
@@ -158,4 +144,6 @@ internal static class ApiRoutes
                 : command.Description;
         return route with { Summary = summary ?? "", Parameters = [.. parameters] };
     }
+
+    private sealed record Resource(string Method, string Path, string Verb, RouteKind Kind = RouteKind.Command);
 }

@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Builder;
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Text;
@@ -8,11 +10,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Crux.Cli.Api;
 
-/// <summary>Answers the requests below <c>/api/v1</c>, each by running its command in this process.</summary>
+/// <summary>Serves the routes below <c>/api/v1</c>, and limits how many requests run at once.</summary>
 /// <remarks>Thread-safe.</remarks>
-/// <param name="door">"api" or "dashboard", for the audit trail.</param>
-internal sealed class ApiServer(ApiTarget target, DashboardApi views, string door, CancellationToken stopping)
-    : IDisposable
+internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes, CancellationToken stopping) : IDisposable
 {
     public const long MaxJsonBytes = 4 << 20,
         MaxUploadBytes = 4L << 30;
@@ -28,61 +28,19 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
     private readonly SemaphoreSlim _commands = new(MaxCommands),
         _streams = new(MaxStreams);
 
-    public static Task FailAsync(HttpContext context, int status, string message, int? exitCode = null)
+    public void Map(IEndpointRouteBuilder endpoints)
     {
-        var code = exitCode ?? (status is StatusCodes.Status400BadRequest ? ExitCode.Usage : ExitCode.Refused);
-        return SendAsync(context, status, CruxJson.Text(new ErrorAnswerJson(new(code, message))));
+        var api = endpoints.MapGroup(ApiRoutes.Prefix);
+        api.MapGet("/openapi.json", context => ApiResponse.SendAsync(context, StatusCodes.Status200OK, OpenApiDocument.Write(routes)));
+        foreach (var route in routes)
+            api.MapMethods(route.Path, [route.Method], context => AnswerAsync(context, route));
     }
 
-    public static Task SendAsync(HttpContext context, int status, string json)
-    {
-        if (!context.Response.HasStarted)
-        {
-            context.Response.StatusCode = status;
-            context.Response.ContentType = "application/json";
-        }
-        return context.Response.WriteAsync(json + "\n", context.RequestAborted);
-    }
-
-    /// <param name="path">Below the prefix.</param>
-    public async Task AnswerAsync(HttpContext context, string path)
-    {
-        try
-        {
-            if (path == "/openapi.json")
-            {
-                await SendAsync(context, StatusCodes.Status200OK, OpenApiDocument.Write());
-                return;
-            }
-            var route = Find(context, path);
-            var horde = HordeOf(context);
-            if (route.Kind == RouteKind.View)
-                await views.AnswerViewAsync(context, route.Verb);
-            else
-                await RunAsync(context, route, await ReadAsync(context, route, path), horde);
-        }
-        catch (ApiFault fault)
-        {
-            await FailAsync(context, fault.Status, fault.Message);
-        }
-        catch (BadHttpRequestException large) when (large.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            var limits =
-                $"JSON may have {MaxJsonBytes >> 20} MiB, and the body of PUT /programs/NAME or POST /files {MaxUploadBytes >> 30} GiB";
-            await FailAsync(context, large.StatusCode, $"The body is too large. {limits}.");
-        }
-        catch (Exception problem)
-            when (problem is IOException or UnauthorizedAccessException
-                && !context.RequestAborted.IsCancellationRequested
-            )
-        {
-            await FailAsync(
-                context,
-                StatusCodes.Status500InternalServerError,
-                $"The request can't be read or stored: {problem.Message} Check TMPDIR."
-            );
-        }
-    }
+    /// <summary>Gives a message to the framework's refusal of a path or a method.</summary>
+    public static Task ExplainAsync(HttpContext context) =>
+        context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed
+            ? ApiResponse.FailAsync(context, StatusCodes.Status405MethodNotAllowed, $"This route takes {context.Response.Headers.Allow}.")
+            : ApiResponse.FailAsync(context, StatusCodes.Status404NotFound, $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them.");
 
     public void Dispose()
     {
@@ -90,24 +48,38 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
         _streams.Dispose();
     }
 
-    private static ApiRoute Find(HttpContext context, string path)
+    private async Task AnswerAsync(HttpContext context, ApiRoute route)
     {
-        var routes = ApiRoutes.All.Where(route => route.Match(path) is not null).ToList();
-        if (routes.Count == 0)
-            throw new ApiFault(
-                StatusCodes.Status404NotFound,
-                $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them."
+        try
+        {
+            var horde = HordeOf(context);
+            var values = await ReadAsync(context, route);
+            await RunAsync(context, route, values, horde);
+        }
+        catch (ApiFault fault)
+        {
+            await ApiResponse.FailAsync(context, fault.Status, fault.Message);
+        }
+        catch (BadHttpRequestException large) when (large.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            var limits =
+                $"JSON may have {MaxJsonBytes >> 20} MiB, and the body of PUT /programs/NAME or POST /files {MaxUploadBytes >> 30} GiB";
+            await ApiResponse.FailAsync(context, large.StatusCode, $"The body is too large. {limits}.");
+        }
+        catch (Exception problem)
+            when (problem is IOException or UnauthorizedAccessException
+                && !context.RequestAborted.IsCancellationRequested
+            )
+        {
+            await ApiResponse.FailAsync(
+                context,
+                StatusCodes.Status500InternalServerError,
+                $"The request can't be read or stored: {problem.Message} Check TMPDIR."
             );
-        if (routes.Find(route => route.Method == context.Request.Method) is { } found)
-            return found;
-        context.Response.Headers.Allow = string.Join(", ", routes.Select(route => route.Method));
-        throw new ApiFault(
-            StatusCodes.Status405MethodNotAllowed,
-            $"This route takes {context.Response.Headers.Allow}."
-        );
+        }
     }
 
-    private static async Task<RequestValues> ReadAsync(HttpContext context, ApiRoute route, string path)
+    private static async Task<RequestValues> ReadAsync(HttpContext context, ApiRoute route)
     {
         var isUpload = route.Kind == RouteKind.Upload;
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = isUpload
@@ -116,39 +88,7 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
         using var body = new MemoryStream();
         if (!isUpload)
             await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        return new(route, route.Match(path)!, context.Request.Query, body.ToArray());
-    }
-
-    // Not CruxCommand.RunAsync: that reads a word with @ as the name of a file, and handles the signals of the process.
-    private static async Task<int> InvokeAsync(
-        ApiRoute route,
-        List<string> words,
-        Terminal terminal,
-        CancellationToken cancellationToken
-    )
-    {
-        var parsed = CruxCommand
-            .Build(terminal, new GlobalOptions(terminal), words[0])
-            .Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (
-            parsed.Action is ParseErrorAction
-            || parsed.Action != parsed.CommandResult.Command.Action
-            || CruxCommand.PathOf(parsed) != route.Verb
-        )
-        {
-            var problem = parsed.Errors is [var first, ..]
-                ? first.Message.Split(" as expected type ")[0].ReplaceLineEndings(" ")
-                : "A value can't be used";
-            throw ApiFault.BadRequest($"{problem.TrimEnd('.')}. See 'crux {route.Verb} --help'.");
-        }
-        var configuration = new InvocationConfiguration
-        {
-            Output = terminal.Out,
-            Error = terminal.Error,
-            EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = null,
-        };
-        return await parsed.InvokeAsync(configuration, cancellationToken);
+        return new(route, context.GetRouteValue(route.Variable ?? "") as string ?? "", context.Request.Query, body.ToArray());
     }
 
     private string HordeOf(HttpContext context)
@@ -166,53 +106,13 @@ internal sealed class ApiServer(ApiTarget target, DashboardApi views, string doo
 
     private async Task RunAsync(HttpContext context, ApiRoute route, RequestValues values, string horde)
     {
-        var isStream = route.IsAlwaysStream || values.IsSet("follow") || values.IsSet("watch");
+        var call = new ApiCall(context, target, route, values, horde);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var stream = isStream
-            ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token)
-            : null;
-        using var command = await Slot.TakeAsync(
-            _commands,
-            QueueLimit,
-            $"{MaxCommands} commands are running. Try again when one has ended.",
-            end.Token
-        );
-        using var folder = new RequestFolder(isSmall: route.Kind != RouteKind.Upload);
-        var line = new CommandLineOfRequest(route, values, folder);
-        var words = await line.BuildAsync(
-            SharedOptions(context, route, values, horde),
-            context.Request.Body,
-            end.Token
-        );
-        var terminal = new Terminal
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            Caller = new(folder, new ActionSigner(target, $"{line.Summary} ({door})")),
-            OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(values.TextOf(ApiParameter.Input.Name) ?? "")),
-            // The variables of this process stay hidden: Compose would put them into a list, and PATH would find a builder.
-            Variable = name => name == HordeNames.Variable && horde.Length > 0 ? horde : null,
-        };
-        Task<int> RunOn(Terminal own, CancellationToken token) => InvokeAsync(route, words, own, token);
-        await (
-            route.Kind == RouteKind.Terminal ? TerminalSocket.ServeAsync(context, values, terminal, RunOn, end.Token)
-            : isStream ? new CommandAnswer(context, terminal).StreamAsync(RunOn, end.Token)
-            : new CommandAnswer(context, terminal).SendAsync(RunOn, end.Token)
-        );
-    }
+        using var stream = route.IsStream(values) ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token) : null;
 
-    private IEnumerable<string> SharedOptions(HttpContext context, ApiRoute route, RequestValues values, string horde)
-    {
-        var timeout = context.Request.Query[RequestValues.Timeout].ToString();
-        yield return $"--timeout={(timeout.Length > 0 ? timeout : $"{(long)target.Timeout.TotalMilliseconds}ms")}";
-        yield return route.Kind == RouteKind.Terminal ? "-it" : "--json";
-        if (route.Verb == "exec" && values.TextOf(ApiParameter.Input.Name) is not null && !values.IsSet("stdin"))
-            yield return "--stdin";
-        // A command of the whole flock ignores the variable, but refuses the option. So a horde may read those, and not change them.
-        if (horde.Length > 0 && route.Method != "GET")
-            yield return $"--horde={horde}";
-        foreach (var option in target.Options)
-            yield return option;
+        // A view needs no connection of its own.
+        using var command = route.Kind == RouteKind.View ? null : await Slot.TakeAsync(_commands, QueueLimit, $"{MaxCommands} commands are running. Try again when one has ended.", end.Token);
+        await call.AnswerAsync(end.Token);
     }
 
     private sealed class Slot(SemaphoreSlim slots) : IDisposable

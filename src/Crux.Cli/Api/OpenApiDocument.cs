@@ -18,7 +18,7 @@ internal sealed class OpenApiDocument
 
     private readonly JsonSchemas _schemas = new();
 
-    public static string Write() => CruxJson.Text(new OpenApiDocument().Build());
+    public static string Write(IReadOnlyList<ApiRoute> routes) => CruxJson.Text(new OpenApiDocument().Build(routes));
 
     private static JsonObject Content(string type, JsonObject schema) =>
         new() { [type] = new JsonObject { ["schema"] = schema } };
@@ -77,10 +77,10 @@ internal sealed class OpenApiDocument
                 .Select(word => char.ToUpperInvariant(word[0]) + word[1..])
         );
 
-    private JsonObject Build()
+    private JsonObject Build(IReadOnlyList<ApiRoute> routes)
     {
         var paths = new JsonObject();
-        foreach (var route in ApiRoutes.All)
+        foreach (var route in routes)
         {
             // OpenAPI takes paths that differ only in the name of a variable for the same.
             var path = route.Variable is null
@@ -172,31 +172,23 @@ internal sealed class OpenApiDocument
             return new()
             {
                 ["description"] = "The view.",
-                ["content"] = Content(JsonType, _schemas.Of(DashboardJson.InfoOf(route.Answer!))),
+                ["content"] = Content(JsonType, _schemas.Of(DashboardJson.InfoOf(route.Forms.Single().Type))),
             };
-        var content = Content(route.IsAlwaysStream ? CommandAnswer.LinesType : JsonType, AnswerOf(route));
-        if (!route.IsAlwaysStream && route.Parameters.Any(it => it.Name is "follow" or "watch"))
-            content[CommandAnswer.LinesType] = new JsonObject { ["schema"] = AnswerOf(route) };
+        var content = new JsonObject();
+        foreach (var forms in route.Forms.GroupBy(form => form.IsStream))
+            content[forms.Key ? LineStream.ContentType : JsonType] = new JsonObject { ["schema"] = AnswerOf(forms, isStream: forms.Key) };
         return new() { ["description"] = $"What 'crux {route.Verb} --json' prints.", ["content"] = content };
     }
 
-    private JsonObject AnswerOf(ApiRoute route)
+    private JsonObject AnswerOf(IEnumerable<AnswerForm> forms, bool isStream)
     {
-        var answers = new[] { route.Answer, route.OtherAnswer }
-            .OfType<Type>()
-            .Select(type => _schemas.Of(CruxJson.InfoOf(type)))
-            .ToList();
-        var schema = answers switch
-        {
-            [] => Typed("object"),
-            [var one] => one,
-            _ => new() { ["anyOf"] = new JsonArray([.. answers]) },
-        };
+        var answers = forms.Select(form => form.Type).Distinct().Select(type => _schemas.Of(CruxJson.InfoOf(type))).ToList();
+        var schema = answers is [var one] ? one : new() { ["anyOf"] = new JsonArray([.. answers]) };
         var warnings = new JsonObject
         {
             ["type"] = "object",
             ["properties"] = new JsonObject { ["warnings"] = ArrayOf(Typed("string")) },
         };
-        return route.IsAlwaysStream ? schema : new() { ["allOf"] = new JsonArray(schema, warnings) };
+        return isStream ? schema : new() { ["allOf"] = new JsonArray(schema, warnings) };
     }
 }

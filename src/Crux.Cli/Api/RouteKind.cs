@@ -15,6 +15,6 @@ internal enum RouteKind
     /// <summary>A WebSocket.</summary>
     Terminal,
 
-    /// <summary>A question of the dashboard, which runs no command.</summary>
+    /// <summary>A question of the dashboard, which the command line does not have.</summary>
     View,
 }

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace Crux.Cli.Api;
 
 /// <summary>A command's terminal over a WebSocket. Binary messages are keys and output; text messages are a new size, and the end.</summary>
-internal sealed class TerminalSocket : IExecTerminal
+internal sealed class TerminalSocket : IRemoteTerminal
 {
     /// <summary>A browser can't set a header, so it offers this subprotocol and a second one with its token.</summary>
     public const string Protocol = "crux.v1",
@@ -38,8 +38,7 @@ internal sealed class TerminalSocket : IExecTerminal
     public static async Task ServeAsync(
         HttpContext context,
         RequestValues values,
-        Terminal terminal,
-        Func<Terminal, CancellationToken, Task<int>> run,
+        ApiReply reply, Func<CancellationToken, Task<int>> run,
         CancellationToken cancellationToken
     )
     {
@@ -56,24 +55,9 @@ internal sealed class TerminalSocket : IExecTerminal
         );
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var own = new TerminalSocket(socket, start, end);
-        await using var errors = new StringWriter();
-        var attached = terminal with
-        {
-            Error = errors,
-            IsTyped = true,
-            OpenOutput = () => new Output(own),
-            OpenError = () => new Output(own),
-            Caller = terminal.Caller! with { Keyboard = own },
-        };
-        try
-        {
-            var code = await run(attached, end.Token);
-            await own.CloseAsync(code, errors.ToString().Replace("crux: ", "", StringComparison.Ordinal).Trim());
-        }
-        catch (ApiFault fault)
-        {
-            await own.CloseAsync(ExitCode.Usage, fault.Message);
-        }
+        reply.RemoteTerminal = own;
+        var code = await run(end.Token);
+        await own.CloseAsync(code, reply.Error?.Message);
     }
 
     public TerminalSpec Begin() => new(_start) { Type = "xterm-256color" };
@@ -125,12 +109,12 @@ internal sealed class TerminalSocket : IExecTerminal
         }
     }
 
-    private void Send(ReadOnlyMemory<byte> bytes)
+    public void Show(ReadOnlyMemory<byte> output)
     {
         try
         {
             _socket
-                .SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, _end.Token)
+                .SendAsync(output, WebSocketMessageType.Binary, endOfMessage: true, _end.Token)
                 .AsTask()
                 .GetAwaiter()
                 .GetResult();
@@ -141,9 +125,9 @@ internal sealed class TerminalSocket : IExecTerminal
         }
     }
 
-    private async Task CloseAsync(int code, string error)
+    private async Task CloseAsync(int code, string? error)
     {
-        var last = CruxJson.Text(new JsonObject { ["exitCode"] = code, ["error"] = error.Length > 0 ? error : null });
+        var last = CruxJson.Text(new JsonObject { ["exitCode"] = code, ["error"] = error });
         using var limit = new CancellationTokenSource(CloseLimit);
         try
         {
@@ -159,33 +143,5 @@ internal sealed class TerminalSocket : IExecTerminal
         {
             // Nobody is left to tell.
         }
-    }
-
-    private sealed class Output(TerminalSocket terminal) : Stream
-    {
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
-
-        public override void Write(byte[] buffer, int offset, int count) =>
-            terminal.Send(buffer.AsMemory(offset, count));
-
-        public override void Flush() { }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

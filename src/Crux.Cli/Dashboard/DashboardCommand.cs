@@ -8,7 +8,7 @@ namespace Crux.Cli.Dashboard;
 /// <summary><c>crux dashboard</c>: a web page on this machine, which asks the flock as this operator.</summary>
 internal static class DashboardCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options)
+    public static Command Create(Terminal terminal, GlobalOptions options, Func<IReadOnlyList<ApiRoute>> routes)
     {
         var listen = ListenOption("a free port on 127.0.0.1");
         var command = new TaughtCommand(
@@ -30,7 +30,7 @@ internal static class DashboardCommand
                 var run = new CommandRun(terminal, options, parsed);
                 var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, 0);
                 return await run.FollowAsync(
-                    end => run.AskAsync((node, stop) => ServeAsync(run, options, node, address, stop), end),
+                    end => run.AskAsync((_, stop) => ServeAsync(run, routes(), address, stop), end),
                     token
                 );
             }
@@ -61,15 +61,13 @@ internal static class DashboardCommand
         };
 
     private static async Task<int> ServeAsync(
-        CommandRun run,
-        GlobalOptions options,
-        NodeConnection node,
+        CommandRun run, IReadOnlyList<ApiRoute> routes,
         IPEndPoint address,
         CancellationToken cancellationToken
     )
     {
         var gate = new DashboardGate();
-        await using var server = await DashboardServer.StartAsync(run, options, node, address, gate, cancellationToken);
+        await using var server = await DashboardServer.StartAsync(run.Session, routes, address, gate, cancellationToken);
         var title = $"The dashboard of {server.FlockId} runs until Ctrl-C. This link works once:";
         await foreach (var token in gate.WatchTokenAsync(cancellationToken))
         {

@@ -29,10 +29,10 @@ internal sealed class DashboardServer : IAsyncDisposable
     private readonly ApiServer _api;
     private readonly WebApplication _app;
 
-    private DashboardServer(IPEndPoint address, DashboardGate gate, DashboardApi views, ApiTarget target)
+    private DashboardServer(IPEndPoint address, DashboardGate gate, ApiTarget target, IReadOnlyList<ApiRoute> routes)
     {
         _gate = gate;
-        _api = new(target, views, gate.HasPages ? "dashboard" : "api", _stopping.Token);
+        _api = new(target, routes, _stopping.Token);
         FlockId = target.FlockId;
         var builder = WebApplication.CreateEmptyBuilder(
             new() { ApplicationName = "crux", ContentRootPath = AppContext.BaseDirectory }
@@ -44,10 +44,13 @@ internal sealed class DashboardServer : IAsyncDisposable
                 (kestrel.AddServerHeader, kestrel.Limits.MaxRequestBodySize) = (false, 2 * KhanText.MaxBytes);
                 kestrel.Listen(address);
             });
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoSignals>();
         _app = builder.Build();
         _app.UseWebSockets();
-        _app.Run(AnswerAsync);
+        _app.Use(AnswerAsync);
+        _app.UseStatusCodePages(refused => ApiServer.ExplainAsync(refused.HttpContext));
+        _app.UseRouting();
+        _api.Map(_app);
     }
 
     public string FlockId { get; }
@@ -56,21 +59,20 @@ internal sealed class DashboardServer : IAsyncDisposable
 
     /// <exception cref="Failure">The port is not free.</exception>
     public static async Task<DashboardServer> StartAsync(
-        CommandRun run,
-        GlobalOptions options,
-        NodeConnection node,
+        Session session, IReadOnlyList<ApiRoute> routes,
         IPEndPoint address,
         DashboardGate gate,
         CancellationToken cancellationToken
     )
     {
+        var node = session.Node;
+
         // A horde's publisher may not ask for the status, but has asked this on entering the horde.
         var flockId =
             node.Horde.Length > 0 && (await node.GetAuthorityAsync(cancellationToken)).Reply is var flock
                 ? $"{flock.Bloc}/{flock.Flock}"
                 : (await node.Operator.GetStatusAsync(new(), node.Within(cancellationToken))).FlockId;
-        var target = ApiTarget.Of(run, options, node, flockId);
-        var server = new DashboardServer(address, gate, new DashboardApi(run, node, target), target);
+        var server = new DashboardServer(address, gate, new(session, flockId, gate.HasPages ? "dashboard" : "api"), routes);
         try
         {
             await server._app.StartAsync(cancellationToken);
@@ -110,11 +112,11 @@ internal sealed class DashboardServer : IAsyncDisposable
             } + "; charset=utf-8";
         await (
             file?.CopyToAsync(context.Response.Body)
-            ?? ApiServer.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page.")
+            ?? ApiResponse.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page.")
         );
     }
 
-    private Task AnswerAsync(HttpContext context)
+    private Task AnswerAsync(HttpContext context, RequestDelegate api)
     {
         var (request, headers) = (context.Request, context.Response.Headers);
         headers.ContentSecurityPolicy = request.Path == "/terminal.html" ? TerminalPolicy : Policy;
@@ -123,8 +125,8 @@ internal sealed class DashboardServer : IAsyncDisposable
             "no-store",
             "same-origin"
         );
-        var isVersioned = request.Path.StartsWithSegments(ApiRoutes.Prefix, out var route);
-        Task FailAsync(int status, string message) => ApiServer.FailAsync(context, status, message);
+        var isVersioned = request.Path.StartsWithSegments(ApiRoutes.Prefix);
+        Task FailAsync(int status, string message) => ApiResponse.FailAsync(context, status, message);
 
         if (!DashboardGate.IsSameOrigin(request))
             return FailAsync(
@@ -139,11 +141,11 @@ internal sealed class DashboardServer : IAsyncDisposable
         if (!request.Path.StartsWithSegments("/api", out var rest))
             return SendFileAsync(context, request.Path == "/" ? "/index.html" : request.Path.Value!);
         if (rest == "/session" && HttpMethods.IsPost(request.Method) && _gate.SignIn(request) is { } session)
-            return DashboardApi.SendAsync(context, new DashboardAnswers.SignedIn(session));
+            return ApiResponse.SendAsync(context, StatusCodes.Status200OK, DashboardJson.Text(new DashboardAnswers.SignedIn(session)));
         if (_gate.IsSignedIn(request))
         {
             return isVersioned
-                ? _api.AnswerAsync(context, route.Value ?? "")
+                ? api(context)
                 : FailAsync(StatusCodes.Status404NotFound, $"The routes begin with {ApiRoutes.Prefix}.");
         }
         headers.WWWAuthenticate = "Bearer";

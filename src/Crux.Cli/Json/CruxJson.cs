@@ -45,6 +45,7 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(OperatorKeyJson))]
 [JsonSerializable(typeof(ErrorAnswerJson))]
 [JsonSerializable(typeof(ErrorJson))]
+[JsonSerializable(typeof(WarningJson))]
 internal sealed partial class CruxJson : JsonSerializerContext
 {
     // Relaxed: these lines go to programs and terminals, never into a web page.

@@ -38,62 +38,42 @@ internal static class PsCommand
                 ("crux ps web1 --json | jq '.instances[].ports'", "for a script"),
             ],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var (run, parsed) = (client.Run, client.Run.Parsed);
-                var (name, index) = LogsCommand.Split(parsed.GetValue(service) ?? "");
-                var request = new StateRequest
-                {
-                    Service = name,
-                    Node = parsed.GetValue(node) ?? "",
-                    IncludeStopped = parsed.GetValue(all),
-                };
-                if (index is not null)
-                    request.Index = index.Value;
-                await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], stop);
-                if (parsed.GetValue(watch))
-                    return await run.FollowAsync(end => new AnswerWatch(run, options).RunAsync(AnswerAsync, end), stop);
-                await AnswerAsync(run, stop);
-                return ExitCode.Ok;
-
-                Task AnswerAsync(CommandRun to, CancellationToken end) =>
-                    to.IsJson
-                        ? PsJsonStream.WriteAsync(to.Terminal.Out, client.ReadStateAsync(request, end))
-                        : ShowAsync(new PlacementClient(to, client.Node), request, parsed.GetValue(instances), end);
-            }));
+        command
+            .Reads(terminal, options, values => new InstanceQuery(values.Get(service) ?? "", values.Get(node) ?? "") { IncludesStopped = values.Get(all), ShowsEach = values.Get(instances), Watches = values.Get(watch) })
+            .Replies<PsJson>(AnswerAsync, watches: query => query.Watches);
         return command;
     }
 
-    private static async Task ShowAsync(
-        PlacementClient client,
-        StateRequest request,
-        bool showsEach,
-        CancellationToken cancellationToken
-    )
+    private static async Task<int> AnswerAsync(Session session, InstanceQuery query, IReply reply, CancellationToken cancellationToken)
     {
-        var run = client.Run;
-        var isWholeFlock = request.Service.Length + request.Node.Length == 0;
-        if (isWholeFlock && !showsEach)
-            request.SummarizeAbove = SummaryText.MaxInstances;
-        var state = await client.GetStateAsync(request, cancellationToken);
-        var isSummary = SummaryText.IsAbridged(state);
-        if (isSummary)
-            SummaryText.Write(run.Terminal, state);
-        else if (state.Instances.Count == 0)
-            run.Terminal.Out.WriteLine(isWholeFlock ? "No instance is running." : "No instance matches.");
+        if (reply is CommandRun { IsJson: true } run)
+        {
+            await PsJsonStream.WriteAsync(run.Terminal.Out, take => InstanceListing.ReadAllAsync(session, query, take, cancellationToken));
+        }
+        else if (reply.IsProgram)
+        {
+            List<InstanceJson> instances = [];
+            var rest = await InstanceListing.ReadAllAsync(session, query, instances.AddRange, cancellationToken);
+            rest.Warnings.ForEach(session.Warn);
+            reply.Answer(() => rest with { Instances = instances }, _ => { });
+        }
         else
-            PlacementText.WriteInstances(run.Terminal, state.Instances);
+        {
+            var state = await InstanceListing.ReadForPeopleAsync(session, query, cancellationToken);
+            reply.Answer(() => state, screen => Write(screen, query, state));
+            if (SummaryText.IsAbridged(state))
+                reply.Report($"'crux ps --instances' lists all {state.Total.Instances} instances.");
+        }
+        return ExitCode.Ok;
+    }
 
-        var warnings = new PsWarnings();
-        warnings.Add(state);
-        foreach (var warning in warnings.List(isBounded: !showsEach))
-            run.Warn(warning);
-        if (
-            request.Service.Length > 0
-            && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 }
-        )
-            run.Warn($"No applied list runs '{request.Service}'. 'crux lists' shows what they run.");
-        if (isSummary)
-            run.Terminal.Out.WriteLine($"'crux ps --instances' lists all {state.Total.Instances} instances.");
+    private static void Write(Terminal terminal, InstanceQuery query, PlacementState state)
+    {
+        if (SummaryText.IsAbridged(state))
+            SummaryTables.Write(terminal, state);
+        else if (state.Instances.Count == 0)
+            terminal.Out.WriteLine(query.IsOfWholeFlock ? "No instance is running." : "No instance matches.");
+        else
+            PlacementTables.WriteInstances(terminal, state.Instances);
     }
 }

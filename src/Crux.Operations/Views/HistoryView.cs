@@ -19,11 +19,10 @@ internal sealed record HistoryView(
     private const long SettleMs = 2_000;
 
     public static async Task<HistoryView> ReadAsync(
-        MonitorClient monitor,
-        string service,
-        CancellationToken cancellationToken
-    )
+        Session session, ViewFilter filter, CancellationToken cancellationToken)
     {
+        var monitor = new MonitorClient(session);
+        var service = filter.Service;
         if (service.Length == 0)
             throw new Failure(ExitCode.Usage, "Name a service in the query: ?service=web1");
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();

@@ -9,10 +9,12 @@ using Grpc.Core.Interceptors;
 
 namespace Crux.Cli.Api;
 
-/// <summary>Signs each call of one command that changes something, so that the node checks the key's role and audits them.</summary>
+/// <summary>Signs each call of one operation that changes something, so that the node checks the key's role and audits them.</summary>
 /// <param name="what">The words for the audit trail.</param>
-internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
+internal sealed class ActionSigner(string? keyPath, string flockId, string what) : Interceptor
 {
+    public const string NoKey = "Changes need an operator key. Start crux again with --operator-key FILE.";
+
     private Func<Status>? _lastStatus;
 
     /// <summary>Whether the node refused the command's last call for lack of a role.</summary>
@@ -83,10 +85,10 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
         where TResponse : class
     {
         var needsSignature = ChangingCalls.NeedsSignature(context.Method.FullName, request);
-        if (target.KeyPath is null)
-            return needsSignature ? throw new Failure(ExitCode.Usage, ApiTarget.NoKey) : context;
+        if (keyPath is null)
+            return needsSignature ? throw new Failure(ExitCode.Usage, NoKey) : context;
 
-        using var key = OperatorOrders.Read(target.KeyPath);
+        using var key = OperatorOrders.Read(keyPath);
         Metadata headers =
         [
             .. context.Options.Headers ?? [],
@@ -103,7 +105,7 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
             };
             headers.Add(
                 ActionFormat.Header,
-                SignedDocument.Sign(key.Signer, ActionFormat.Kind, target.FlockId, action.ToByteArray())
+                SignedDocument.Sign(key.Signer, ActionFormat.Kind, flockId, action.ToByteArray())
             );
         }
 

@@ -11,18 +11,19 @@ namespace Crux.Cli.Dashboard;
 /// <param name="Audits">Always true.</param>
 internal sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
 {
-    public static async Task<AccessView> ReadAsync(NodeConnection node, ApiTarget target, CallOptions within)
+    public static async Task<AccessView> ReadAsync(Session session, ViewFilter filter, CancellationToken cancellationToken)
     {
-        using var key = target.KeyPath is null ? null : OperatorOrders.Read(target.KeyPath);
+        var node = session.Node;
+        using var key = session.Options.KeyPath is { } path ? OperatorOrders.Read(path) : null;
         var request = new AccessRequest { Key = ByteString.CopyFrom(key is null ? [] : key.PublicKey) };
-        var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(request, within);
+        var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(request, FlockViews.Within(session, cancellationToken));
         var (needed, list) =
             node.Horde.Length > 0
                 ? ($"deploy in the horde {node.Horde}", "crux horde operator list")
                 : ("operate", "crux operator list");
         var refusal = reply switch
         {
-            _ when key is null => ApiTarget.NoKey,
+            _ when key is null => ActionSigner.NoKey,
             { Role: "" } => $"The key has no role here, and changes need the role {needed}. See '{list}'.",
             { KeyMayChange: false } =>
                 $"{reply.Operator} has the role {reply.Role}, and changes need the role {needed}.",

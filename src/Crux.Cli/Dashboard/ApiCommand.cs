@@ -10,7 +10,7 @@ internal static class ApiCommand
 {
     private const int DefaultPort = 8301;
 
-    public static Command Create(Terminal terminal, GlobalOptions options)
+    public static Command Create(Terminal terminal, GlobalOptions options, Func<IReadOnlyList<ApiRoute>> routes)
     {
         var listen = DashboardCommand.ListenOption($"127.0.0.1:{DefaultPort}");
         var tokenFile = UnsetVariable.Refuse(
@@ -44,7 +44,7 @@ internal static class ApiCommand
                     {
                         if (parsed.GetValue(describe))
                         {
-                            await terminal.Out.WriteLineAsync(OpenApiDocument.Write());
+                            await terminal.Out.WriteLineAsync(OpenApiDocument.Write(routes()));
                             return ExitCode.Ok;
                         }
                         var gate = new DashboardGate(
@@ -53,7 +53,7 @@ internal static class ApiCommand
                         var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, DefaultPort);
                         // It goes on when nobody reads its output: a script may take the first line and close the pipe.
                         var code = await run.AskAsync(
-                            (node, stop) => ServeAsync(run, options, node, gate, address, stop),
+                            (_, stop) => ServeAsync(run, routes(), gate, address, stop),
                             token
                         );
                         return code == ExitCode.Interrupted ? ExitCode.Ok : code;
@@ -66,15 +66,13 @@ internal static class ApiCommand
     }
 
     private static async Task<int> ServeAsync(
-        CommandRun run,
-        GlobalOptions options,
-        NodeConnection node,
+        CommandRun run, IReadOnlyList<ApiRoute> routes,
         DashboardGate gate,
         IPEndPoint address,
         CancellationToken cancellationToken
     )
     {
-        await using var server = await DashboardServer.StartAsync(run, options, node, address, gate, cancellationToken);
+        await using var server = await DashboardServer.StartAsync(run.Session, routes, address, gate, cancellationToken);
         var url = server.Url + ApiRoutes.Prefix;
         run.Tell(
             () => new LinkJson(url),

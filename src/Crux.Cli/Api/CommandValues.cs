@@ -1,0 +1,100 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Crux.Cli.Api;
+
+/// <summary>The values of a request, as its command reads them. A file's value is its path in the request's folder, and never one that the caller wrote.</summary>
+internal sealed class CommandValues : Values
+{
+    private readonly Dictionary<Symbol, List<string>> _texts = [];
+
+    private CommandValues() { }
+
+    /// <summary>Stores the request's files.</summary>
+    /// <exception cref="ApiFault">A value can't be used.</exception>
+    public static async Task<CommandValues> ReadAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, CancellationToken cancellationToken)
+    {
+        var values = new CommandValues();
+        string? skipped = null;
+        foreach (var parameter in route.Parameters)
+        {
+            var texts = given.TextsOf(parameter.Name).ToList();
+            foreach (var (name, content) in given.FilesOf(parameter.Name))
+                texts.Add(await folder.AddAsync(name, new MemoryStream(content), isProgram: parameter.Name == "path", cancellationToken));
+
+            // For a view, an empty filter means all.
+            if (route.Kind == RouteKind.View)
+                texts.RemoveAll(text => text.Length == 0);
+            if (parameter.Symbol is Option && texts.Contains(""))
+                throw ApiFault.BadRequest($"'{parameter.Name}' is empty. Give it a value, or leave it out.");
+            if (parameter.Symbol is Argument && texts.Count > 0 && skipped is not null)
+                throw ApiFault.BadRequest($"'{parameter.Name}' needs '{skipped}' too.");
+            if (parameter.Symbol is Argument && texts.Count == 0)
+                skipped ??= parameter.Name;
+            if (parameter.Symbol is { } symbol && texts.Count > 0 && !(parameter.Kind == ParameterKind.Flag && texts[0] == "false"))
+                values._texts[symbol] = texts;
+        }
+
+        await values.AddImpliedAsync(route, given, folder, upload, cancellationToken);
+        return values;
+    }
+
+    public override T? Get<T>(Option<T> option) where T : default => (T?)(Convert<T>(option) ?? (option.HasDefaultValue ? option.GetDefaultValue() : Nothing<T>()));
+
+    public override T? Get<T>(Argument<T> argument) where T : default => (T?)(Convert<T>(argument) ?? (argument.HasDefaultValue ? argument.GetDefaultValue() : Nothing<T>()));
+
+    public override bool Has(Symbol symbol) => _texts.ContainsKey(symbol);
+
+    private static object? Nothing<T>() => typeof(T) == typeof(string[]) ? Array.Empty<string>() : default(T);
+
+    private static string ListNameOf(RequestValues given)
+    {
+        var name = given.TextOf("list")!;
+        if (!NameRules.Holds(name))
+            throw ApiFault.BadRequest($"The name of a list needs {NameRules.InWords}.");
+        if (ListsCommand.HasExtension(name))
+            throw ApiFault.BadRequest($"Name the list without its file's extension: /lists/{Path.GetFileNameWithoutExtension(name)}");
+        if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
+            throw ApiFault.BadRequest($"Give the horde in the query: /lists/{HordeNames.LocalOf(name)}?horde={horde}");
+        return name;
+    }
+
+    private object? Convert<T>(Symbol symbol)
+    {
+        if (!_texts.TryGetValue(symbol, out var texts))
+            return null;
+        if (typeof(T) == typeof(string[]))
+            return texts.ToArray();
+        try
+        {
+            return System.Convert.ChangeType(texts[0], Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T), CultureInfo.InvariantCulture);
+        }
+        catch (OverflowException)
+        {
+            throw Misuse($"{texts[0]} is out of range for {symbol.Name}");
+        }
+    }
+
+    private async Task AddImpliedAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, CancellationToken cancellationToken)
+    {
+        var command = route.Command;
+        if (route.Kind == RouteKind.Upload)
+            _texts[command.Arguments[0]] = [await folder.AddAsync(given.TextOf("filename") ?? "program", upload, isProgram: true, cancellationToken)];
+        if (route.Kind == RouteKind.List)
+        {
+            var name = ListNameOf(given);
+            var isCompose = given.IsSet("compose");
+            var source = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(given.TextOf("source")!));
+            _texts[command.Arguments[0]] = [await folder.AddAsync(isCompose ? "compose.yaml" : $"{name}.khan", source, isProgram: false, cancellationToken)];
+            if (isCompose)
+                Set("--project-name", name);
+        }
+
+        if (route.Kind == RouteKind.Terminal)
+            Set("--tty", "true");
+        if (route.Kind == RouteKind.Terminal || (route.Verb == "exec" && given.TextOf(ApiParameter.Input.Name) is not null))
+            Set("--stdin", "true");
+
+        void Set(string option, string text) => _texts[command.Options.Single(it => it.Name == option)] = [text];
+    }
+}

@@ -1,0 +1,30 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+
+namespace Crux.Cli.Api;
+
+/// <summary>A response of JSON lines. It begins with its first line.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class LineStream(HttpResponse response)
+{
+    public const string ContentType = "application/x-ndjson";
+
+    private readonly Lock _gate = new();
+
+    /// <param name="line">Null only begins the response.</param>
+    // Operations write synchronously, so a slow reader holds one thread. The limit on streams bounds that.
+    public void Write(string? line)
+    {
+        lock (_gate)
+        {
+            if (!response.HasStarted)
+            {
+                response.ContentType = ContentType;
+                response.StartAsync().GetAwaiter().GetResult();
+            }
+
+            var bytes = line is null ? [] : Encoding.UTF8.GetBytes(line + "\n");
+            response.BodyWriter.WriteAsync(bytes).AsTask().GetAwaiter().GetResult();
+        }
+    }
+}

@@ -1,0 +1,7 @@
+namespace Crux.Cli;
+
+/// <summary>The terminal of a caller on another machine.</summary>
+internal interface IRemoteTerminal : IExecTerminal
+{
+    void Show(ReadOnlyMemory<byte> output);
+}

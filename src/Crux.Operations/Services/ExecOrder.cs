@@ -1,0 +1,14 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>A command to run inside an instance.</summary>
+/// <param name="Instance">One instance, or a service for its first.</param>
+internal sealed record ExecOrder(string Instance, IReadOnlyList<string> Command)
+{
+    /// <summary>Empty for any.</summary>
+    public string Node { get; init; } = "";
+
+    /// <summary>Whether the command gets the caller's input.</summary>
+    public bool HasInput { get; init; }
+
+    public bool HasTerminal { get; init; }
+}

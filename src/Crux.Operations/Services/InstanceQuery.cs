@@ -1,0 +1,16 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>Which instances to list.</summary>
+/// <param name="Service">A service or one instance; empty for all.</param>
+/// <param name="Node">Empty for all.</param>
+internal sealed record InstanceQuery(string Service, string Node)
+{
+    public bool IncludesStopped { get; init; }
+
+    /// <summary>Whether a person wants each instance of a large flock, and not a summary.</summary>
+    public bool ShowsEach { get; init; }
+
+    public bool Watches { get; init; }
+
+    public bool IsOfWholeFlock => Service.Length + Node.Length == 0;
+}
