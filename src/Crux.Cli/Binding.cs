@@ -13,19 +13,28 @@ internal sealed class Binding<TRequest>(Func<Values, TRequest> read) : IBinding
     private Func<TRequest, string?> _hordeOf = _ => null;
     private Func<TRequest, bool> _needsNode = _ => true;
 
+    private bool _outlivesReader;
+
     public IReadOnlyList<AnswerForm> Forms => _forms;
 
     public Call Read(Values values)
     {
         var request = read(values);
         var call = _calls.First(it => it.When?.Invoke(request) != false).CallOf(request);
-        return call with { NeedsNode = _needsNode(request), Horde = _hordeOf(request) };
+        return call with { NeedsNode = _needsNode(request), Horde = _hordeOf(request), OutlivesReader = _outlivesReader };
     }
 
     /// <summary>The operation needs no node, or connects by itself.</summary>
     public Binding<TRequest> WithoutNode(Func<TRequest, bool>? when = null)
     {
         _needsNode = request => when?.Invoke(request) == false;
+        return this;
+    }
+
+    /// <inheritdoc cref="Call.OutlivesReader"/>
+    public Binding<TRequest> Serves()
+    {
+        _outlivesReader = true;
         return this;
     }
 

@@ -9,6 +9,9 @@ internal sealed record Call(Func<Session, IReply, CancellationToken, Task<int>> 
     /// <summary>Whether it goes on until the caller ends it, which is then a success.</summary>
     public bool IsEndless { get; init; }
 
+    /// <summary>Whether it goes on when nobody reads its output: a script may take the first line and close the pipe.</summary>
+    public bool OutlivesReader { get; init; }
+
     /// <summary>Whether the session must be connected before.</summary>
     public bool NeedsNode { get; init; } = true;
 

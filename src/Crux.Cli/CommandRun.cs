@@ -171,16 +171,16 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             token =>
             {
                 var call = Setup.Read(Connection);
-                return call.IsEndless ? FollowAsync(end => EndAsync(stop => RunAsync(call, stop), end), token) : RunAsync(call, token);
+                return call.IsEndless ? FollowAsync(end => EndAsync(stop => RunAsync(call, stop), end), token, call.OutlivesReader) : RunAsync(call, token);
             },
             cancellationToken);
 
     /// <summary>Runs a command that goes on until Ctrl-C, or until nobody reads what it writes: neither cuts anything short.</summary>
-    public async Task<int> FollowAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken)
+    public async Task<int> FollowAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken, bool outlivesReader = false)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = command(end.Token);
-        if (await Task.WhenAny(running, terminal.ReaderLeaves()) != running)
+        if (!outlivesReader && await Task.WhenAny(running, terminal.ReaderLeaves()) != running)
             await end.CancelAsync();
         var code = await running;
         return code == ExitCode.Interrupted ? ExitCode.Ok : code;

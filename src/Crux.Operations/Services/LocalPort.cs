@@ -1,0 +1,86 @@
+using System.Net.Sockets;
+using Crux.Cli.Text;
+using Crux.Gateway;
+using Crux.Picket.Proxy;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>A port on this machine that leads to a service.</summary>
+internal static class LocalPort
+{
+    /// <summary>A further connection is reset.</summary>
+    private const int MaxConnections = 256;
+
+    public static async Task<int> ServeAsync(Session session, string name, string listen, Action<ConnectJson> opened,
+        CancellationToken cancellationToken
+    )
+    {
+        using var acceptor = Listen(listen);
+        var desk = new ProxyDesk.ProxyDeskClient(session.Node.Invoker);
+        // One connection now, so that a wrong name, role or rule ends the command.
+        using (var first = desk.Connect(session.Node.WithinElection(cancellationToken)))
+            await OpenAsync(first, name, cancellationToken);
+        opened(new(name, $"{acceptor.Address}"));
+        await acceptor.RunAsync(MaxConnections, CarryAsync, cancellationToken);
+        return ExitCode.Ok;
+
+        async Task CarryAsync(Socket socket)
+        {
+            if (!LoopbackUser.IsOwn(socket))
+                return;
+            try
+            {
+                using var call = desk.Connect(cancellationToken: cancellationToken);
+                await OpenAsync(call, name, cancellationToken);
+                using var local = new SocketEnd(socket);
+                // The node ends the call when it has delivered the last bytes.
+                if (await local.JoinAsync(new CallEnd(call.ResponseStream, call.RequestStream), cancellationToken))
+                    await call.ResponseStream.MoveNext(cancellationToken);
+            }
+            catch (RpcException problem) when (!cancellationToken.IsCancellationRequested)
+            {
+                session.Caller.LogWarning(
+                    problem.Status.DebugException is null ? problem.Status.Detail : "The node does not answer."
+                );
+            }
+        }
+    }
+
+    private static async Task OpenAsync(
+        AsyncDuplexStreamingCall<ConnectionPart, ConnectionPart> call,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        await call
+            .RequestStream.WriteAsync(new ConnectionPart { Name = name }, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call.ResponseStream.MoveNext(cancellationToken);
+    }
+
+    private static Acceptor Listen(string text)
+    {
+        if (
+            !NetAddress.TryParse(
+                text.Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase),
+                out var address
+            ) || address is not { IsV4: true, IsLoopback: true }
+        )
+            throw new Failure(
+                ExitCode.Usage,
+                $"--listen needs an IPv4 loopback address and a port, such as 127.0.0.1:8080, and '{text}' is not one."
+            );
+        try
+        {
+            return new Acceptor(address.ToEndPoint());
+        }
+        catch (SocketException problem)
+        {
+            throw new Failure(
+                ExitCode.Refused,
+                $"Can't listen on {address}: {problem.Message}. Give --listen another port."
+            );
+        }
+    }
+}
