@@ -7,9 +7,9 @@ internal static class OutOption
 {
     /// <summary>A folder; without it the one where the command runs.</summary>
     public static Option<string> Folder() =>
-        UnsetVariable.Refuse(new Option<string>("--out") { Description = "The folder to put both files into", HelpName = "DIR", DefaultValueFactory = _ => "." });
+        new Option<string>("--out") { Description = "The folder to put both files into", HelpName = "DIR", DefaultValueFactory = _ => "." };
 
     /// <summary>One file, which must be named.</summary>
     public static Option<string> File(string description) =>
-        UnsetVariable.Refuse(new Option<string>("--out") { Description = description, HelpName = "FILE", Required = true });
+        new Option<string>("--out") { Description = description, HelpName = "FILE", Required = true };
 }

@@ -12,7 +12,6 @@ internal static class FlockAbsorbCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var survivor = new Argument<string>("UUID") { Description = "The UUID of the flock that remains, from 'crux flock show' on one of its nodes" };
-        var key = options.OperatorKey;
         var yes = new Option<bool>("--yes") { Description = "Make the change; without this, only show what would be lost" };
         var command = new TaughtCommand("absorb", "Dissolves this flock and moves its nodes into another sealed flock.")
         {
@@ -25,66 +24,13 @@ internal static class FlockAbsorbCommand
         command.Add(survivor);
         command.NeedKey(options);
         command.Add(yes);
-        survivor.Validators.Add(result =>
-        {
-            if (!TryRead(result.GetValueOrDefault<string>() ?? "", out _))
-                result.AddError("UUID is 32 hexadecimal digits, as 'crux flock show' writes it.");
-        });
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            TryRead(parsed.GetValue(survivor)!, out var uuid);
-            return run.AskAsync((node, stop) => AbsorbAsync(run, node, uuid, parsed.GetValue(key)!, parsed.GetValue(yes), stop), token);
-        });
+        
+        command.Reads(terminal, options, values => new Absorption(ReadUuid(values.Get(survivor)!), values.Get(yes)))
+            .Answers(FlockMerger.AbsorbAsync, Write);
         return command;
     }
 
-    private static async Task<int> AbsorbAsync(CommandRun run, NodeConnection node, Id128 into, string key, bool isMeant, CancellationToken cancellationToken)
-    {
-        var sealing = await node.Operator.GetSealingAsync(new GetSealingRequest(), node.Within(cancellationToken));
-        if (!sealing.AbsorbedInto.IsEmpty)
-            throw new Failure(ExitCode.Refused, $"This flock is already waiting to be absorbed into {Words.Hex(sealing.AbsorbedInto)}. To cancel that or choose another flock, seal it again first: 'crux flock seal --expect N'.");
-        if (sealing.Uuid.IsEmpty)
-            throw new Failure(ExitCode.Refused,
-                "This flock is not sealed: it joins any flock of the same bloc and name as soon as they meet, without an order. Check with 'crux doctor ADDRESS' that they reach each other.");
-        var services = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
-        var name = into.ToString();
-        if (Words.Hex(sealing.Uuid) == name)
-            throw new Failure(ExitCode.Refused, "A flock can't be absorbed into itself: run this on a node of the flock that you want to dissolve, and name the one that survives.");
-        var isNear = await IsNearAsync(node, sealing, name, cancellationToken);
-        var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        if (isMeant)
-        {
-            var payload = new byte[16];
-            into.Write(payload);
-            await OperatorOrders.GiveAsync(node, key, OrderKind.Absorb, payload, cancellationToken);
-        }
-        var answer = new AbsorbJson(
-            isMeant, Words.Hex(sealing.Uuid), name, isNear, Rotation.Hex(keys.SecretTag), sealing.Members, (uint)services.Entries.Count, sealing.Orders,
-            keys.NeedsApproval, [.. keys.ShutOut.Select(other => Words.Hex(other.NodeId))]);
-        run.Answer(() => answer, screen => Write(answer, screen));
-        if (!isNear)
-            run.Warn("That flock has not been seen recently. Until it is, this flock admits no new node and cannot revoke one. See 'crux doctor ADDRESS' with one of its addresses; 'crux flock seal' cancels the order.");
-        if (isMeant)
-            return ExitCode.Ok;
-        run.Warn("Nothing was done. Run it again with --yes.");
-        return ExitCode.No;
-    }
-
-    // Bloc and name are part of the key that lets a node in: released for a flock of others, this one would stay unsealed.
-    private static async Task<bool> IsNearAsync(NodeConnection node, GetSealingReply sealing, string uuid, CancellationToken cancellationToken)
-    {
-        var own = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var met = sealing.Foreigners.Where(foreigner => !foreigner.Uuid.IsEmpty && Words.Hex(foreigner.Uuid) == uuid).ToList();
-        if (met is [var other, ..] && !met.Exists(foreigner => (foreigner.Bloc, foreigner.Flock) == (own.Bloc, own.Flock)))
-        {
-            throw new Failure(ExitCode.Refused, $"That flock is {other.Bloc}/{other.Flock}, and this one {own.Bloc}/{own.Flock}: only a flock with the same bloc and name can absorb it. "
-                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock}: it keeps nothing from this flock.");
-        }
-        return met.Count > 0;
-    }
-
-    private static void Write(AbsorbJson answer, Terminal terminal)
+    private static void Write(Terminal terminal, Absorption _, AbsorbJson answer)
     {
         terminal.Out.WriteLine($"{(answer.Ordered ? "ends     " : "would end")}  {answer.From}");
         terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which has not been seen recently")}");
@@ -101,10 +47,10 @@ internal static class FlockAbsorbCommand
             terminal.Out.WriteLine($"           {id}");
     }
 
-    private static bool TryRead(string text, out Id128 uuid)
+    private static Id128 ReadUuid(string text)
     {
         var digits = text.Replace("-", "", StringComparison.Ordinal);
-        uuid = digits.Length == 2 * Id128.SizeBytes && digits.All(char.IsAsciiHexDigit) ? Id128.Read(Convert.FromHexString(digits)) : 0;
-        return uuid != 0;
+        var uuid = digits.Length == 2 * Id128.SizeBytes && digits.All(char.IsAsciiHexDigit) ? Id128.Read(Convert.FromHexString(digits)) : 0;
+        return uuid != 0 ? uuid : throw Values.Misuse("UUID is 32 hexadecimal digits, as 'crux flock show' writes it.");
     }
 }

@@ -14,18 +14,8 @@ internal static class FlockShowCommand
         {
             Examples = [("crux flock show", "its uuid, and who has it on disk"), ("crux flock show --json | jq '.foreigners[]'", "the other flocks")],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(
-                async (node, stop) =>
-                {
-                    var sealing = await node.Operator.GetSealingAsync(new GetSealingRequest(), node.Within(stop));
-                    run.Answer(() => FlockJson.Of(sealing), screen => Write(sealing, screen));
-                    return ExitCode.Ok;
-                },
-                token);
-        });
+        command.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(FlockSealing.GetAsync, FlockJson.Of, (screen, _, sealing) => Write(sealing, screen));
         return command;
     }
 

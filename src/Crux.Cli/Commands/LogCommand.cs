@@ -30,11 +30,7 @@ internal static class LogCommand
                 + "for 1s to 24h, 10m by default",
         };
         var time = new Option<string?>("--for") { Description = "The same as 'for TIME'", HelpName = "TIME" };
-        words.Validators.Add(result =>
-        {
-            if (!TryRead([.. result.Tokens.Select(token => token.Value)], result.GetResult(time)?.Tokens is [var given] ? given.Value : null, out _, out var problem))
-                result.AddError(problem);
-        });
+        
         var command = new TaughtCommand("set", "Sets the log level of a category and its subcategories for a limited time.",
             checkWith: "crux log list")
         {
@@ -49,20 +45,7 @@ internal static class LogCommand
         command.Add(words);
         command.Add(time);
         var group = new Monitoring.GroupLogLevels(command);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(
-                async (node, stop) =>
-                {
-                    TryRead(parsed.GetValue(words)!, parsed.GetValue(time), out var request, out _);
-                    if (group.IsAsked(parsed))
-                        return await group.RunAsync(run, node, request, stop);
-                    Show(run, await node.Operator.SetLogLevelAsync(request, node.Within(stop)));
-                    return ExitCode.Ok;
-                },
-                token);
-        });
+        Bind(command.Reads(terminal, options, values => group.Read(values, ReadSetting(values.Get(words)!, values.Get(time)))));
         return command;
     }
 
@@ -70,66 +53,40 @@ internal static class LogCommand
     {
         var command = new TaughtCommand("list", "Lists the temporary log levels and their remaining time.", Traits.OnlyReads);
         var group = new Monitoring.GroupLogLevels(command);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(
-                async (node, stop) =>
-                {
-                    if (group.IsAsked(parsed))
-                        return await group.RunAsync(run, node, request: null, stop);
-                    Show(run, await node.Operator.ListLogLevelsAsync(new ListLogLevelsRequest(), node.Within(stop)));
-                    return ExitCode.Ok;
-                },
-                token);
-        });
+        Bind(command.Reads(terminal, options, values => group.Read(values, setting: null)));
         return command;
     }
 
-    private static bool TryRead(string[] words, string? forOption, out SetLogLevelRequest request, out string problem)
+    private static void Bind(Binding<LogLevelQuery> binding) =>
+        binding.Answers(LogOverrides.AskNodeAsync, Write, when: query => !query.IsOfGroup).Answers(LogOverrides.AskGroupAsync, GroupLogLevels.Write);
+
+    private static SetLogLevelRequest ReadSetting(string[] words, string? forOption)
     {
         words = forOption is null ? words : [.. words, "for", forOption];
-        request = new SetLogLevelRequest();
         var equals = words.Length > 0 ? words[0].IndexOf('=', StringComparison.Ordinal) : -1;
         if (equals <= 0 || words.Length is 2 or > 3 || (words.Length == 3 && words[1] != "for"))
-        {
-            problem = "Write CATEGORY=LEVEL, and for how long: 'crux log set Crux.Flock=Debug for 10m'.";
-            return false;
-        }
+            throw Values.Misuse("Write CATEGORY=LEVEL, and for how long: 'crux log set Crux.Flock=Debug for 10m'.");
+
         var level = words[0][(equals + 1)..];
         var known = Levels.FirstOrDefault(it => string.Equals(it, level, StringComparison.OrdinalIgnoreCase));
         if (known is null)
         {
             var meant = Typos.Closest(level, Levels);
-            problem = $"'{level}' is no log level{(meant is null ? "" : $". Did you mean '{meant}'?")} (levels: {string.Join(", ", Levels)}).";
-            return false;
+            throw Values.Misuse($"'{level}' is no log level{(meant is null ? "" : $". Did you mean '{meant}'?")} (levels: {string.Join(", ", Levels)}).");
         }
+
         var time = DefaultTime;
-        if (words.Length == 3 && !SpanText.TryParse(words[2], out time, out problem!))
-            return false;
+        if (words.Length == 3 && !SpanText.TryParse(words[2], out time, out var problem))
+            throw Values.Misuse(problem);
         if (time < TimeSpan.FromSeconds(1) || time > TimeSpan.FromHours(24))
-        {
-            problem = "A log level is set for 1s to 24h.";
-            return false;
-        }
+            throw Values.Misuse("A log level is set for 1s to 24h.");
+
         var category = words[0][..equals];
-        request = new SetLogLevelRequest { Category = category == Everything ? "" : category, Level = known, ExpiresIn = Duration.FromTimeSpan(time) };
-        problem = "";
-        return true;
+        return new() { Category = category == Everything ? "" : category, Level = known, ExpiresIn = Duration.FromTimeSpan(time) };
     }
 
-    private static void Show(CommandRun run, ListLogLevelsReply reply)
+    private static void Write(Terminal terminal, LogLevelQuery _, LogLevelsJson reply)
     {
-        Print(run, reply);
-        foreach (var warning in reply.Warnings)
-            run.Warn(warning);
-    }
-
-    private static void Print(CommandRun run, ListLogLevelsReply reply) => run.Answer(
-        () => new LogLevelsJson(
-            [.. reply.Overrides.Select(it => new LogLevelJson(it.Category, it.Level, it.ExpiresIn.ToTimeSpan().TotalSeconds))]),
-        terminal =>
-        {
             if (reply.Overrides.Count == 0)
             {
                 terminal.Out.WriteLine("No log level is overridden: the node's configuration applies.");
@@ -137,7 +94,7 @@ internal static class LogCommand
             }
             var table = new TextTable("CATEGORY", "LEVEL", "FOR ANOTHER");
             foreach (var it in reply.Overrides)
-                table.Add(new Cell(it.Category.Length > 0 ? it.Category : Everything, Tone.Strong), it.Level, SpanText.Brief(TimeSpan.FromSeconds(Math.Ceiling(it.ExpiresIn.ToTimeSpan().TotalSeconds))));
+                table.Add(new Cell(it.Category.Length > 0 ? it.Category : Everything, Tone.Strong), it.Level, SpanText.Brief(TimeSpan.FromSeconds(Math.Ceiling(it.ExpiresInSeconds))));
             table.Write(terminal);
-        });
+    }
 }

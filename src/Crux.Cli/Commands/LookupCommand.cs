@@ -24,40 +24,9 @@ internal static class LookupCommand
         };
         command.Add(selector);
         command.Add(why);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, parsed.GetValue(selector)!, parsed.GetValue(why), stop), token);
-        });
+        command.Reads(terminal, options, values => new LookupQuery(values.Get(selector)!, values.Get(why)))
+            .Answers(ServiceRegistry.LookUpAsync, LookupJson.Of, (screen, query, found) => Write(found.Offers, query.Explains, screen));
         return command;
-    }
-
-    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, string text, bool why, CancellationToken cancellationToken)
-    {
-        if (!Crux.Selector.TryParse(text, out var selector, out var problem))
-            throw new Failure(ExitCode.Usage, problem);
-        var request = new FindRequest
-        {
-            Selector = new Protos.Selector { Group = selector.Group, Api = selector.Api, Version = selector.Version ?? "" },
-            Explain = why,
-        };
-        var reply = await node.Reeve.FindAsync(request, node.Within(cancellationToken));
-        var ranked = Rank(reply.Offers);
-        var note = Words.About(reply.Steward, reply.Note);
-        var found = ranked.Any(it => it.Rank is not null);
-        run.Answer(
-            () => new LookupJson(selector.ToString(), [.. ranked.Select(ToJson)], Words.Of(reply.Steward), note, reply.Revision),
-            terminal => Write(ranked, why, terminal));
-        run.Warn(note);
-        if (!found)
-            run.Warn(why ? $"Nothing is offered for {selector.Name}. See 'crux services' for all that is registered." : $"Nothing is offered for {selector.Name}. See 'crux lookup {text} --why'.");
-        return found ? ExitCode.Ok : ExitCode.No;
-    }
-
-    private static List<(int? Rank, Offer Offer)> Rank(IEnumerable<Offer> offers)
-    {
-        var rank = 0;
-        return [.. offers.Select(offer => ((int?)(offer.Tier >= 0 ? ++rank : null), offer))];
     }
 
     private static void Write(List<(int? Rank, Offer Offer)> ranked, bool why, Terminal terminal)
@@ -77,7 +46,4 @@ internal static class LookupCommand
         }
         table.Write(terminal);
     }
-
-    private static OfferJson ToJson((int? Rank, Offer Offer) it) => new(
-        it.Rank, it.Rank is null ? null : it.Offer.Tier, it.Rank is not null, Words.Of(it.Offer.Proximity), it.Offer.Rack, it.Offer.Reason, ServiceJson.Of(it.Offer.Entry));
 }

@@ -13,16 +13,7 @@ internal static class NodeAttributeCommands
     public static TaughtCommand CreateSet(Terminal terminal, GlobalOptions options)
     {
         var pairs = new Argument<string[]>("KEY=VALUE") { Description = "Attributes to set; up to 64 keys, 1,200 bytes in all", Arity = ArgumentArity.OneOrMore };
-        pairs.Validators.Add(result =>
-        {
-            foreach (var token in result.Tokens)
-            {
-                if (token.Value.IndexOf('=', StringComparison.Ordinal) <= 0)
-                    result.AddError($"'{token.Value}' is no attribute: write KEY=VALUE.");
-                else if (token.Value.StartsWith("rack=", StringComparison.OrdinalIgnoreCase))
-                    result.AddError("The rack is a setting, not an attribute: set Crux:Rack or give fulcrum --rack, then restart it.");
-            }
-        });
+        
         var command = new TaughtCommand("set", "Sets attributes of this node. They apply at once and survive restarts.",
             checkWith: "crux members --attributes")
         {
@@ -30,13 +21,8 @@ internal static class NodeAttributeCommands
         };
         command.Add(pairs);
         command.Add(options.AllowStop);
-        command.SetAction((parsed, token) =>
-        {
-            var request = new SetAttributesRequest();
-            foreach (var pair in parsed.GetValue(pairs)!)
-                request.Set[pair[..pair.IndexOf('=', StringComparison.Ordinal)]] = pair[(pair.IndexOf('=', StringComparison.Ordinal) + 1)..];
-            return ChangeAsync(new CommandRun(terminal, options, parsed), request, token);
-        });
+        command.Reads(terminal, options, values => ReadPairs(values.Get(pairs)!))
+            .Answers(OwnAttributes.ChangeAsync, Write);
         return command;
     }
 
@@ -47,29 +33,31 @@ internal static class NodeAttributeCommands
             checkWith: "crux members --attributes") { Examples = [("crux node unset zone", "as if it had never been set")] };
         command.Add(keys);
         command.Add(options.AllowStop);
-        command.SetAction((parsed, token) =>
-            ChangeAsync(new CommandRun(terminal, options, parsed), new SetAttributesRequest { Unset = { parsed.GetValue(keys)! } }, token));
+        command.Reads(terminal, options, values => new SetAttributesRequest { Unset = { values.Get(keys)! } })
+            .Answers(OwnAttributes.ChangeAsync, Write);
         return command;
     }
 
-    private static Task<int> ChangeAsync(CommandRun run, SetAttributesRequest request, CancellationToken token) => run.AskAsync(
-        async (node, stop) =>
+    private static SetAttributesRequest ReadPairs(string[] pairs)
+    {
+        var request = new SetAttributesRequest();
+        foreach (var pair in pairs)
         {
-            // The guard may wait longer than --timeout for proctor, so a node that does not answer is found first.
-            await node.Operator.GetBootAsync(new(), node.Within(stop));
-            var guard = new StopGuard(run);
-            await guard.CheckAsync(new() { OwnNode = true, SetAttributes = { request.Set }, UnsetAttributes = { request.Unset } }, stop);
-            var reply = await node.Operator.SetAttributesAsync(request, node.WithinElection(stop));
-            await guard.ConfirmAsync(stop);
-            var attributes = new SortedDictionary<string, string>(reply.Attributes, StringComparer.Ordinal);
-            run.Answer(() => new AttributesJson(attributes), terminal =>
-            {
-                var table = new TextTable("KEY", "VALUE");
-                foreach (var (key, value) in attributes)
-                    table.Add(new Cell(key, Tone.Strong), value);
-                table.Write(terminal);
-            });
-            return ExitCode.Ok;
-        },
-        token);
+            if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value])
+                throw Values.Misuse($"'{pair}' is no attribute: write KEY=VALUE.");
+            if (key.Equals("rack", StringComparison.OrdinalIgnoreCase))
+                throw Values.Misuse("The rack is a setting, not an attribute: set Crux:Rack or give fulcrum --rack, then restart it.");
+            request.Set[key] = value;
+        }
+
+        return request;
+    }
+
+    private static void Write(Terminal terminal, SetAttributesRequest _, AttributesJson answer)
+    {
+        var table = new TextTable("KEY", "VALUE");
+        foreach (var (key, value) in answer.Attributes)
+            table.Add(new Cell(key, Tone.Strong), value);
+        table.Write(terminal);
+    }
 }

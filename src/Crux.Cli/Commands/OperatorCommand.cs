@@ -20,19 +20,13 @@ internal static class OperatorCommand
     private static TaughtCommand CreateAdd(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("NAME") { Description = "What the operator is called in 'crux audit'" };
-        var role = new Option<OperatorRole>("--role")
+        var role = new Option<string>("--role")
         {
             Description = "view: read only; operate: also running programs on every node, admission, keys, lost members and log levels; trust: also rules, revocations and the secret",
             HelpName = "view|operate|trust",
             Required = true,
-            CustomParser = result =>
-            {
-                if (Enum.TryParse<OperatorRole>(result.Tokens.Single().Value, ignoreCase: true, out var read) && read is OperatorRole.View or OperatorRole.Operate or OperatorRole.Trust && !char.IsAsciiDigit(result.Tokens[0].Value[0]))
-                    return read;
-                result.AddError($"'{result.Tokens[0].Value}' is no role: use view, operate or trust.");
-                return OperatorRole.None;
-            },
-        };
+            };
+        role.CompletionSources.Add("view", "operate", "trust");
         var key = new Option<string?>("--key") { Description = "The operator's public key, NAME.operator.pub of 'crux operator key'; without it a key is made here, NAME.operator", HelpName = "FILE" };
         var command = new TaughtCommand("add", "Adds an operator, or changes an operator's role. Needs the root key.")
         {
@@ -44,14 +38,10 @@ internal static class OperatorCommand
         };
         command.Add(name);
         command.Add(role);
-        command.Add(UnsetVariable.Refuse(key));
+        command.Add(key);
         command.NeedKey(options);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(
-                (node, stop) => OperatorChange.AddAsync(run, node, parsed.GetValue(options.OperatorKey)!, parsed.GetValue(name)!, parsed.GetValue(role), parsed.GetValue(key), stop), token);
-        });
+        command.Reads(terminal, options, values => new NewOperator(values.Get(name)!, ReadRole(values.Get(role)!), values.GetNonEmpty(key)))
+            .Answers(OperatorChange.AddAsync, changed => changed.Change, WriteAdded);
         return command;
     }
 
@@ -64,11 +54,8 @@ internal static class OperatorCommand
         };
         command.Add(name);
         command.NeedKey(options);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => OperatorChange.RemoveAsync(run, node, parsed.GetValue(options.OperatorKey)!, parsed.GetValue(name)!, stop), token);
-        });
+        command.Reads(terminal, options, values => values.Get(name)!)
+            .Answers(OperatorChange.RemoveAsync, changed => changed.Change, WriteRemoved);
         return command;
     }
 
@@ -78,33 +65,44 @@ internal static class OperatorCommand
         {
             Examples = [("crux operator list", "names and roles"), ("crux operator list --json | jq -r '.operators[].name'", "for a script")],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ListAsync(run, node, stop), token);
-        });
+        command.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(OperatorChange.ListAsync, WriteList);
         return command;
     }
 
-    private static async Task<int> ListAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
+    private static OperatorRole ReadRole(string word) =>
+        word.Trim().ToLowerInvariant() switch
+        {
+            "view" => OperatorRole.View,
+            "operate" => OperatorRole.Operate,
+            "trust" => OperatorRole.Trust,
+            _ => throw Values.Misuse($"'{word}' is no role: use view, operate or trust."),
+        };
+
+    private static void WriteAdded(Terminal terminal, NewOperator request, ChangedRoster changed)
     {
-        var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var operators = OperatorOrders.RosterOf(reply).Operators.OrderBy(it => it.Name, StringComparer.Ordinal)
-            .Select(it => new OperatorJson(it.Name, it.Role.ToString().ToLowerInvariant(), it.Key.ToString())).ToList();
-        var root = reply.OperatorKey.IsEmpty ? "" : OperatorRoster.KeyOf(reply.OperatorKey.Span).ToString();
-        run.Answer(
-            () => new OperatorsJson(root, operators),
-            terminal =>
-            {
+        var ((sequence, name, role, made, _), after, spread) = changed;
+                terminal.Out.WriteLine($"Operator '{name}' has the role '{role}': order {sequence}, {spread}.");
+                terminal.Out.WriteLine($"Operators now: {after}.");
+                if (made is not null)
+                    Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over securely, and keep no copy.");
+    }
+
+    private static void WriteRemoved(Terminal terminal, string name, ChangedRoster changed)
+    {
+        var (change, after, spread) = changed;
+                terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {change.Sequence}, {spread}.");
+                terminal.Out.WriteLine($"Operators now: {after}.");
+    }
+
+    private static void WriteList(Terminal terminal, NoRequest _, OperatorsJson answer)
+    {
+        var (root, operators) = answer;
                 var table = new TextTable("NAME", "ROLE", "KEY");
                 if (root.Length > 0)
                     table.Add(new Cell("-", Tone.Faint), "root", root);
                 foreach (var it in operators)
                     table.Add(new Cell(it.Name, Tone.Strong), it.Role, it.Key);
                 table.Write(terminal);
-            });
-        if (root.Length == 0)
-            run.Warn("This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made.");
-        return ExitCode.Ok;
     }
 }

@@ -18,32 +18,12 @@ internal static class ServicesCommand
                 ("crux services --json | jq '.services | length'", "how many"),
             ],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, stop), token);
-        });
+        command.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(ServiceRegistry.ListAsync, ServicesJson.Of, (screen, _, reply) => Write(reply.Entries, reply.Steward, screen));
         return command;
     }
 
-    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
-    {
-        var reply = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
-        var entries = reply.Entries
-            .OrderBy(entry => entry.Api, StringComparer.Ordinal)
-            .ThenByDescending(entry => VersionOf(entry), Comparer<string>.Create(InstanceName.CompareVersions))
-            .ThenBy(entry => entry.NetId, NaturalOrder.Instance)
-            .ToList();
-        run.Answer(
-            () => new ServicesJson([.. entries.Select(ServiceJson.Of)], Words.Of(reply.Steward), Words.About(reply.Steward, reply.Note), reply.Revision),
-            terminal => Write(entries, reply.Steward, terminal));
-        run.Warn(Words.About(reply.Steward, reply.Note));
-        return ExitCode.Ok;
-    }
-
-    private static string VersionOf(Entry entry) => InstanceName.TryParse(entry.Instance, out var name, out _) ? name.Version : "";
-
-    private static void Write(List<Entry> entries, StewardState steward, Terminal terminal)
+    private static void Write(IReadOnlyList<Entry> entries, StewardState steward, Terminal terminal)
     {
         if (entries.Count == 0)
         {

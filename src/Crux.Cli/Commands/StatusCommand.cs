@@ -19,25 +19,9 @@ internal static class StatusCommand
         {
             Examples = [("crux status", "start here when something is wrong"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no elected leader, or shut out")],
         };
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, stop), token);
-        });
+        command.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(NodeCondition.GetAsync, StatusJson.Of, (screen, _, status) => Write(status, screen));
         return command;
-    }
-
-    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
-    {
-        var status = await node.Operator.GetStatusAsync(new GetStatusRequest { AskOthers = true }, node.Within(cancellationToken));
-        run.Answer(() => ToJson(status), terminal => Write(status, terminal));
-        foreach (var warning in status.Warnings)
-            run.Warn(warning);
-        // Without a seal or a leader there is no proctor, and the lines above say so.
-        var hasProctor = status is { Booted: true, LeaderFenced: true, SealedAs.IsEmpty: false };
-        if (hasProctor)
-            (await TroubleWarnings.ListAsync(new PlacementClient(run, node), cancellationToken)).ForEach(run.Warn);
-        return status.Booted && !status.LeaderId.IsEmpty && status.LeaderFenced ? ExitCode.Ok : ExitCode.No;
     }
 
     private static void Write(GetStatusReply status, Terminal terminal)
@@ -75,14 +59,4 @@ internal static class StatusCommand
         Line("id", Words.Hex(node.NodeId));
         Line("version", status.Version);
     }
-
-    private static StatusJson ToJson(GetStatusReply status) => new(
-        NodeJson.Of(status.Node), status.Version, status.Uptime.ToTimeSpan().TotalSeconds,
-        new ViewJson(status.MembersAlive, status.MembersUnreachable, status.Settled),
-        LeaderJson.Of(status), TokenJson.Of(status.Token), Words.Of(status.Steward), new ServiceCountJson(status.LocalServices, status.KnownServices), status.Booted,
-        new TrafficJson(status.Traffic.DatagramsSent, status.Traffic.BytesSent, status.Traffic.DatagramsReceived, status.Traffic.BytesReceived,
-            status.Traffic.DatagramsRejected, status.Traffic.DatagramsDropped),
-        status.SealedAs.IsEmpty ? null : Words.Hex(status.SealedAs),
-        [.. status.Unread.Select(source => new UnreadJson(source.Address, source.Count, source.Why, source.Ago.ToTimeSpan().TotalSeconds))],
-        new KeyAgeJson(status.KeyGeneration, status.KeyEpoch, status.KeyAge?.ToTimeSpan().TotalSeconds ?? 0, status.KeyNext), status.Outside);
 }

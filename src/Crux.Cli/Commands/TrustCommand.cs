@@ -23,11 +23,6 @@ internal static class TrustCommand
         TrustRotateCommand.Create(terminal, options),
     };
 
-    /// <summary>The flock's mode as it was set; null where each service has its own.</summary>
-    public static TrustMode? ModeOf(RuleSet set) => set.Modes.FirstOrDefault(it => it.Key == new TrustParty(TrustParty.Any, TrustParty.Any)) is { Value: not TrustMode.None and var mode } ? mode : null;
-
-    public static string Word(TrustMode mode) => mode.ToString().ToLowerInvariant();
-
     private static TaughtCommand CreateRules(Terminal terminal, GlobalOptions options)
     {
         var all = new Option<bool>("--all") { Description = "Show the rules about Crux's own services too" };
@@ -36,31 +31,9 @@ internal static class TrustCommand
             Examples = [("crux trust rules", "what the operator said"), ("crux trust rules --all", "and what comes with Crux"), ("crux trust rules --json | jq -r '.rules[].id'", "for 'crux trust drop'")],
         };
         command.Add(all);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, parsed.GetValue(all), stop), token);
-        });
+        command.Reads(terminal, options, values => values.Get(all))
+            .Answers(AccessRules.ListAsync, RulesJson.Of, (screen, _, listing) => Write(listing.Sheet, listing.Mode, listing.Rules, screen));
         return command;
-    }
-
-    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, bool all, CancellationToken cancellationToken)
-    {
-        var sheet = await RuleSheet.ReadAsync(node, cancellationToken);
-        var rules = (all ? BuiltInRules.All : []).Select(rule => (Rule: rule, BuiltIn: true)).Concat(sheet.Set.Rules.Select(rule => (Rule: rule, BuiltIn: false))).ToList();
-        var mode = ModeOf(sheet.Set);
-        run.Answer(
-            () => new RulesJson(
-                sheet.Group, sheet.Set.Revision, sheet.Source?.Order.Sequence, mode is { } set ? Word(set) : "", sheet.Reply.Missing, sheet.Reply.NotKept,
-                [.. rules.Select(it => RuleJson.Of(it.Rule, it.BuiltIn))], [.. sheet.Set.Modes.Select(it => new RuleModeJson(it.Key.ToString(), Word(it.Value)))], [.. sheet.Set.Bans.Select(KeyBanJson.Of)]),
-            shown => Write(sheet, mode, rules, shown));
-        if (all)
-            run.Warn("Rules about crux.reeve, crux.steward and crux.healthminder are for information only: the TLS handshake between members controls access to them.");
-        if (sheet.Reply.Missing)
-            run.Warn(sheet.Source is null ? "This node has lost the rules: its services refuse all calls until another member sends them." : "Newer rules exist but have not arrived yet; these apply until then.");
-        if (sheet.Reply.NotKept.Length > 0)
-            run.Warn($"The rules are in effect, but are not saved on this node's disk: {sheet.Reply.NotKept}");
-        return ExitCode.Ok;
     }
 
     private static void Write(RuleSheet sheet, TrustMode? mode, List<(TrustRule Rule, bool BuiltIn)> rules, Terminal terminal)
@@ -72,7 +45,7 @@ internal static class TrustCommand
         if (sheet.Source is not null)
             terminal.Out.WriteLine(Meaning(mode));
         foreach (var (target, own) in sheet.Set.Modes.Where(it => it.Key.IsNamed || it.Key.Group != TrustParty.Any))
-            terminal.Out.WriteLine($"Mode of {target}: {Word(own)}.");
+            terminal.Out.WriteLine($"Mode of {target}: {RuleSheet.Word(own)}.");
         foreach (var ban in sheet.Set.Bans)
             terminal.Out.WriteLine($"Revoked: {ban}, by revision {ban.Since}{(ban.IsForGood ? "" : "; newer keys count")}.");
         if (rules.Count == 0)

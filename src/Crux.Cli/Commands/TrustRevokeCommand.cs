@@ -20,43 +20,25 @@ internal static class TrustRevokeCommand
         };
         command.Add(nodes);
         command.Add(service);
-        command.Add(UnsetVariable.Refuse(to));
+        command.Add(to);
         command.Add(forGood);
         command.NeedKey(options);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            if (parsed.GetValue(service) is { } named)
-            {
-                return TrustKeyCommands.RevokeAsync(
-                    run, parsed.GetValue(options.OperatorKey)!, new(parsed.GetValue(nodes)!, named, parsed.GetValue(to) ?? "", parsed.GetValue(forGood)), token);
-            }
-            if (parsed.GetValue(to) is not null || parsed.GetValue(forGood))
-                return Task.FromResult(run.Fail(ExitCode.Usage, "--to and --for-good are about the keys of one service: name it with --service. A node is revoked as a whole."));
-            return run.AskAsync((node, stop) => RevokeAsync(run, node, parsed.GetValue(options.OperatorKey)!, parsed.GetValue(nodes)!, stop), token);
-        });
+        command.Reads(terminal, options, Read)
+            .Answers((session, it, token) => Revocation.RevokeNodesAsync(session, it.Nodes, token), given => given.Order, (screen, _, given) => Write(screen, given), when: it => it.Keys is null)
+            .Answers((session, it, token) => Revocation.RevokeKeysAsync(session, it.Keys!, token), RuleChangesJson.Of, TrustChangeCommands.Write);
         return command;
+
+        (string[] Nodes, RevokedService? Keys) Read(Values values)
+        {
+            var (named, called) = (values.Get(nodes)!, values.GetNonEmpty(to));
+            if (values.Get(service) is { } whose)
+                return (named, new RevokedService(named, whose, called ?? "", values.Get(forGood)).Check());
+            return called is null && !values.Get(forGood)
+                ? (named, null)
+                : throw Values.Misuse("--to and --for-good are about the keys of one service: name it with --service. A node is revoked as a whole.");
+        }
     }
 
-    /// <summary>Gives the order, and says what else is needed.</summary>
-    public static async Task<int> RevokeAsync(CommandRun run, NodeConnection node, string keyPath, string[] nodes, CancellationToken cancellationToken)
-    {
-        var ids = await NodeNames.FindAsync(node, nodes, cancellationToken);
-        var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Revoke, OrderNodes.Write(ids), cancellationToken);
-        run.Answer(
-            () => new OrderJson("revoke", order.Sequence, [.. ids.Select(id => id.ToString())]),
-            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {NodeNames.WithIds(nodes, ids)}: each member that receives it ends their connections permanently; {node.Spread}."));
-        run.Warn(KnownNodes.Forget(keyPath, ids));
-        run.Warn(keys.Generation == 0
-            ? "This flock has no keys of its own yet, so anyone with the flock file can read and send its traffic. The first elected leader creates the keys; see 'crux key show', and disconnect the machine until then."
-            : "They can read the flock's traffic until the key rotation finishes, in a moment: see 'crux key show'.");
-        if (!keys.NeedsApproval)
-            run.Warn("Admission is open: anyone with that machine's flock file can rejoin under a new identity. Close that with 'crux node admission approve --expect N', then replace the file with 'crux secret replace --out NEW.flock'.");
-        else if (keys.MembersNamed)
-            run.Warn("Admission is by approval, and the members are named: the machine cannot have added other identities. Invalidate its flock file with 'crux secret replace --out NEW.flock'.");
-        else
-            run.Warn("Admission is by approval. The machine may have added other identities while it had the keys: look in 'crux members' for nodes that you don't know, and revoke them too; 'crux node admission approve --expect N' prevents that in future. Then invalidate its flock file with 'crux secret replace --out NEW.flock'.");
-        return ExitCode.Ok;
-    }
+    public static void Write(Terminal terminal, NodeOrderGiven given) =>
+        terminal.Out.WriteLine($"Order {given.Order.Sequence}, revoke {given.Nodes}: each member that receives it ends their connections permanently; {given.Spread}.");
 }

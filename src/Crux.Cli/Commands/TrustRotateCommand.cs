@@ -15,31 +15,20 @@ internal static class TrustRotateCommand
         {
             Examples = [("crux trust rotate", "everybody here"), ("crux trust rotate galumph2_3 --at-once", "somebody may have read this service's memory"), ("crux trust rotate --host 10.0.0.17 --operator-key prod.operator", "the processes of another node; takes the role 'operate'")],
         };
-        command.Add(UnsetVariable.Refuse(service));
+        command.Add(service);
         command.Add(atOnce);
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => RotateAsync(run, node, parsed.GetValue(service) ?? "", parsed.GetValue(atOnce), stop), token);
-        });
+        command.Reads(terminal, options, values => new TurnKeysRequest { Service = values.GetNonEmpty(service) ?? "", AtOnce = values.Get(atOnce) })
+            .Answers(ProcessKeys.RotateAsync, Write);
         return command;
     }
 
-    private static async Task<int> RotateAsync(CommandRun run, NodeConnection node, string service, bool atOnce, CancellationToken cancellationToken)
+    private static void Write(Terminal terminal, TurnKeysRequest request, KeyTurnJson turned)
     {
-        var request = new TurnKeysRequest { Service = service, AtOnce = atOnce };
-        var reply = await node.Keys.TurnAsync(request, node.Within(cancellationToken));
-        var turned = reply.Generation;
+        var (service, atOnce) = (request.Service, request.AtOnce);
         var whose = service.Length > 0 ? service : "all processes of this node";
-        run.Answer(
-            () => new KeyTurnJson(turned.Service, turned.Generation, turned.Oldest, !reply.Unknown),
-            terminal => terminal.Out.WriteLine(
-                reply.Unknown ? $"No process here has keys as {service}. Its next keys will be of generation {turned.Generation}."
+        terminal.Out.WriteLine(
+                !turned.Known ? $"No process here has keys as {service}. Its next keys will be of generation {turned.Generation}."
                 : atOnce ? $"New keys for {whose}: generation {turned.Generation}. A peer that sees a new key rejects the older ones."
-                : $"New keys for {whose}: generation {turned.Generation}. The previous keys stay valid until the next rotation; --at-once invalidates them now."));
-        if (!reply.Unknown)
-            return ExitCode.Ok;
-        await KeyNameDoubt.WarnAsync(run, node, service, [(await node.Operator.GetStatusAsync(new GetStatusRequest(), node.Within(cancellationToken))).Node.NodeId], cancellationToken);
-        return ExitCode.No;
+                : $"New keys for {whose}: generation {turned.Generation}. The previous keys stay valid until the next rotation; --at-once invalidates them now.");
     }
 }

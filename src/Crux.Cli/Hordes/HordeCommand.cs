@@ -15,20 +15,15 @@ internal static class HordeCommand
         {
             CreateChange(terminal, options, isNew: true),
             CreateChange(terminal, options, isNew: false),
-            HordeClient.Attach(
-                new TaughtCommand("list", "Lists the hordes.", Traits.OnlyReads)
-                {
-                    Examples = [("crux horde list", "with nodes and quotas")],
-                },
-                terminal,
-                options,
-                ListAsync
-            ),
+            CreateList(terminal, options),
             CreateShow(terminal, options),
             CreateDelete(terminal, options),
             GrantCommand.Create(terminal, options),
             PeerCommand.Create(terminal, options),
         };
+
+    /// <summary>The operations that change a horde report what they did.</summary>
+    public static void WriteNothing<TRequest>(Terminal terminal, TRequest request, HordeChangeJson answer) { }
 
     private static Command CreateChange(Terminal terminal, GlobalOptions options, bool isNew)
     {
@@ -53,30 +48,10 @@ internal static class HordeCommand
         command.Add(name);
         var settings = new SettingsOptions(command, isNew);
         command.Add(options.AllowStop);
-        return HordeClient.Attach(command.Signing(options), terminal, options, async client =>
-        {
-            var horde = client.Run.Parsed.GetValue(name)!;
-            if (client.Book.Hordes.TryGetValue(horde, out var stored) == isNew)
-                throw new Failure(
-                    ExitCode.No,
-                    isNew
-                        ? $"The horde '{horde}' exists. Change it with 'crux horde set {horde}'."
-                        : $"There is no horde '{horde}'. See 'crux horde list'."
-                );
-            var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
-            await settings.ApplyAsync(client, record);
-            var guard = new StopGuard(client.Run);
-            await guard.CheckAsync(
-                new() { HordeRecords = { HordeClient.Check(record) } },
-                client.Options.CancellationToken
-            );
-            client.Answer(
-                horde,
-                $"{(isNew ? "Created" : "Changed")} the horde '{horde}'.",
-                await client.ChangeAsync(record)
-            );
-            await guard.ConfirmAsync(client.Options.CancellationToken);
-        });
+        command.NeedKey(options);
+        command.Reads(terminal, options, values => settings.Read(values, values.Get(name)!))
+            .Answers<HordeChangeJson>(isNew ? HordeEditing.CreateAsync : HordeEditing.SetAsync, WriteNothing);
+        return command;
     }
 
     private static Command CreateDelete(Terminal terminal, GlobalOptions options)
@@ -90,22 +65,10 @@ internal static class HordeCommand
             Arguments = { name },
             Examples = [("crux horde delete test", "after its lists")],
         };
-        return HordeClient.Attach(command.Signing(options), terminal, options, async client =>
-        {
-            var horde = client.Run.Parsed.GetValue(name)!;
-            client.Answer(
-                horde,
-                $"Deleted the horde '{horde}'.",
-                await client.ChangeAsync(
-                    new()
-                    {
-                        Horde = horde,
-                        Settings = new(),
-                        Delete = true,
-                    }
-                )
-            );
-        });
+        command.NeedKey(options);
+        command.Reads(terminal, options, values => values.Get(name)!)
+            .Answers(HordeEditing.DeleteAsync, WriteNothing);
+        return command;
     }
 
     private static Command CreateShow(Terminal terminal, GlobalOptions options)
@@ -124,12 +87,22 @@ internal static class HordeCommand
             Arguments = { name },
             Examples = [("crux horde show shop", "also what breaks a rule")],
         };
-        return HordeClient.Attach(command, terminal, options, ShowAsync, parsed => parsed.GetValue(name));
+        command.Reads(terminal, options, values => values.Get(name))
+            .InHorde(horde => horde).Answers((session, _, token) => HordeOverview.ShowAsync(session, default, token), (screen, _, shown) => WriteOne(screen, shown));
+        return command;
     }
 
-    private static Task ListAsync(HordeClient client)
+    private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var hordes = client.Listing.Hordes.Select(state => HordeJson.Of(state, client.Book)).ToList();
+        var command = new TaughtCommand("list", "Lists the hordes.", Traits.OnlyReads) { Examples = [("crux horde list", "with nodes and quotas")] };
+        command.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(HordeOverview.ListAsync, WriteList);
+        return command;
+    }
+
+    private static void WriteList(Terminal terminal, NoRequest _, HordeListJson answer)
+    {
+        var hordes = answer.Hordes;
         var table = new TextTable("HORDE", "NODES", "CPU", "MEMORY", "INSTANCES", "SET");
         foreach (var it in hordes)
             table.Add(
@@ -140,53 +113,23 @@ internal static class HordeCommand
                 VerdictJson.Limit("instances", it.Instances),
                 it.Set
             );
-        client.Run.Answer(
-            () => new HordeListJson(hordes),
-            hordes.Count > 0
-                ? table.Write
-                : screen => screen.Out.WriteLine("There is no horde. See 'crux horde create --help'.")
-        );
-        client.Listing.Warnings.ToList().ForEach(client.Run.Warn);
-        return Task.CompletedTask;
+        if (hordes.Count > 0)
+            table.Write(terminal);
+        else
+            terminal.Out.WriteLine("There is no horde. See 'crux horde create --help'.");
     }
 
-    private static async Task ShowAsync(HordeClient client)
+    private static void WriteOne(Terminal terminal, HordeShownJson shown)
     {
-        var name = client.Horde;
-        var (state, verdict) = (client.Listing.Hordes.Single(it => it.Name == name), default(VerdictJson));
-        try
-        {
-            verdict = VerdictJson.Of(
-                (
-                    await new Placements.PlacementsClient(client.Node.Invoker).PreviewAsync(new(), client.Options)
-                ).Admission
-            );
-        }
-        catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
-        {
-            client.Listing.Warnings.Add($"The use of the quota is unknown. {problem.Status.Detail}");
-        }
-        var shown = new HordeShownJson(
-            HordeJson.Of(state, client.Book),
-            [.. state.Nodes.Order(NaturalOrder.Instance)],
-            verdict
-        );
-        client.Run.Answer(
-            () => shown,
-            screen =>
-            {
-                screen.Out.WriteLine(new Cell(name, Tone.Strong).For(screen));
+                terminal.Out.WriteLine(new Cell(shown.Horde.Name, Tone.Strong).For(terminal));
                 Line("set", [shown.Horde.Set + (shown.Horde.Exclusive ? " (exclusive)" : "")]);
                 Line("nodes", shown.Nodes.DefaultIfEmpty("none"));
                 Line("publishers", shown.Horde.Publishers.DefaultIfEmpty("any"));
                 foreach (var mode in shown.Horde.Rules.GroupBy(it => it.Value, it => it.Key))
                     Line(mode.Key, mode);
-                verdict?.Write(screen, isChange: false);
+                shown.Admission?.Write(terminal, isChange: false);
 
                 void Line(string title, IEnumerable<string> words) =>
-                    screen.Out.WriteLine($"  {title, -12}{new Cell(string.Join(", ", words)).Text}");
-            }
-        );
-        client.Listing.Warnings.ToList().ForEach(client.Run.Warn);
+                    terminal.Out.WriteLine($"  {title, -12}{new Cell(string.Join(", ", words)).Text}");
     }
 }

@@ -126,7 +126,7 @@ internal static class BundleCommand
                 screen.Out.WriteLine("It has names and addresses, but no keys, secrets, settings or program output.");
             }
         );
-        run.Warn(
+        run.Session.Warn(
             failed.Count > 0 ? $"These files hold an error instead of an answer: {string.Join(", ", failed)}." : ""
         );
         return ExitCode.Ok;
@@ -151,7 +151,7 @@ internal static class BundleCommand
         }.ToJsonString(Form);
         try
         {
-            var log = await new MonitorClient(run, node).Calls.GetDaemonLogAsync(new(), node.Within(cancellationToken));
+            var log = await new MonitorClient(run.Session, node).Calls.GetDaemonLogAsync(new(), node.Within(cancellationToken));
             files["fulcrum.log"] = string.Join('\n', log.Lines.Select(BundleFilter.Clean));
         }
         catch (RpcException problem)

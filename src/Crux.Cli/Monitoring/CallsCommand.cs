@@ -14,7 +14,7 @@ internal static class CallsCommand
             Description = "Only calls from or to this service",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var limit = MonitorClient.LimitOption("How many lines", 100);
+        var limit = LimitOption.Create("How many lines", 100);
         var command = new TaughtCommand(
             "calls",
             "Counts who calls whom in the whole flock, and what was denied.",
@@ -25,47 +25,14 @@ internal static class CallsCommand
             Options = { limit },
             Examples = [("crux calls galumph2", "its callers, and whom it calls")],
         };
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                var question = new Question
-                {
-                    Topic = Topic.Calls,
-                    Service = parsed.GetValue(service) ?? "",
-                    Limit = parsed.GetValue(limit),
-                };
-                return run.AskAsync(
-                    (node, stop) => ShowAsync(run, new MonitorClient(run, node), question, stop),
-                    token
-                );
-            }
-        );
+        command.Reads(terminal, options, values => new SurveyScope(values.Get(service) ?? "", Nodes: null, LimitOption.Read(values, limit)))
+            .Answers(FlockCalls.CountAsync, Write);
         return command;
     }
 
-    private static async Task<int> ShowAsync(
-        CommandRun run,
-        MonitorClient client,
-        Question question,
-        CancellationToken cancellationToken
-    )
+    private static void Write(Terminal terminal, SurveyScope _, FlockCallsJson reply)
     {
-        var reply = await client.AskAsync(question, cancellationToken);
-        var calls = reply
-            .Calls.Select(it => new FlockCallJson(
-                it.Caller,
-                it.Target,
-                it.Method,
-                it.Outcome,
-                it.Count,
-                Words.At(it.LastUnixMs)
-            ))
-            .ToList();
-        run.Answer(
-            () => new FlockCallsJson(calls, reply.Truncated, reply.Missing),
-            screen =>
-            {
+        var calls = reply.Calls;
                 var table = new TextTable("FROM", "TO", "OUTCOME", "COUNT", "LAST", "METHOD");
                 foreach (var it in calls)
                 {
@@ -85,16 +52,12 @@ internal static class CallsCommand
                     );
                 }
                 if (calls.Count > 0)
-                    table.Write(screen);
+                    table.Write(terminal);
                 if (calls.Count == 0 || reply.Truncated)
-                    screen.Out.WriteLine(
+                    terminal.Out.WriteLine(
                         reply.Truncated
                             ? "There are more; raise --limit."
                             : "No matching call was reported since the nodes started."
                     );
-            }
-        );
-        client.Warn(reply);
-        return ExitCode.Ok;
     }
 }

@@ -14,9 +14,6 @@ internal static class NodeDiskCommand
     /// <summary>Further ones are summed up, unless the output is JSON.</summary>
     private const int MaxInstancesShown = 20;
 
-    /// <summary>On top of <c>--timeout</c>, because the node counts all its files.</summary>
-    private static readonly TimeSpan CountLimit = TimeSpan.FromMinutes(5);
-
     /// <summary>Less is not worth a hint.</summary>
     private const long NotableBytes = 1 << 20;
 
@@ -41,83 +38,10 @@ internal static class NodeDiskCommand
                 ("crux node disk n2 --prune", "volumes and running instances stay"),
             ],
         };
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                return run.AskAsync(
-                    (node, stop) => ShowAsync(run, node, parsed.GetValue(name), parsed.GetValue(prune), stop),
-                    token
-                );
-            }
-        );
+        command.Reads(terminal, options, values => new DiskQuery(values.Get(name), values.Get(prune)))
+            .Answers(DiskMeasurement.MeasureAsync, NodeDiskJson.Of, (screen, _, disk) => Write(screen, disk.Reply, disk.IsPruned));
         return command;
     }
-
-    private static async Task<int> ShowAsync(
-        CommandRun run,
-        NodeConnection node,
-        string? name,
-        bool prune,
-        CancellationToken cancellationToken
-    )
-    {
-        var request = new DiskRequest { Node = name is null ? null : await FindAsync(node, name, cancellationToken) };
-        var calls = new MonitorDesk.MonitorDeskClient(node.Invoker);
-        var within = new CallOptions(
-            deadline: DateTime.UtcNow + run.Timeout + CountLimit,
-            cancellationToken: cancellationToken
-        );
-        var reply = await (prune ? calls.PruneDiskAsync(request, within) : calls.GetDiskAsync(request, within));
-        var use = reply.Use;
-        run.Answer(
-            () =>
-                new NodeDiskJson(
-                    reply.Node,
-                    use.Folder,
-                    use.TotalBytes,
-                    use.FreeBytes,
-                    prune ? use.FreedBytes : null,
-                    [.. use.Users.Select(ToJson)]
-                ),
-            terminal => Write(terminal, reply, prune)
-        );
-        if (use.InodePercent > 0)
-            run.Warn(
-                $"{use.InodePercent}% of the inodes are used, so the disk counts as that full. See 'df -i' on {reply.Node}."
-            );
-        if (use.Problem.Length == 0)
-            return ExitCode.Ok;
-        run.Warn($"Not all of the disk was measured. {use.Problem}");
-        return ExitCode.No;
-    }
-
-    private static async Task<SurveyNode> FindAsync(
-        NodeConnection node,
-        string name,
-        CancellationToken cancellationToken
-    )
-    {
-        var id = (await NodeNames.FindAsync(node, [name], cancellationToken))[0];
-        var members = await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken));
-        return members.Members.FirstOrDefault(it => NodeId.Read(it.NodeId.Span) == id) is { } member
-            ? new()
-            {
-                Id = id.ToString(),
-                Name = member.Name,
-                Address = member.Address,
-            }
-            : throw new Failure(ExitCode.Refused, $"{name} is not a member. See 'crux members'.");
-    }
-
-    private static DiskUserJson ToJson(DiskUser user) =>
-        new(
-            JsonNamingPolicy.KebabCaseLower.ConvertName(user.Kind.ToString()),
-            user.Name,
-            user.Bytes,
-            user.LogBytes,
-            user.VolumeBytes
-        );
 
     private static void Write(Terminal terminal, DiskReply reply, bool isPruned)
     {

@@ -8,8 +8,6 @@ namespace Crux.Cli.Monitoring;
 /// <summary><c>crux top</c>: CPU and memory of instances and nodes.</summary>
 internal static class TopCommand
 {
-    private static readonly TimeSpan WatchPeriod = TimeSpan.FromSeconds(2);
-
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var service = new Argument<string?>("SERVICE")
@@ -17,12 +15,13 @@ internal static class TopCommand
             Description = "Only this service",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var (on, limit) = (NodeChoice.Option("Only these nodes"), MonitorClient.LimitOption("How many lines", 20));
+        var (on, limit) = (NodeChoice.Option("Only these nodes"), LimitOption.Create("How many lines", 20));
         var sort = new Option<string>("--sort")
         {
             Description = "What the busiest means",
             DefaultValueFactory = _ => "cpu",
-        }.AcceptOnlyFromAmong("cpu", "memory");
+        };
+        sort.CompletionSources.Add("cpu", "memory");
         var nodes = new Option<bool>("--nodes") { Description = "Show whole machines instead of instances" };
         var watch = new Option<bool>("--watch") { Description = "Show it again every two seconds, until Ctrl-C" };
         var command = new TaughtCommand(
@@ -40,115 +39,20 @@ internal static class TopCommand
                 ("crux top --nodes", "of the machines"),
             ],
         };
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                var question = new Question
-                {
-                    Topic = Topic.Usage,
-                    Service = parsed.GetValue(service) ?? "",
-                    Limit = parsed.GetValue(limit),
-                    ByMemory = parsed.GetValue(sort) == "memory",
-                };
-                if (parsed.GetValue(nodes) && question.Service.Length > 0)
-                    return Task.FromResult(
-                        run.Fail(ExitCode.Usage, "--nodes takes no service. Choose nodes with --on.")
-                    );
-                Task<int> AskAsync(CancellationToken end) =>
-                    run.AskAsync(
-                        async (node, stop) =>
-                            await ShowAsync(
-                                run,
-                                await MonitorClient.OnAsync(run, node, parsed.GetValue(on), stop),
-                                question,
-                                parsed.GetValue(nodes),
-                                parsed.GetValue(watch),
-                                stop
-                            ),
-                        end
-                    );
-                return parsed.GetValue(watch) ? run.FollowAsync(AskAsync, token) : AskAsync(token);
-            }
-        );
+        command.Reads(terminal, options, values => (Query: Read(values).Check(), Watches: values.Get(watch)))
+            .Answers((session, it, token) => ResourceUsage.MeasureAsync(session, it.Query, token), (screen, it, top) => Write(screen, top, it.Query.OfNodes), when: it => !it.Watches)
+            .Streams<TopSample, TopJson>((session, it, tell, token) => ResourceUsage.WatchAsync(session, it.Query, tell, token), sample => sample.Top, (screen, it, sample) => WriteAgain(screen, sample, it.Query.OfNodes), isEndless: _ => true);
         return command;
+
+        UsageQuery Read(Values values) => new(new(values.Get(service) ?? "", values.GetNonEmpty(on), LimitOption.Read(values, limit)), values.GetChoice(sort) == "memory", values.Get(nodes));
     }
 
-    private static async Task<int> ShowAsync(
-        CommandRun run,
-        MonitorClient client,
-        Question question,
-        bool ofNodes,
-        bool watches,
-        CancellationToken cancellationToken
-    )
+    private static void WriteAgain(Terminal terminal, TopSample sample, bool ofNodes)
     {
-        while (true)
-        {
-            var reply = await client.AskAsync(question, cancellationToken);
-            var busiest = reply
-                .Nodes.OrderByDescending(it =>
-                    question.ByMemory ? (double)it.MemoryBytes / it.MemoryTotalBytes : it.Cpu / it.Cores
-                )
-                .Take(question.Limit);
-            var top = new TopJson(
-                [
-                    .. reply.Instances.Select(it => new TopInstanceJson(
-                        it.Service,
-                        it.Instance,
-                        it.Index,
-                        it.Id,
-                        it.Node,
-                        it.Cpu,
-                        it.CpuLimit > 0 ? it.CpuLimit : null,
-                        it.MemoryBytes,
-                        it.MemoryLimitBytes > 0 ? it.MemoryLimitBytes : null
-                    )),
-                ],
-                [.. busiest.Select(ToJson)],
-                ofNodes ? reply.Nodes.Count > question.Limit : reply.Truncated,
-                reply.Missing
-            );
-            if (!watches)
-            {
-                run.Answer(() => top, screen => Write(screen, top, ofNodes));
-                client.Warn(reply);
-                return ExitCode.Ok;
-            }
-            run.Tell(
-                () => top,
-                screen =>
-                {
-                    screen.Out.Write(
-                        screen.Width is not null && screen.Variable("TERM") is not (null or "dumb") ? "\e[H\e[J" : "\n"
-                    );
-                    Write(screen, top, ofNodes);
-                    client.Warn(reply);
-                }
-            );
-            await Task.Delay(WatchPeriod, cancellationToken);
-        }
-    }
-
-    private static TopNodeJson ToJson(NodeUsage node)
-    {
-        var json = new TopNodeJson(
-            node.Name,
-            node.Cpu,
-            node.Cores,
-            node.MemoryBytes,
-            node.MemoryTotalBytes,
-            node.Instances,
-            null,
-            null
-        );
-        return node.DiskTotalBytes > 0
-            ? json with
-            {
-                DiskFreeBytes = node.DiskFreeBytes,
-                DiskTotalBytes = node.DiskTotalBytes,
-            }
-            : json;
+        terminal.Out.Write(terminal.Width is not null && terminal.Variable("TERM") is not (null or "dumb") ? "\e[H\e[J" : "\n");
+        Write(terminal, sample.Top, ofNodes);
+        foreach (var warning in sample.Warnings.Where(text => text.Length > 0))
+            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), warning);
     }
 
     private static void Write(Terminal terminal, TopJson top, bool ofNodes)

@@ -72,12 +72,12 @@ internal static class LogsCommand
                     Service = service,
                     Node = parsed.GetValue(node) ?? "",
                     TailLines =
-                        parsed.GetValue(since) > 0 && parsed.GetResult(tail) is not { Implicit: false }
+                        SinceOption.Read(parsed.GetValue(since)) > 0 && parsed.GetResult(tail) is not { Implicit: false }
                             ? int.MaxValue
                             : (int)Math.Min(parsed.GetValue(tail), int.MaxValue),
                     Follow = parsed.GetValue(follow),
                     IncludeStopped = parsed.GetValue(all),
-                    SinceUnixMs = parsed.GetValue(since),
+                    SinceUnixMs = SinceOption.Read(parsed.GetValue(since)),
                     Grep = parsed.GetValue(grep) ?? "",
                 };
                 if (index is not null)

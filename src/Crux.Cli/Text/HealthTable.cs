@@ -25,8 +25,8 @@ internal static class HealthTable
         foreach (var line in lines)
         {
             Cell[] first = isPlace
-                ? [new(line.Name, Tone.Strong), line.Node, HealthWords.Painted(line.State)]
-                : [new(line.Name, Tone.Strong), HealthWords.Painted(line.State), string.Create(CultureInfo.InvariantCulture, $"{line.Up}/{line.Expected}")];
+                ? [new(line.Name, Tone.Strong), line.Node, Painted(line.State)]
+                : [new(line.Name, Tone.Strong), Painted(line.State), string.Create(CultureInfo.InvariantCulture, $"{line.Up}/{line.Expected}")];
             table.Add([.. first, Percent(line), line.Timeline, line.Reason]);
         }
         table.Write(terminal);
@@ -49,7 +49,7 @@ internal static class HealthTable
         foreach (var (line, change) in changes)
         {
             var at = DateTimeOffset.FromUnixTimeMilliseconds(change.AtUnixMs).LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-            table.Add(at, line.Name, line.Node, HealthWords.Painted(change.State), change.Reason);
+            table.Add(at, line.Name, line.Node, Painted(change.State), change.Reason);
         }
         table.Write(terminal);
     }
@@ -57,4 +57,7 @@ internal static class HealthTable
     // Rounded down: 99.999 % is not all of it.
     private static string Percent(HealthLine line) =>
         HealthWords.Available(line.Tally) is { } part ? string.Create(CultureInfo.InvariantCulture, $"{Math.Floor(part * 10_000) / 100:0.00}%") : "";
+
+    private static Cell Painted(HealthState state) => new(
+        HealthWords.Of(state), state switch { HealthState.Up => Tone.Good, HealthState.Down => Tone.Bad, HealthState.Left => Tone.Faint, _ => Tone.Warn });
 }

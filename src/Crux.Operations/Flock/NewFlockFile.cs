@@ -1,0 +1,13 @@
+using Crux.Cli.Json;
+using Crux.Machines.Flock;
+using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Keys;
+using Crux.Node.Security;
+using Crux.Protos;
+using Google.Protobuf;
+
+namespace Crux.Cli.Commands;
+
+/// <summary>Where the flock file with the new secret is written.</summary>
+/// <param name="IsMeant">Whether to proceed although members are unreachable.</param>
+internal sealed record NewFlockFile(string Path, bool IsMeant);

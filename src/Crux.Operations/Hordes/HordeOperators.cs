@@ -1,0 +1,91 @@
+using Crux.Cli.Commands;
+using Crux.Cli.Manifests;
+using Crux.Intent.Hordes;
+using Crux.Machines.Flock.Authority;
+using Grpc.Core;
+
+namespace Crux.Cli.Hordes;
+
+/// <summary>Who may act in a horde.</summary>
+internal static class HordeOperators
+{
+    public static async Task<Outcome<HordeChangeJson>> AddAsync(Session session, NewGrant request, CancellationToken cancellationToken)
+    {
+        var client = await HordeClient.OpenAsync(session, cancellationToken);
+        var (record, role, publicKeyPath) = (RecordOf(client, request.Holder), request.Role, request.PublicKeyPath);
+        var (grant, made) = (record.Grant, default(string));
+        using var file = new OrderedFile(session.Caller);
+        // The name is checked before it becomes that of a file.
+        (grant.Role, grant.Key) = (role, ((Id128)1).ToString());
+        if (client.Book.Find(HordeClient.Check(record)) is { } stored && publicKeyPath is null)
+        {
+            grant.Key = (await client.EditAsync(stored)).Grant.Key;
+        }
+        else
+        {
+            using var own = publicKeyPath is null
+                ? OperatorKeys.Make(made = Path.GetFullPath($"{grant.Name}.operator"))
+                : null;
+            grant.Key = OperatorRoster.KeyOf(own?.PublicKey ?? OperatorChange.ReadPublic(publicKeyPath!)).ToString();
+        }
+        if (made is not null)
+            file.IsAt(made);
+        try
+        {
+            file.OrderIsSent();
+            var done =
+                $"'{grant.Name}' has the role {role} in {PlaceOf(record)}.{(made is null ? "" : $" {made} is the key: hand it over securely, and keep no copy.")}";
+            var answer = client.Answer(record.Horde, done, await client.ChangeAsync(record), made);
+            file.IsTold();
+            return answer;
+        }
+        catch (Exception problem)
+            when (problem is Failure
+                || (problem is RpcException refusal && OperatorOrders.IsRefusal(refusal.StatusCode))
+            )
+        {
+            file.OrderIsRefused();
+            throw;
+        }
+    }
+
+    public static async Task<Outcome<HordeChangeJson>> RemoveAsync(Session session, GrantHolder holder, CancellationToken cancellationToken)
+    {
+        var client = await HordeClient.OpenAsync(session, cancellationToken);
+        var record = RecordOf(client, holder);
+        var stored = client.Book.Find(record)
+            ?? throw new Failure(
+                ExitCode.No,
+                $"'{record.Grant.Name}' was given no role in {PlaceOf(record)}. See 'crux horde operator list'."
+            );
+        var answer = client.Answer(
+            record.Horde,
+            $"'{record.Grant.Name}' has no role in {PlaceOf(record)} any more.",
+            await client.ChangeAsync(new(stored.Record) { Delete = true })
+        );
+        if (stored.Record.Grant.Role != "view")
+            session.Warn(
+                "What this operator signed no longer counts, though running instances continue. See 'crux lists', 'crux muster' and 'crux horde peer list'."
+            );
+        return answer;
+    }
+
+    public static async Task<Outcome<GrantsJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    {
+        var client = await HordeClient.OpenAsync(session, cancellationToken);
+        var grants = client
+            .Book.Documents.Select(it => it.Record)
+            .Where(it => it.Grant is not null)
+            .Select(it => new GrantsJson.Grant(it.Horde, it.Grant.Name, it.Grant.Role, it.Grant.Key))
+            .ToList();
+        var answer = new GrantsJson(grants);
+        client.Listing.Warnings.ToList().ForEach(session.Warn);
+        return answer;
+    }
+
+    private static HordeRecord RecordOf(HordeClient client, GrantHolder holder) =>
+        new() { Horde = holder.IsOfAllHordes ? HordeKeys.AllHordes : client.Horde, Grant = new() { Name = holder.Name } };
+
+    private static string PlaceOf(HordeRecord record) =>
+        record.Horde == HordeKeys.AllHordes ? "all hordes" : $"the horde '{record.Horde}'";
+}

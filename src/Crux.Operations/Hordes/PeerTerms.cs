@@ -1,0 +1,13 @@
+using System.Security.Cryptography;
+using Crux.Cli.Manifests;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
+using Crux.Machines.Flock.Authority;
+using Crux.Machines.Trust;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Hordes;
+
+/// <summary>A peer, and the apis that a horde shares with it. Null leaves a list of apis as it is.</summary>
+internal sealed record PeerTerms(string Name, string[]? Exports, string[]? Failover);

@@ -1,0 +1,12 @@
+using System.Text.Json;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
+using Crux.Monitoring;
+using Grpc.Core;
+
+namespace Crux.Cli.Monitoring;
+
+/// <summary>Whose disk is measured.</summary>
+/// <param name="Node">Null for the node that is asked.</param>
+/// <param name="Prunes">Whether to remove ended instances and unused programs first.</param>
+internal sealed record DiskQuery(string? Node, bool Prunes);
