@@ -98,7 +98,7 @@ internal sealed class CommandLineOfRequest(ApiRoute route, RequestValues values,
         var (name, isCompose) = (values.TextOf("list")!, values.IsSet("compose"));
         if (!NameRules.Holds(name))
             throw ApiFault.BadRequest($"The name of a list needs {NameRules.InWords}.");
-        if (Placement.ListsCommand.HasExtension(name))
+        if (AppliedLists.HasExtension(name))
             throw ApiFault.BadRequest(
                 $"Name the list without its file's extension: /lists/{Path.GetFileNameWithoutExtension(name)}"
             );

@@ -43,7 +43,7 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
         if (file.Errors is [var error, ..])
             throw new Failure(ExitCode.Usage, $"--remote-setting: {error.Message} {error.Suggestion}");
         _lists.Add(name);
-        await ApplyCommand.ApplyAsync(client, file, keyPath, new Waiting(""), waits: false, cancellationToken);
+        await ListChanges.ApplyFileAsync(client, file, keyPath, ApplyTerms.Plain, cancellationToken);
         for (
             var until = DateTime.UtcNow.AddSeconds(StartSeconds);
             DateTime.UtcNow < until;

@@ -46,7 +46,7 @@ internal static class AuditCommand
                 foreach (var order in orders)
                     table.Add(order.TakenAt, $"{order.Sequence}", order.Verified ? new Cell(order.SignedBy, Tone.Good) : new Cell("not by us", Tone.Bad), new Cell(order.Kind, Tone.Strong), Shown(order));
                 table.Write(terminal);
-                CommandAudit.Write(terminal, [.. commands]);
+                CommandAuditTable.Write(terminal, [.. commands]);
                 HordeAuditTable.Write(terminal, ofHordes);
     }
 }

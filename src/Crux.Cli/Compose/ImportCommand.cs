@@ -22,39 +22,13 @@ internal static class ImportCommand
             "A Compose file. Default: compose.yaml or docker-compose.yml",
             isRequired: false
         );
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                return run.GuardAsync(_ => Task.FromResult(Import(run, project.Read(run))), token);
-            }
-        );
-        return command;
+        command.Reads(terminal, options, project.Read).WithoutNode().Answers(ComposeProjects.ImportAsync, ProjectReport.JsonOf, (screen, _, translation) => Write(screen, translation));
+return command;
     }
 
-    private static int Import(CommandRun run, ComposeOptions options)
+    private static void Write(Terminal terminal, Translation translation)
     {
-        var translation = new ProjectList(run, options).Translation;
-        // Applying the list sets no secret, as applying the Compose file does.
-        var secrets = translation
-            .Secrets.Where(secret => secret.Value is not null)
-            .GroupBy(secret => secret.Api)
-            .Select(own => new Message(
-                MessageKind.Todo,
-                new(options.Files[0], 1),
-                "",
-                "secrets",
-                $"Applying the Compose file sets the secrets of {own.Key}. For the list, run 'crux secret set {own.Key} KEY' for {string.Join(", ", own.Select(it => it.Key))}."
-            ));
-        translation = translation with { Messages = [.. translation.Messages, .. secrets] };
-        run.Answer(
-            () => ProjectReport.JsonOf(translation),
-            terminal =>
-            {
-                terminal.Out.Write(translation.Text);
-                ProjectReport.Write(terminal, translation.Messages);
-            }
-        );
-        return ExitCode.Ok;
+        terminal.Out.Write(translation.Text);
+        ProjectReport.LinesOf(translation.Messages).ForEach(terminal.Error.WriteLine);
     }
 }

@@ -146,7 +146,7 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarge
 
     private async Task<IngressPage> ReadIngressAsync(CallOptions within)
     {
-        var overview = await Ingress.IngressCommand.CallsOf(_placement).GetStateAsync(new(), within);
+        var overview = await IngressRoutes.CallsOf(_placement).GetStateAsync(new(), within);
         var troubles = overview
             .Troubles.Select(it => $"{it.Text} {it.Advice}")
             .Append(overview.Unavailable)

@@ -9,8 +9,6 @@ namespace Crux.Cli.Ingress;
 /// <summary><c>crux ingress cert</c>.</summary>
 internal static class CertificateCommands
 {
-    private const int MaxFileBytes = 128 << 10;
-
     public static Command Create(Terminal terminal, GlobalOptions options) =>
         new TaughtCommand("cert", "Stores, removes and renews certificates.")
         {
@@ -25,9 +23,7 @@ internal static class CertificateCommands
 
     private static TaughtCommand CreatePut(Terminal terminal, GlobalOptions options)
     {
-        var chain = UnsetVariable.Refuse(
-            new Argument<string>("FILE") { Description = "The certificate and its intermediates, as PEM" }
-        );
+        var chain = new Argument<string>("FILE") { Description = "The certificate and its intermediates, as PEM" };
         var key = new Option<string?>("--key")
         {
             Description = "The file with its private key, unless FILE has it",
@@ -42,46 +38,25 @@ internal static class CertificateCommands
             Options = { key },
             Examples = [("crux ingress cert put chain.pem --key key.pem", "also a wildcard; run it again to renew")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var text = await TextInput.ReadAsync(terminal, client.Run.Parsed.GetValue(chain)!, MaxFileBytes, stop);
-                var secret = client.Run.Parsed.GetValue(key) is { } path
-                    ? await TextInput.ReadAsync(terminal, path, MaxFileBytes, stop)
-                    : text;
-                var state = await IngressCommand
-                    .CallsOf(client)
-                    .PutCertificateAsync(new() { Chain = text, PrivateKey = secret }, client.Options(stop));
-                return Answer(
-                    client,
-                    state,
-                    $"Stored the certificate for {NamesOf(state)}. It is valid until {RouteText.DayOf(state.NotAfterUnixMs)}."
-                );
-            }));
+        command.Reads(terminal, options, values => new CertificatePaths(values.GetNonEmpty(chain)!, values.Get(key))).Answers(IngressCertificates.PutAsync, CertificateJson.Of, (screen, _, state) => Write(screen, $"Stored the certificate for {NamesOf(state)}. It is valid until {RouteTables.DayOf(state.NotAfterUnixMs)}."));
         return command;
     }
 
     private static TaughtCommand CreateRemove(Terminal terminal, GlobalOptions options)
     {
-        var host = UnsetVariable.Refuse(
-            new Argument<string>("NAME") { Description = "The certificate's first name, as 'crux ingress' lists it" }
-        );
+        var host = new Argument<string>("NAME") { Description = "The certificate's first name, as 'crux ingress' lists it" };
         var command = new TaughtCommand("rm", "Removes a certificate that was put.")
         {
             Arguments = { host },
             Examples = [("crux ingress cert rm shop.example", "one is ordered instead")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var request = new HostRequest { Host = client.Run.Parsed.GetValue(host)! };
-                var state = await IngressCommand.CallsOf(client).RemoveCertificateAsync(request, client.Options(stop));
-                return Answer(client, state, $"Removed the certificate for {NamesOf(state)}.");
-            }));
+        command.Reads(terminal, options, values => values.GetNonEmpty(host)!).Answers(IngressCertificates.RemoveAsync, CertificateJson.Of, (screen, _, state) => Write(screen, $"Removed the certificate for {NamesOf(state)}."));
         return command;
     }
 
     private static TaughtCommand CreateRenew(Terminal terminal, GlobalOptions options)
     {
-        var host = UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "The host name of a route" });
+        var host = new Argument<string>("NAME") { Description = "The host name of a route" };
         var command = new TaughtCommand(
             "renew",
             "Orders a certificate now, as far as the authority's rate limits allow."
@@ -90,28 +65,17 @@ internal static class CertificateCommands
             Arguments = { host },
             Examples = [("crux ingress cert renew shop.example", "after a failure, or if its key has leaked")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var request = new HostRequest { Host = client.Run.Parsed.GetValue(host)! };
-                var state = await IngressCommand.CallsOf(client).RenewCertificateAsync(request, client.Options(stop));
-                var when =
-                    state.NextTryUnixMs > DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
-                        ? $"at {Words.At(state.NextTryUnixMs)}, because of the authority's rate limits"
-                        : "now";
-                return Answer(
-                    client,
-                    state,
-                    $"A certificate for {NamesOf(state)} will be ordered {when}. See 'crux ingress'."
-                );
-            }));
+        command.Reads(terminal, options, values => values.GetNonEmpty(host)!).Answers(IngressCertificates.RenewAsync, CertificateJson.Of, (screen, _, state) => WriteRenewal(screen, state));
         return command;
     }
 
     private static string NamesOf(CertificateState state) => string.Join(", ", state.Names);
 
-    private static int Answer(PlacementClient client, CertificateState state, string text)
+    private static void WriteRenewal(Terminal terminal, CertificateState state)
     {
-        client.Run.Answer(() => CertificateJson.Of(state), screen => screen.Out.WriteLine(new Cell(text).Text));
-        return ExitCode.Ok;
+        var when = state.NextTryUnixMs > DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() ? $"at {Words.At(state.NextTryUnixMs)}, because of the authority's rate limits" : "now";
+        Write(terminal, $"A certificate for {NamesOf(state)} will be ordered {when}. See 'crux ingress'.");
     }
+
+    private static void Write(Terminal terminal, string text) => terminal.Out.WriteLine(new Cell(text).Text);
 }

@@ -18,12 +18,7 @@ internal static class IngressCommand
         {
             Examples = [("crux ingress ca > flock.pem", "for curl --cacert, or a browser")],
         };
-        authority.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var root = await CallsOf(client).GetAuthorityAsync(new(), client.Options(stop));
-                client.Run.Answer(() => new AuthorityJson(root.Chain), screen => screen.Out.Write(root.Chain));
-                return ExitCode.Ok;
-            }));
+        authority.Reads(terminal, options, _ => default(NoRequest)).Answers(IngressCertificates.GetAuthorityAsync, (screen, _, root) => screen.Out.Write(root.Pem));
         var command = new TaughtCommand(
             "ingress",
             "Shows the routes with their instances and certificates, and the nodes that serve them.",
@@ -33,23 +28,11 @@ internal static class IngressCommand
             Subcommands = { authority, CertificateCommands.Create(terminal, options) },
             Examples = [("crux ingress", "also why an order fails"), ("crux logs --access -f", "the requests")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) => ShowAsync(client, stop)));
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(IngressRoutes.ShowAsync, RoutesJson.Of, (screen, _, overview) => Write(screen, overview));
         return command;
     }
 
-    public static IngressDesk.IngressDeskClient CallsOf(PlacementClient client) => new(client.Node.Invoker);
-
-    public static async Task<int> ShowAsync(PlacementClient client, CancellationToken cancellationToken)
-    {
-        var overview = await CallsOf(client).GetStateAsync(new(), client.Options(cancellationToken));
-        if (overview is { Unavailable.Length: > 0, Nodes.Count: 0 })
-            throw new Failure(ExitCode.Refused, overview.Unavailable);
-        client.Run.Answer(() => RoutesJson.Of(overview), screen => Write(screen, overview));
-        RouteText.Warn(client.Run, overview);
-        return ExitCode.Ok;
-    }
-
-    private static void Write(Terminal terminal, IngressOverview overview)
+    public static void Write(Terminal terminal, IngressOverview overview)
     {
         if (overview.Nodes.Count == 0)
         {
@@ -61,7 +44,7 @@ internal static class IngressCommand
             return;
         }
         if (overview.Routes.Count > 0)
-            RouteText.WriteRoutes(terminal, overview.Routes);
+            RouteTables.WriteRoutes(terminal, overview.Routes);
         else if (overview.Nodes.Any(node => node.HttpPort > 0))
             terminal.Out.WriteLine("No service has a route, such as: route \"shop.example\" to http");
         terminal.Out.WriteLine();
@@ -87,7 +70,7 @@ internal static class IngressCommand
         terminal.Out.WriteLine();
         var given = new TextTable("GIVEN CERTIFICATE", "UNTIL");
         foreach (var certificate in overview.Certificates)
-            given.Add(string.Join(", ", certificate.Names), RouteText.DayOf(certificate.NotAfterUnixMs));
+            given.Add(string.Join(", ", certificate.Names), RouteTables.DayOf(certificate.NotAfterUnixMs));
         given.Write(terminal);
     }
 }

@@ -118,7 +118,7 @@ internal static class ExecCommand
     )
     {
         await NodeNames.DemandUnambiguousAsync(client.Node, [node], cancellationToken);
-        var (service, index) = LogsCommand.Split(name);
+        var (service, index) = InstanceChoice.Split(name);
         var request = new StateRequest { Service = service, Node = node };
         if (index is not null)
             request.Index = index.Value;

@@ -25,38 +25,14 @@ internal static class JobCommands
             Arguments = { name },
             Examples = [("crux jobs", "times are in UTC"), ("crux jobs backup1", "its history")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var (run, wanted) = (client.Run, client.Run.Parsed.GetValue(name) ?? "");
-                var state = await client.GetStateAsync(
-                    new StateRequest { Service = wanted, OmitInstances = true },
-                    stop
-                );
-                var jobs = state.Services.Where(service => service.Job is not null).ToList();
-                if (state.Unavailable.Length > 0)
-                    throw new Failure(ExitCode.Refused, state.Unavailable);
-                PlacementText.DemandPlanned(state, wanted);
-                if (wanted.Length > 0 && jobs.Count == 0)
-                    throw new Failure(ExitCode.No, $"No list has a job '{wanted}'. 'crux jobs' shows them.");
-                run.Answer(
-                    () => new JobsJson(jobs.ConvertAll(JobsJson.Of)),
-                    screen => Write(screen, jobs.ConvertAll(JobsJson.Of), withRuns: wanted.Length > 0)
-                );
-                foreach (var job in jobs)
-                    run.Warn(
-                        job.Unplaced > 0 ? PlacementText.Shortfall(job.Name, job.Wanted, job.Unplaced, job.Rules)
-                        : job.WaitsFor.Length > 0 ? $"{job.Name} waits for {job.WaitsFor.TrimEnd('.')}."
-                        : job.Job.Problem
-                    );
-                return ExitCode.Ok;
-            }));
+        command.Reads(terminal, options, values => values.Get(name) ?? "").Answers(JobRuns.ListAsync, (screen, wanted, answer) => Write(screen, answer.Jobs, withRuns: wanted.Length > 0));
         return command;
     }
 
     public static Command CreateJob(Terminal terminal, GlobalOptions options)
     {
-        var name = UnsetVariable.Refuse(new Argument<string>("JOB") { Description = "A job from 'crux jobs'" });
-        var waiting = new Waiting("the run has succeeded");
+        var name = new Argument<string>("JOB") { Description = "A job from 'crux jobs'" };
+        var waiting = new WaitOptions("the run has succeeded");
         (string, string)[] examples = [("crux job run backup1 --wait", "exit code 1 if it fails")];
         var start = new TaughtCommand("run", "Runs a job now, or after its present run.", Traits.ChangesNamed)
         {
@@ -64,20 +40,7 @@ internal static class JobCommands
             Examples = examples,
         };
         waiting.AddTo(start);
-        start.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var job = client.Run.Parsed.GetValue(name)!;
-                var reply = await client.Calls.RunJobAsync(new NameRequest { Name = job }, client.Options(stop));
-                return await waiting.FinishAsync(
-                    client,
-                    reply,
-                    $"Starting a run of {job}.",
-                    waiting.IsAsked(client.Run),
-                    new StateRequest { Service = job },
-                    state => Judge(state, reply.Revision),
-                    stop
-                );
-            }));
+        start.Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(name)!, waiting.Read(values))).AnswersChange(JobRuns.StartAsync);
         return new TaughtCommand("job", "Runs a job by hand.", Traits.InHorde)
         {
             Subcommands = { start },
@@ -85,31 +48,7 @@ internal static class JobCommands
         };
     }
 
-    public static string FailureOf(string job, JobRun run) =>
-        $"Run {run.Number} of {job}: {run.Failure}. See 'crux logs {job}'; 'crux job run {job}' tries again.";
-
-    private static WaitVerdict Judge(PlacementState state, long request)
-    {
-        if (state.Services is not [{ Job: not null } job])
-            return new WaitVerdict(false, "") { Problem = "No list has the job any more. See 'crux lists'." };
-        if (job.Job.Record.Runs.LastOrDefault(it => it.Request >= request) is { EndedUnixMs: > 0 } run)
-        {
-            var took = SpanText.Brief(TimeSpan.FromMilliseconds(run.EndedUnixMs - run.StartedUnixMs));
-            return new WaitVerdict(run.Failure.Length == 0, $"run {run.Number} succeeded in {took}")
-            {
-                Problem = run.Failure.Length == 0 ? null : FailureOf(job.Name, run),
-                ShowsInstances = false,
-            };
-        }
-        return new WaitVerdict(false, $"{job.Ready} of {job.Wanted} finished")
-        {
-            Problem = job.Unplaced > 0 ? PlacementText.Shortfall(job.Name, job.Wanted, job.Unplaced, job.Rules) : null,
-            MayPass = true,
-            HasOwnDeadline = state.Instances.Count > 0,
-        };
-    }
-
-    private static void Write(Terminal terminal, List<JobsJson.Job> jobs, bool withRuns)
+    private static void Write(Terminal terminal, IReadOnlyList<JobsJson.Job> jobs, bool withRuns)
     {
         if (jobs.Count == 0)
         {

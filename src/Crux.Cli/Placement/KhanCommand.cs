@@ -14,91 +14,46 @@ internal static class KhanCommand
         {
             Description = "Change nothing; exit with 1 if a file is not formatted",
         };
-        var check = Verb(
-            "check",
-            "Shows all errors of lists.",
-            ("crux khan check *.khan", "exit code 1 if there is one"),
-            Check
-        );
-        var format = Verb(
-            "fmt",
-            "Rewrites lists with standard spacing and indentation.",
-            ("crux khan fmt shop.khan", "comments are kept"),
-            (run, files) => Format(run, files, run.Parsed.GetValue(onlyCheck))
-        );
-        format.Add(onlyCheck);
+        var (checkedPaths, formattedPaths) = (PathsArgument(), PathsArgument());
+        var check = new TaughtCommand("check", "Shows all errors of lists.")
+        {
+            Arguments = { checkedPaths },
+            Examples = [("crux khan check *.khan", "exit code 1 if there is one")],
+        };
+        check.Reads(terminal, options, values => values.Get(checkedPaths)!).WithoutNode().Answers((_, paths, _) => Task.FromResult(KhanFiles.Check(paths)), KhanCheckJson.Of, (screen, _, files) => WriteCheck(screen, files));
+        var format = new TaughtCommand("fmt", "Rewrites lists with standard spacing and indentation.")
+        {
+            Arguments = { formattedPaths },
+            Options = { onlyCheck },
+            Examples = [("crux khan fmt shop.khan", "comments are kept")],
+        };
+        format.Reads(terminal, options, values => (Paths: values.Get(formattedPaths)!, OnlyCheck: values.Get(onlyCheck))).WithoutNode().Replies<KhanFormatJson>((_, request, reply, _) => Task.FromResult(Format(reply, request.Paths, request.OnlyCheck)));
         return new TaughtCommand("khan", "Checks and formats lists, without a flock.")
         {
             Subcommands = { check, format },
             Examples = [("crux khan check shop.khan", "before you apply it")],
         };
-
-        Command Verb(
-            string name,
-            string description,
-            (string, string) example,
-            Func<CommandRun, List<ListFile>, int> action
-        )
-        {
-            var paths = new Argument<string[]>("FILE") { Description = "A list", Arity = ArgumentArity.OneOrMore };
-            var command = new TaughtCommand(name, description) { Arguments = { paths }, Examples = [example] };
-            command.SetAction(
-                (parsed, token) =>
-                {
-                    var run = new CommandRun(terminal, options, parsed);
-                    return run.GuardAsync(
-                        _ => Task.FromResult(action(run, [.. parsed.GetValue(paths)!.Select(ListFile.Read)])),
-                        token
-                    );
-                }
-            );
-            return command;
-        }
     }
 
-    private static int Check(CommandRun run, List<ListFile> files)
+    private static Argument<string[]> PathsArgument() => new("FILE") { Description = "A list", Arity = ArgumentArity.OneOrMore };
+
+    private static int Format(IReply reply, string[] paths, bool onlyCheck)
     {
-        run.Answer(
-            () =>
-                new KhanCheckJson([
-                    .. files.SelectMany(file => file.Errors.Select(error => KhanErrorJson.Of(file.Path, error))),
-                ]),
-            terminal =>
-            {
-                foreach (var file in files)
-                {
-                    file.WriteErrors(terminal, file.Errors);
-                    terminal.Out.WriteLine(
-                        $"{file.Path}: {(file.Errors.Count > 0 ? PlacementText.Count(file.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}"
-                    );
-                }
-            }
-        );
-        return files.Exists(file => file.Errors.Count > 0) ? ExitCode.No : ExitCode.Ok;
+        var ((files, changed), code, _) = KhanFiles.Format(paths, onlyCheck);
+        if (changed is null)
+            reply.Answer(() => KhanCheckJson.Of(files), terminal => WriteCheck(terminal, files));
+        else
+            reply.Answer(() => new KhanFormatJson(changed), terminal => changed.ForEach(path => terminal.Out.WriteLine($"{path}: {(onlyCheck ? "not formatted" : "formatted")}")));
+        return code;
     }
 
-    private static int Format(CommandRun run, List<ListFile> files, bool onlyCheck)
+    private static void WriteCheck(Terminal terminal, List<ListFile> files)
     {
-        if (files.Exists(file => file.List.Errors.Count > 0))
-            return Check(run, files);
-        var changed = files
-            .Select(file => (file.Path, Bytes: Encoding.UTF8.GetBytes(KhanFormatter.Format(file.Text))))
-            .Where(file => !File.ReadAllBytes(file.Path).SequenceEqual(file.Bytes))
-            .ToList();
-        foreach (var (path, bytes) in onlyCheck ? [] : changed)
+        foreach (var file in files)
         {
-            var target = File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true)?.FullName ?? path;
-            var mode = File.GetUnixFileMode(target);
-            DurableFile.Replace(target, bytes);
-            File.SetUnixFileMode(target, mode);
+            foreach (var error in file.Errors)
+                terminal.Error.WriteLine(file.Render(error));
+            terminal.Out.WriteLine($"{file.Path}: {(file.Errors.Count > 0 ? PlacementText.Count(file.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}");
         }
-        run.Answer(
-            () => new KhanFormatJson([.. changed.Select(file => file.Path)]),
-            terminal =>
-                changed.ForEach(file =>
-                    terminal.Out.WriteLine($"{file.Path}: {(onlyCheck ? "not formatted" : "formatted")}")
-                )
-        );
-        return onlyCheck && changed.Count > 0 ? ExitCode.No : ExitCode.Ok;
     }
 }

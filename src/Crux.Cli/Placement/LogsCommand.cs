@@ -1,3 +1,4 @@
+using Crux.Ingress;
 using System.CommandLine;
 using System.Text;
 using Crux.Cli.Monitoring;
@@ -13,12 +14,10 @@ internal static class LogsCommand
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var name = UnsetVariable.Refuse(
-            new Argument<string>("SERVICE")
+        var name = new Argument<string>("SERVICE")
             {
                 Description = "A service, or one instance as 'crux ps' shows it: web1, web1.0",
-            }
-        );
+            };
         name.Arity = ArgumentArity.ZeroOrOne;
         var access = new Option<bool>("--access")
         {
@@ -58,95 +57,43 @@ internal static class LogsCommand
                 ("crux logs web1 --since 1h --grep '(?i)error'", "search"),
             ],
         };
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                if (parsed.GetValue(name) is null && !parsed.GetValue(access))
-                    return Task.FromResult(
-                        run.Fail(ExitCode.Usage, "Name a service; 'crux ps' lists them. See 'crux logs --help'.")
-                    );
-                var (service, index) = Split(parsed.GetValue(name) ?? "");
-                var request = new LogRequest
-                {
-                    Service = service,
-                    Node = parsed.GetValue(node) ?? "",
-                    TailLines =
-                        SinceOption.Read(parsed.GetValue(since)) > 0 && parsed.GetResult(tail) is not { Implicit: false }
-                            ? int.MaxValue
-                            : (int)Math.Min(parsed.GetValue(tail), int.MaxValue),
-                    Follow = parsed.GetValue(follow),
-                    IncludeStopped = parsed.GetValue(all),
-                    SinceUnixMs = SinceOption.Read(parsed.GetValue(since)),
-                    Grep = parsed.GetValue(grep) ?? "",
-                };
-                if (index is not null)
-                    request.Index = index.Value;
-                return run.FollowAsync(
-                    end =>
-                        run.AskAsync((connection, stop) => ReadAsync(new PlacementClient(run, connection), stop), end),
-                    token
-                );
-
-                Task<int> ReadAsync(PlacementClient client, CancellationToken stop) =>
-                    parsed.GetValue(access)
-                        ? Ingress.AccessLogs.ShowAsync(client, request, stop)
-                        : ShowAsync(client, request, parsed.GetValue(times), stop);
-            }
-        );
+        // Also without --follow, Ctrl-C or a reader that leaves is no failure.
+        command
+            .Reads(terminal, options, values => (Query: QueryOf(values), IsAccess: values.Get(access), WithTimes: values.Get(times)))
+            .Streams<AccessEntry, AccessJson>((session, request, tell, stop) => AccessLogs.ReadAsync(session, request.Query, tell, stop), AccessJson.Of, (screen, _, entry) => WriteAccess(screen, entry), isEndless: _ => true, when: request => request.IsAccess)
+            .Streams<ServiceLine, LogLineJson>((session, request, tell, stop) => ServiceLogs.ReadAsync(session, request.Query, tell, stop), LogLineJson.Of, (screen, request, line) => Write(screen, line, request.WithTimes), isEndless: _ => true);
         return command;
-    }
 
-    // 'web1_2.0' is a version, so only a name that has no version can carry an index.
-    public static (string Service, int? Index) Split(string name) =>
-        name.LastIndexOf('.') is > 0 and var dot
-        && int.TryParse(name.AsSpan(dot + 1), out var index)
-        && !InstanceName.TryParse(name[..dot], out _, out _)
-            ? (name[..dot], index)
-            : (name, null);
-
-    private static async Task<int> ShowAsync(
-        PlacementClient client,
-        LogRequest request,
-        bool withTimes,
-        CancellationToken cancellationToken
-    )
-    {
-        var (run, name) = (
-            client.Run,
-            InstanceName.TryParse(request.Service, out var instance, out _) ? instance.Api : request.Service
-        );
-        await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], cancellationToken);
-        void Warn(string text) => Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), text);
-        await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, Warn, cancellationToken))
+        LogRequest QueryOf(Values values)
         {
-            foreach (var line in lines)
+            var sinceUnixMs = SinceOption.Read(values.Get(since));
+            if (values.GetNonEmpty(name) is null && !values.Get(access))
+                throw Values.Misuse("Name a service; 'crux ps' lists them");
+            var (service, index) = InstanceChoice.Split(values.Get(name) ?? "");
+            var request = new LogRequest
             {
-                var at = line.UnixMs == 0 ? null : Words.At(line.UnixMs);
-                var origin = new Cell(
-                    $"{(withTimes ? $"{at ?? "-"} " : "")}{name}.{line.Index} {line.Node} |",
-                    Tone.Faint
-                );
-                run.Tell(
-                    () =>
-                        new LogLineJson(
-                            name,
-                            line.Index,
-                            line.Id,
-                            line.Node,
-                            line.Text,
-                            at,
-                            line.Bytes is { } bytes ? Convert.ToBase64String(bytes) : null
-                        ),
-                    terminal => Write(terminal, origin, line)
-                );
-            }
+                Service = service,
+                Node = values.Get(node) ?? "",
+                TailLines = sinceUnixMs > 0 && !values.Has(tail) ? int.MaxValue : (int)Math.Min(values.Get(tail), int.MaxValue),
+                Follow = values.Get(follow),
+                IncludeStopped = values.Get(all),
+                SinceUnixMs = sinceUnixMs,
+                Grep = values.Get(grep) ?? "",
+            };
+            if (index is not null)
+                request.Index = index.Value;
+            return request;
         }
-        return ExitCode.Ok;
     }
 
-    private static void Write(Terminal terminal, Cell origin, LogLine line)
+    // Clients choose the text, so it is never written as it is.
+    private static void WriteAccess(Terminal terminal, AccessEntry entry) =>
+        terminal.Out.WriteLine($"{new Cell($"{Words.At(entry.UnixMs)} {entry.Node} |", Tone.Faint).For(terminal)} {new Cell(AccessLogs.TextOf(entry)).Text}");
+
+    private static void Write(Terminal terminal, ServiceLine written, bool withTimes)
     {
+        var (name, line) = written;
+        var origin = new Cell($"{(withTimes ? $"{written.At ?? "-"} " : "")}{name}.{line.Index} {line.Node} |", Tone.Faint);
         if (terminal.Width is not null || line.Bytes is null)
         {
             terminal.Out.WriteLine(

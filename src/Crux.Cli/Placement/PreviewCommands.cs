@@ -22,45 +22,15 @@ internal static class PreviewCommands
             Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")],
         };
         var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
-        command.Add(ChangeFlags.SwitchVolumes);
-        command.Add(ChangeFlags.RemoveOrphans);
-        command.Add(ChangeFlags.Pull);
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                if (project.NamesProject(client.Run))
-                {
-                    var body = await Compose.ProjectCommands.PreviewAsync(
-                        client,
-                        options,
-                        project.Read(client.Run),
-                        stop
-                    );
-                    return await ShowAsync(client, new() { List = body }, stop);
-                }
-                var file = await ListFile.ReadAsync(client, project.PathIn(client.Run), keyPath: null, stop);
-                await client.Node.DemandUpgradedFlockAsync(stop);
-                var list = await file.ResolveAsync(client, keyPath: null, stop);
-                // Before the preview, so that a change between the two makes the id stale, and not the plan.
-                var planId = client.Run.IsJson
-                    ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, stop)).FirstOrDefault())
-                    : null;
-                return Show(
-                    client,
-                    await client.Calls.PreviewAsync(new() { List = list }, client.Options(stop)),
-                    planId
-                );
-            }));
+        var flags = new ChangeFlags(command);
+        command.Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values))).Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
         return command;
     }
 
     public static Command CreateWhatIf(Terminal terminal, GlobalOptions options)
     {
-        var key = UnsetVariable.Refuse(
-            new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" }
-        );
-        var value = UnsetVariable.Refuse(
-            new Argument<string>("VALUE") { Description = "The nodes with this value are lost" }
-        );
+        var key = new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" };
+        var value = new Argument<string>("VALUE") { Description = "The nodes with this value are lost" };
         (string, string)[] examples =
         [
             ("crux whatif lose rack r7", "exit code 1 if an instance would have no node"),
@@ -75,63 +45,12 @@ internal static class PreviewCommands
             Arguments = { key, value },
             Examples = examples,
         };
-        lose.SetAction(
-            PlacementClient.Action(terminal, options, (client, stop) =>
-                ShowAsync(
-                    client,
-                    new PreviewRequest
-                    {
-                        LostKey = client.Run.Parsed.GetValue(key)!,
-                        LostValue = client.Run.Parsed.GetValue(value)!,
-                    },
-                    stop
-                )
-            )
-        );
-        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
+        lose.Reads(terminal, options, values => new LossRequest(values.GetNonEmpty(key)!, values.GetNonEmpty(value)!)).Answers(ListPlans.PlanLossAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
+return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
         {
             Subcommands = { lose },
             Examples = examples,
         };
-    }
-
-    private static async Task<int> ShowAsync(
-        PlacementClient client,
-        PreviewRequest request,
-        CancellationToken cancellationToken
-    )
-    {
-        var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
-        reply.Admission = request.List is null ? null : reply.Admission;
-        return Show(client, reply, planId: null);
-    }
-
-    public static int Show(PlacementClient client, PreviewReply reply, string? planId)
-    {
-        var objections = ChangeFlags.FindStanding(client.Run, reply);
-        client.Run.Answer(
-            () =>
-                new PlanJson(
-                    [.. reply.LostNodes],
-                    [.. reply.Services.Select(ServiceChangeJson.Of)],
-                    VerdictJson.Of(reply.Admission),
-                    reply.Stops.Count > 0,
-                    objections.ConvertAll(ObjectionJson.Of),
-                    planId
-                ),
-            terminal => Write(terminal, reply)
-        );
-        foreach (var warning in reply.Warnings)
-            client.Run.Warn(warning);
-        foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
-            client.Run.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));
-        if (reply.Stops.Count > 0)
-            client.Run.Warn($"'crux apply' needs --allow-stop, because this stops {StopText.Describe(reply.Stops)}");
-        foreach (var objection in objections)
-            client.Run.Warn($"'crux apply' would refuse this. {objection.Text}");
-        var isDenied = VerdictJson.Of(reply.Admission) is { Admitted: false };
-        var isRefused = reply.Stops.Count > 0 || objections.Count > 0 || isDenied;
-        return isRefused || reply.Services.Any(service => service.Unplaced > 0) ? ExitCode.No : ExitCode.Ok;
     }
 
     public static void Write(Terminal terminal, PreviewReply reply)

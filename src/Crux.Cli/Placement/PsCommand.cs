@@ -41,7 +41,7 @@ internal static class PsCommand
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
                 var (run, parsed) = (client.Run, client.Run.Parsed);
-                var (name, index) = LogsCommand.Split(parsed.GetValue(service) ?? "");
+                var (name, index) = InstanceChoice.Split(parsed.GetValue(service) ?? "");
                 var request = new StateRequest
                 {
                     Service = name,
@@ -78,11 +78,11 @@ internal static class PsCommand
         var state = await client.GetStateAsync(request, cancellationToken);
         var isSummary = SummaryText.IsAbridged(state);
         if (isSummary)
-            SummaryText.Write(run.Terminal, state);
+            SummaryTables.Write(run.Terminal, state);
         else if (state.Instances.Count == 0)
             run.Terminal.Out.WriteLine(isWholeFlock ? "No instance is running." : "No instance matches.");
         else
-            PlacementText.WriteInstances(run.Terminal, state.Instances);
+            PlacementTables.WriteInstances(run.Terminal, state.Instances);
 
         var warnings = new PsWarnings();
         warnings.Add(state);

@@ -27,7 +27,7 @@ internal static class UpdateCommand
             Description = "The instance to run, which may be an older one. Default: the newest published",
             HelpName = "INSTANCE",
         };
-        var waiting = new Waiting("the update is done", mayForce: true);
+        var waiting = new WaitOptions("the update is done", mayForce: true);
         var command = new TaughtCommand(
             "update",
             "Rolls out a new version of a service, and reverts it if it fails.",
@@ -47,125 +47,10 @@ internal static class UpdateCommand
         waiting.AddTo(command);
         foreach (var verb in UpdateVerbs.Create(terminal, options))
             command.Add(verb);
-        command.Validators.Add(result =>
-        {
-            if (string.IsNullOrEmpty(result.GetValue(name)))
-                result.AddError("Name a service, or one of status, pause, resume, promote, revert and history");
-        });
-        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
-            {
-                var (run, keyPath) = (client.Run, client.Run.Parsed.GetValue(options.OperatorKey));
-                return run.Parsed.GetValue(name) == FulcrumUpdate.Name
-                    ? FulcrumUpdate.StartAsync(
-                        run,
-                        client.Node,
-                        keyPath,
-                        run.Parsed.GetValue(to),
-                        waiting.LimitOf(run),
-                        stop
-                    )
-                    : StartAsync(client, run.Parsed.GetValue(name)!, run.Parsed.GetValue(to), keyPath, waiting, stop);
-            }));
+        command
+            .Reads(terminal, options, values => values.Get(name) is { Length: > 0 } service ? new UpdateServiceRequest(service, values.Get(to), waiting.Read(values)) : throw Values.Misuse("Name a service, or one of status, pause, resume, promote, revert and history"))
+            .Answers(FulcrumUpdate.StartAsync, FulcrumUpdateJson.Of, (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status), when: request => request.Name == FulcrumUpdate.Name)
+            .AnswersChange(ServiceUpdates.StartAsync);
         return command;
-    }
-
-    private static async Task<int> StartAsync(
-        PlacementClient client,
-        string name,
-        string? to,
-        string? keyPath,
-        Waiting waiting,
-        CancellationToken cancellationToken
-    )
-    {
-        if (string.IsNullOrEmpty(keyPath))
-            throw new Failure(
-                ExitCode.Usage,
-                $"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}."
-            );
-        using var key = OperatorOrders.Read(keyPath);
-        var (list, running) = (await client.GetListsAsync("", cancellationToken))
-            .SelectMany(it => it.Instances.Select(instance => (it, InstanceName.Parse(instance))))
-            .FirstOrDefault(it => it.Item2.Api == name);
-        if (list is null)
-            throw new Failure(
-                ExitCode.No,
-                $"No list runs '{name}'. {(InstanceName.TryParse(name, out var meant, out _) ? $"Did you mean 'crux update {meant.Api} --to {name}'?" : "'crux lists' shows what the lists run.")}"
-            );
-        var published = (
-            await MusterLookup.ListAsync(client.Node, new ListMusterRequest { Api = name }, cancellationToken)
-        )
-            .Where(it => !MusterRules.NeedsApproval(it.Record))
-            .Select(it => InstanceName.Parse(it.Record.Instance))
-            .OrderDescending()
-            .ToList();
-        var wanted = Choose(running, to, published);
-        if (to is null && RevertedBuilds.FindSubstitute(list, wanted.ToString()) is { } staying)
-            throw new Failure(ExitCode.No, RevertedBuilds.Explain(wanted.ToString(), staying));
-        var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken)
-            ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
-        var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
-        // Tied to the service's own document if it has one, so that nodes need not fetch the whole list.
-        var listed = list.ServiceHashes.ElementAtOrDefault(
-            list.Instances.ToList().FindIndex(it => InstanceName.Parse(it).Api == name)
-        ) ?? list.Hash;
-        var body = new UpdateBody
-        {
-            Version = ListFormat.VersionFor(client.Node.Horde),
-            Horde = client.Node.Horde,
-            List = listed,
-            Artifact = ListFormat.ArtifactOf(record),
-            Newest = published[0].ToString(),
-        };
-        var document = SignedDocument.Sign(
-            key.Signer,
-            ListFormat.UpdateKind,
-            $"{flock.Bloc}/{flock.Flock}",
-            body.ToByteArray()
-        );
-        var reply = await client.Calls.UpdateAsync(
-            new ApplyRequest { Document = ByteString.CopyFrom(document) },
-            client.Options(cancellationToken)
-        );
-        var watched = new StateRequest { Service = name };
-        await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
-        reply.Changed = !wanted.Equals(running);
-        var done = reply.Changed
-            ? $"Updating {name} from {running} to {wanted}."
-            : $"{name} is already set to run {wanted}.";
-        return await waiting.FinishAsync(
-            client,
-            reply,
-            done,
-            waiting.IsAsked(client.Run),
-            watched,
-            new RolloutWait(isRevertWanted: false, wanted.ToString()).OfUpdate,
-            cancellationToken
-        );
-    }
-
-    /// <param name="published">The newest first.</param>
-    internal static InstanceName Choose(InstanceName running, string? to, List<InstanceName> published)
-    {
-        const int MaxNamed = 5;
-        if (published.Count == 0)
-            throw new Failure(
-                ExitCode.No,
-                $"Nothing is published for {running.Api}. Run 'crux publish PATH --as {running.Api}_VERSION'; an installed program is changed with 'crux apply'."
-            );
-        if (to is not null)
-        {
-            return published.Find(instance => instance.ToString() == to || instance.Version == to)
-                ?? throw new Failure(
-                    ExitCode.No,
-                    $"'{to}' is not a published instance of {running.Api}; nothing was changed. Publish it first, or choose one of {string.Join(", ", published.Take(MaxNamed))}."
-                );
-        }
-        return published[0].CompareTo(running) < 0
-            ? throw new Failure(
-                ExitCode.No,
-                $"The newest published instance, {published[0]}, is older than {running}; nothing was changed. To go back to it, add --to {published[0]}."
-            )
-            : published[0];
     }
 }

@@ -18,32 +18,27 @@ internal static class UpdateVerbs
                 options,
                 "pause",
                 "Starts no further wave of an update.",
-                "a failure still reverts it",
-                "is paused"
+                "a failure still reverts it"
             ),
             CreateControl(
                 terminal,
                 options,
                 "resume",
                 "Continues a paused update.",
-                "with --wait, until it is done",
-                "goes on"
-            ),
+                "with --wait, until it is done"),
             CreateControl(
                 terminal,
                 options,
                 "promote",
                 "Ends the trial of a canary or a wave now.",
-                "the next wave starts",
-                "goes on to its next wave"
+                "the next wave starts"
             ),
             CreateControl(
                 terminal,
                 options,
                 "revert",
                 "Goes back to the version before an update.",
-                "during the update, or after it",
-                "is being reverted"
+                "during the update, or after it"
             ),
             CreateHistory(terminal, options),
         ];
@@ -55,58 +50,18 @@ internal static class UpdateVerbs
             Description = "A service, or 'fulcrum'. Default: one line for each service",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var waiting = new Waiting("the update is done");
+        var waiting = new WaitOptions("the update is done");
         var command = new TaughtCommand("status", "Shows how far an update is.", Traits.OnlyReads)
         {
             Arguments = { name },
             Examples = [("crux update status web1 --wait", "follow one that is under way")],
         };
         waiting.AddTo(command);
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var (run, wanted) = (client.Run, client.Run.Parsed.GetValue(name) ?? "");
-                if (wanted == FulcrumUpdate.Name)
-                    return await FulcrumUpdate.StatusAsync(run, client.Node, waiting.LimitOf(run), stop);
-                if (waiting.IsAsked(run))
-                {
-                    // The store's revision, so that a manifest or a publication of a moment ago is included.
-                    var reply =
-                        wanted.Length > 0
-                            ? await client.Calls.GetRevisionAsync(
-                                new NameRequest { Name = wanted },
-                                client.Options(stop)
-                            )
-                            : throw new Failure(ExitCode.Usage, "--wait needs the name of a service.");
-                    return await waiting.FinishAsync(
-                        client,
-                        reply,
-                        $"Waiting for {wanted}.",
-                        waits: true,
-                        new StateRequest { Service = wanted },
-                        new RolloutWait(isRevertWanted: false).OfUpdate,
-                        stop
-                    );
-                }
-                var services = await ReadAsync(client, wanted, stop);
-                var output = wanted.Length > 0 ? await RolloutText.ReadLastOutputAsync(client, services[0], stop) : "";
-                run.Answer(
-                    () => new UpdatesJson([.. services.Select(service => UpdateJson.Of(service, output))]),
-                    screen =>
-                    {
-                        if (wanted.Length == 0)
-                            RolloutText.WriteTable(
-                                screen,
-                                services.Select(service =>
-                                    (service.Name, service.Rollout.State, service.Rollout.Summary)
-                                )
-                            );
-                        else
-                            RolloutText.Write(screen, services[0], output);
-                    }
-                );
-                services.ForEach(service => run.Warn(RolloutText.Refusal(service) ?? ""));
-                return ExitCode.Ok;
-            }));
+        command
+            .Reads(terminal, options, values => new ServiceRequest(values.Get(name) ?? "", waiting.Read(values)))
+            .Answers((session, request, stop) => FulcrumUpdate.StatusAsync(session, request.Wait, stop), FulcrumUpdateJson.Of, (screen, _, status) => OverlayTables.Write(screen, status), when: IsFulcrum)
+            .AnswersChange(Rollouts.AwaitAsync, when: request => request.Wait.IsAsked)
+            .Answers((session, request, stop) => Rollouts.ShowAsync(session, request.Name, stop), status => new UpdatesJson(status.Services.ConvertAll(service => UpdateJson.Of(service, status.LastOutput))), WriteStatus);
         return command;
     }
 
@@ -115,13 +70,12 @@ internal static class UpdateVerbs
         GlobalOptions options,
         string action,
         string description,
-        string purpose,
-        string result
+        string purpose
     )
     {
         var (name, waiting) = (
             ChangeCommands.ServiceArgument(),
-            new Waiting(action == "revert" ? "the earlier version is back" : "the update is done", mayForce: true)
+            new WaitOptions(action == "revert" ? "the earlier version is back" : "the update is done", mayForce: true)
         );
         var command = new TaughtCommand(action, description, Traits.ChangesNamed)
         {
@@ -130,58 +84,9 @@ internal static class UpdateVerbs
         };
         if (action != "pause")
             waiting.AddTo(command);
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var (run, wanted, keyPath) = (
-                    client.Run,
-                    client.Run.Parsed.GetValue(name)!,
-                    client.Run.Parsed.GetValue(options.OperatorKey)
-                );
-                if (wanted == FulcrumUpdate.Name)
-                {
-                    return await (
-                        action switch
-                        {
-                            "pause" => FulcrumUpdate.PauseAsync(run, client.Node, stop),
-                            "resume" => FulcrumUpdate.ResumeAsync(
-                                run,
-                                client.Node,
-                                keyPath,
-                                waiting.LimitOf(run),
-                                stop
-                            ),
-                            "revert" => FulcrumUpdate.RevertAsync(
-                                run,
-                                client.Node,
-                                keyPath,
-                                waiting.LimitOf(run),
-                                stop
-                            ),
-                            _ => throw new Failure(
-                                ExitCode.Usage,
-                                "An update of fulcrum has no canary to promote. See 'crux update status fulcrum'."
-                            ),
-                        }
-                    );
-                }
-                var reply = await client.Calls.ControlRolloutAsync(
-                    new ControlRequest { Service = wanted, Action = action },
-                    client.Options(stop)
-                );
-                var done =
-                    reply.Changed || action != "revert"
-                        ? $"The update of {wanted} {result}."
-                        : $"The last update of {wanted} was already reverted.";
-                return await waiting.FinishAsync(
-                    client,
-                    reply,
-                    done,
-                    waiting.IsAsked(run),
-                    new StateRequest { Service = wanted },
-                    new RolloutWait(isRevertWanted: action == "revert").OfUpdate,
-                    stop
-                );
-            }));
+        var binding = command.Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(name)!, action == "pause" ? WaitChoice.None : waiting.Read(values)));
+        AddFulcrumForm(binding, action);
+        binding.AnswersChange((session, request, stop) => Rollouts.ControlAsync(session, new(request.Name, action, request.Wait), stop));
         return command;
     }
 
@@ -197,46 +102,28 @@ internal static class UpdateVerbs
             Arguments = { name },
             Examples = [("crux update history web1", "the newest first")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                if (client.Run.Parsed.GetValue(name) == FulcrumUpdate.Name)
-                    return await FulcrumUpdate.HistoryAsync(client.Run, client.Node, stop);
-                var service = (await ReadAsync(client, client.Run.Parsed.GetValue(name)!, stop))[0];
-                var rows = service
-                    .Rollout.History.Select(past => (service.Name, State: RolloutStates.Of(past.Phase), Summary: past))
-                    .Prepend((service.Name, service.Rollout.State, service.Rollout.Summary))
-                    .ToList();
-                client.Run.Answer(
-                    () => new UpdatesJson([.. rows.Select(row => UpdateJson.Of(row.Name, row.State, row.Summary))]),
-                    screen => RolloutText.WriteTable(screen, rows)
-                );
-                return ExitCode.Ok;
-            }));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(name)!)
+            .Answers((session, _, stop) => FulcrumUpdate.HistoryAsync(session, default, stop), (screen, _, history) => OverlayTables.WriteHistory(screen, history.Updates), when: service => service == FulcrumUpdate.Name)
+            .Answers(Rollouts.ListHistoryAsync, rows => new UpdatesJson(rows.ConvertAll(row => UpdateJson.Of(row.Name, row.State, row.Summary))), (screen, _, rows) => RolloutTables.WriteTable(screen, rows));
         return command;
     }
 
-    private static async Task<List<ServiceState>> ReadAsync(
-        PlacementClient client,
-        string name,
-        CancellationToken cancellationToken
-    )
+    private static bool IsFulcrum(ServiceRequest request) => request.Name == FulcrumUpdate.Name;
+
+    private static void AddFulcrumForm(Binding<ServiceRequest> binding, string action)
     {
-        var state = await client.GetStateAsync(
-            new StateRequest { Service = name, OmitInstances = true },
-            cancellationToken
-        );
-        if (state.Unavailable.Length > 0)
-            throw new Failure(ExitCode.Refused, state.Unavailable);
-        PlacementText.DemandPlanned(state, name);
-        client.Run.Warn(state.Holding);
-        var services = state.Services.Where(service => service.Rollout is not null).ToList();
-        return services.Count > 0 || name.Length == 0
-            ? services
-            : throw new Failure(
-                ExitCode.No,
-                state.Services is [{ Job: not null }]
-                    ? $"{name} is a job, which has no rollout. See 'crux jobs {name}'."
-                    : $"No applied list runs '{name}'. 'crux lists' shows what they run."
-            );
+        if (action == "pause")
+            binding.Answers((session, _, stop) => FulcrumUpdate.PauseAsync(session, default, stop), FulcrumUpdateJson.Of, (screen, _, _) => screen.Out.WriteLine("Paused; a node that is restarting finishes. Continue with 'crux update resume fulcrum'."), when: IsFulcrum);
+        else if (action is "resume" or "revert")
+            binding.Answers((session, request, stop) => action == "resume" ? FulcrumUpdate.ResumeAsync(session, request.Wait, stop) : FulcrumUpdate.RevertAsync(session, request.Wait, stop), FulcrumUpdateJson.Of, (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status), when: IsFulcrum);
+    }
+
+    private static void WriteStatus(Terminal terminal, ServiceRequest request, RolloutOverview status)
+    {
+        if (request.Name.Length == 0)
+            RolloutTables.WriteTable(terminal, status.Services.Select(service => (service.Name, service.Rollout.State, service.Rollout.Summary)));
+        else
+            RolloutTables.Write(terminal, status.Services[0], status.LastOutput);
     }
 }

@@ -8,9 +8,7 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux why</c>: how a service's nodes were chosen, and what keeps it from serving.</summary>
 internal static class WhyCommand
 {
-    private const int MaxExitsShown = 3,
-        MaxOutOfPlaceShown = 5,
-        MaxKernelActionsShown = 5;
+    private const int MaxExitsShown = 3;
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
@@ -24,84 +22,25 @@ internal static class WhyCommand
             Arguments = { name },
             Examples = [("crux why web1", "how many nodes each rule removed")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var (run, wanted) = (client.Run, client.Run.Parsed.GetValue(name)!);
-                var state = await client.GetStateAsync(new StateRequest { Service = wanted }, stop);
-                if (state.Unavailable.Length > 0)
-                    throw new Failure(ExitCode.Refused, state.Unavailable);
-                PlacementText.DemandPlanned(state, wanted);
-                if (wanted == "ingress" && state.Services.Count == 0)
-                    return await Ingress.IngressCommand.ShowAsync(client, stop);
-                var service = state.Services.FirstOrDefault()
-                    ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
-                var routes = await Ingress.RouteText.FindAsync(client, service.Name, stop);
-                run.Answer(
-                    () =>
-                        new ExplanationJson(
-                            service.Name,
-                            service.List,
-                            service.Instance,
-                            service.Statement,
-                            service.Wanted,
-                            service.Ready,
-                            service.Unplaced,
-                            state.Nodes,
-                            RuleEffectJson.Of(service.Rules),
-                            service.WaitsFor,
-                            service.Refusal,
-                            InstanceJson.Of(state.Instances),
-                            new(service.EnvoyValues),
-                            [.. service.Healing]
-                        ),
-                    screen => Write(screen, state, service, [.. routes?.Routes ?? []])
-                );
-                Ingress.RouteText.Warn(run, routes);
-                if (service.Ready < service.Wanted)
-                    await Backups.BackupText.WarnOfLostVolumesAsync(new(run, client.Node, stop), service.Name);
-                run.Warn(state.Holding);
-                PlacementText.WarnOfProctor(run, state);
-                foreach (
-                    var instance in PlacementText
-                        .InOrder(state.Instances)
-                        .Where(it => it.OutOfPlace.Length > 0)
-                        .Take(MaxOutOfPlaceShown)
-                )
-                    run.Warn(PlacementText.OutOfPlace(instance));
-                WarnOfKernel(run, state);
-                run.Warn(RolloutText.Refusal(service) ?? "");
-                return ExitCode.Ok;
-            }));
+        command.Reads(terminal, options, values => values.GetNonEmpty(name)!).Replies<ExplanationJson>(AnswerAsync);
         return command;
     }
 
-    private static void WarnOfKernel(CommandRun run, PlacementState state)
+    private static async Task<int> AnswerAsync(Session session, string name, IReply reply, CancellationToken cancellationToken)
     {
-        var actions = PlacementText
-            .InOrder(state.Instances)
-            .SelectMany(instance =>
-                instance.Status.KernelActions.Select(action => (Instance: instance, Action: action))
-            )
-            .OrderBy(it => (!it.Action.Recent, it.Action.Kind))
-            .ToList();
-        foreach (var (instance, action) in actions.Take(MaxKernelActionsShown))
-            run.Warn(PlacementText.Describe(instance, action));
-        if (actions.Count > MaxKernelActionsShown)
-            run.Warn(
-                $"The kernel has enforced a limit in {PlacementText.Count(actions.Count - MaxKernelActionsShown, "more case")}. The JSON has all."
-            );
+        var ((state, service, routes), code, _) = await Explanations.ExplainAsync(session, name, cancellationToken);
+        if (service is null)
+            reply.Answer(() => RoutesJson.Of(routes!), screen => IngressCommand.Write(screen, routes!));
+        else
+            reply.Answer(() => ExplanationJson.Of(state, service), screen => Write(screen, state, service, [.. routes?.Routes ?? []]));
+        return code;
     }
-
-    private static string DescribeUnlisted(string name, PlacementState state) =>
-        state is { Hold: not null, Instances.Count: > 0 }
-            ? $"No applied list runs '{name}'. Its instances keep running during the hold; 'crux hold' shows what a release would stop."
-            : $"No applied list runs '{name}'. 'crux lists' shows what they run.";
 
     private static void WriteSummary(Terminal terminal, PlacementState state, ServiceState service)
     {
         var summary = new PlacementState { Services = { service }, Instances = { state.Instances } };
         InstanceSummary.Ensure(summary, new StateRequest { SummarizeAbove = SummaryText.MaxInstances });
-        SummaryText.Write(terminal, summary);
+        SummaryTables.Write(terminal, summary);
         terminal.Out.WriteLine(new Cell($"'crux ps {service.Name}' lists all {state.Instances.Count} instances.").Text);
     }
 
@@ -116,7 +55,7 @@ internal static class WhyCommand
         if (routes.Count == 0)
             return;
         terminal.Out.WriteLine();
-        Ingress.RouteText.WriteRoutes(terminal, routes);
+        RouteTables.WriteRoutes(terminal, routes);
     }
 
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)
@@ -159,7 +98,7 @@ internal static class WhyCommand
         if (state.Instances.Count > SummaryText.MaxInstances)
             WriteSummary(terminal, state, service);
         else
-            PlacementText.WriteInstances(terminal, state.Instances);
+            PlacementTables.WriteInstances(terminal, state.Instances);
         foreach (
             var instance in PlacementText
                 .InOrder(state.Instances)
@@ -168,7 +107,7 @@ internal static class WhyCommand
         )
         {
             terminal.Out.WriteLine();
-            PlacementText.WriteLastExit(terminal.Out, instance);
+            PlacementTables.WriteLastExit(terminal.Out, instance);
         }
     }
 }

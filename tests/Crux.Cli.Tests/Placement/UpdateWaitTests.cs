@@ -60,8 +60,8 @@ public sealed class UpdateWaitTests
         var (running, older) = (InstanceName.Parse("web1_10"), InstanceName.Parse("web1_9"));
         Assert.Contains(
             "add --to web1_9",
-            Assert.Throws<Failure>(() => UpdateCommand.Choose(running, null, [older])).Message
+            Assert.Throws<Failure>(() => ServiceUpdates.Choose(running, null, [older])).Message
         );
-        Assert.Equal(older, UpdateCommand.Choose(running, "web1_9", [running, older]));
+        Assert.Equal(older, ServiceUpdates.Choose(running, "web1_9", [running, older]));
     }
 }

@@ -1,0 +1,62 @@
+using Crux.Cli.Placement;
+using Crux.Cli.Text;
+using Crux.Ingress;
+using Grpc.Core;
+
+namespace Crux.Cli.Ingress;
+
+/// <summary>Writes routes to a terminal.</summary>
+internal static class RouteTables
+{
+    private const int MaxInstancesShown = 3;
+
+    public static void WriteRoutes(Terminal terminal, IEnumerable<RouteState> routes)
+    {
+        var table = new TextTable("ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQUESTS", "5XX", "MEDIAN", "P99");
+        foreach (var route in routes)
+        {
+            table.Add(
+                new Cell($"{(route.Plain ? "http" : "https")}://{route.Host}{route.Path}", Tone.Strong),
+                route.Service,
+                InstancesOf(route),
+                Describe(route.Certificate),
+                Words.Number((ulong)route.Requests),
+                Words.Number((ulong)route.Errors),
+                Within(route, 0.5),
+                Within(route, 0.99)
+            );
+        }
+        table.Write(terminal);
+    }
+
+    public static Cell Describe(CertificateState? certificate)
+    {
+        if (certificate is null)
+            return "-";
+        var served = certificate.Source switch
+        {
+            "flock" => "the flock's own",
+            "given" => $"given, until {DayOf(certificate.NotAfterUnixMs)}",
+            _ => $"until {DayOf(certificate.NotAfterUnixMs)}",
+        };
+        return certificate.Problem.Length > 0 ? new Cell($"{served}; the order fails", Tone.Bad)
+            : certificate.Ordering ? new Cell($"{served}; ordering", Tone.Warn)
+            : served;
+    }
+
+    public static string DayOf(long unixMs) => Words.At(unixMs)[..10];
+
+    private static Cell InstancesOf(RouteState route) =>
+        route.Serving == 0
+            ? new Cell("none serves", Tone.Bad)
+            : string.Join(", ", route.Instances.Take(MaxInstancesShown))
+                + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");
+
+    private static string Within(RouteState route, double share) =>
+        LatencyBuckets.Percentile(route.Latencies, share) switch
+        {
+            null => "-",
+            double.PositiveInfinity => $"> {LatencyBuckets.Bounds[^2]} ms",
+            var bound => $"< {bound} ms",
+        };
+}

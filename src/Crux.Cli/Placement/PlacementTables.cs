@@ -1,0 +1,74 @@
+using Crux.Cli.Text;
+using Crux.Contracts.Instances;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Writes instances to a terminal.</summary>
+internal static class PlacementTables
+{
+    private const int MaxOutputLines = 20;
+
+    public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)
+    {
+        var table = new TextTable("NAME", "INSTANCE", "NODE", "STATE", "PID", "PORTS", "RESTARTS", "");
+        foreach (var instance in PlacementText.InOrder(instances))
+        {
+            var status = instance.Status;
+            var tone = instance.State switch
+            {
+                InstanceStates.Serving => Tone.Good,
+                InstanceStates.Backoff or InstanceStates.Failed => Tone.Bad,
+                InstanceStates.Stopped => Tone.Faint,
+                _ => Tone.Warn,
+            };
+            var ports = InstanceJson
+                .EndpointsOf(instance)
+                .Select(port => $"{port.Key}={port.Value}")
+                .DefaultIfEmpty("-");
+            table.Add(
+                new Cell(PlacementText.Label(instance), Tone.Strong),
+                status.Instance,
+                instance.Node,
+                new Cell(instance.State, tone),
+                status.Pid == 0 ? "-" : $"{status.Pid}",
+                string.Join(',', ports),
+                $"{status.Restarts}",
+                Note(instance)
+            );
+        }
+        table.Write(terminal);
+    }
+
+    /// <summary>How an instance's process last ended, and what it wrote before.</summary>
+    public static void WriteLastExit(TextWriter to, InstanceState instance)
+    {
+        var lines = instance.Status.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        to.WriteLine(
+            new Cell(
+                $"{PlacementText.Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It wrote nothing.")}"
+            ).Text
+        );
+        foreach (var line in lines.TakeLast(MaxOutputLines))
+            to.WriteLine($"  | {Words.Printable(line)}");
+    }
+
+    private static string Note(InstanceState instance)
+    {
+        var actions = instance
+            .Status.KernelActions.Where(action => action.Recent)
+            .Select(action => KernelText.Brief(action.Kind));
+        return string.Join("; ", actions.Prepend(StateNote(instance)).Where(note => note.Length > 0));
+    }
+
+    private static string StateNote(InstanceState instance) =>
+        instance switch
+        {
+            { State: InstanceStates.Unknown } => "its node is away",
+            { State: InstanceStates.Serving, OutOfPlace.Length: > 0 } => "out of place",
+            { State: InstanceStates.Serving, Stage: "trial" } => "on trial",
+            { State: InstanceStates.Serving } => instance.Outdated ? "to be replaced or stopped" : "",
+            { Status.Reason.Length: > 0 } => instance.Status.Reason,
+            _ => instance.Status.LastExit,
+        };
+}

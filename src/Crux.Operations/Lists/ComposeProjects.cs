@@ -1,0 +1,200 @@
+using Crux.Cli.Placement;
+using Crux.Compose;
+using Crux.Intent;
+using Crux.Intent.Snapshots;
+using Crux.Khan;
+using Crux.Placement;
+using Crux.Scheduling;
+using Crux.Scheduling.Changes;
+
+namespace Crux.Cli.Compose;
+
+/// <summary>Imports, plans and applies a Compose project: its list, and the images and secrets that this needs.</summary>
+internal static class ComposeProjects
+{
+    /// <summary>Translates a project to a list. It needs no node.</summary>
+    public static Task<Outcome<Translation>> ImportAsync(Session session, ListOrProject project, CancellationToken _)
+    {
+        var options = project.Read(session.Caller);
+        var translation = new ProjectList(session, options).Translation;
+        // Applying the list sets no secret, as applying the Compose file does.
+        var secrets = translation
+            .Secrets.Where(secret => secret.Value is not null)
+            .GroupBy(secret => secret.Api)
+            .Select(own => new Message(
+                MessageKind.Todo,
+                new(options.Files[0], 1),
+                "",
+                "secrets",
+                $"Applying the Compose file sets the secrets of {own.Key}. For the list, run 'crux secret set {own.Key} KEY' for {string.Join(", ", own.Select(it => it.Key))}."
+            ));
+        return Task.FromResult<Outcome<Translation>>(translation with { Messages = [.. translation.Messages, .. secrets] });
+    }
+
+    /// <summary>The list for a preview. It builds images, and changes nothing in the flock.</summary>
+    public static async Task<ListBody> PreviewAsync(
+        PlacementClient client,
+        ComposeOptions project, ListOverrides overrides,
+        CancellationToken cancellationToken
+    )
+    {
+        var session = client.Session;
+        var (state, list) = await ReadAsync(client, project, overrides, cancellationToken);
+        if (DescribeOrphans(state, list) is { } orphans)
+            session.Warn($"{orphans}. 'crux apply' needs {Objection.RemoveOrphans}.");
+
+        var keyPath = session.Options.KeyPath;
+        var secrets = new ProjectSecrets(client, keyPath);
+        var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
+        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
+        if (keyPath is null && list.Translation.Secrets.Count > pending.Count)
+            session.Warn("Without an operator key, the plan does not show whether the value of a secret has changed.");
+
+        using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
+        var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
+        var body = await file.ResolveAsync(client, keyPath: null, overrides, cancellationToken);
+        list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
+        foreach (var (line, text) in await FindLeftVolumesAsync(client, state, list, cancellationToken))
+            session.Warn(
+                $"{list.Translation.Origins[line - 1].Service}: {text} 'crux apply' needs {Objection.SwitchVolumes}."
+            );
+        body.Source = list.TextWithout(pending);
+        return body;
+    }
+
+    public static async Task<Outcome<ChangeResult>> ApplyAsync(
+        PlacementClient client,
+        ComposeOptions project, ApplyTerms terms,
+        CancellationToken cancellationToken
+    )
+    {
+        var session = client.Session;
+        var keyPath = session.KeyPath;
+        var overrides = terms.Overrides;
+        var (state, list) = await ReadAsync(client, project, overrides, cancellationToken);
+        if (DescribeOrphans(state, list) is { } orphans && !overrides.RemoveOrphans)
+        {
+            throw new Failure(
+                ExitCode.No,
+                $"{orphans}; nothing was changed. If that is meant, add {Objection.RemoveOrphans}. "
+                    + "Otherwise add the missing --profile or --file, or give this project a name of its own with --project-name."
+            );
+        }
+
+        var secrets = new ProjectSecrets(client, keyPath);
+        var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
+        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
+        if (pending.FindAll(secret => secret.Value is null) is [_, ..] missing)
+        {
+            var commands = string.Join("; ", missing.Select(secret => $"crux secret set {secret.Api} {secret.Key}"));
+            throw new Failure(
+                ExitCode.No,
+                $"Some secrets have no value; nothing was changed. Give them one in the project, or run: {commands}"
+            );
+        }
+
+        using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
+        var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
+        return await ListChanges.ApplyFileAsync(client, file, keyPath, terms,
+            cancellationToken,
+            PrepareAsync
+        );
+
+        async Task PrepareAsync(ListBody body)
+        {
+            const string Advice =
+                $"Undo the change, or add {Objection.SwitchVolumes}; the old volume is kept either way.";
+            list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
+            body.Source = list.Translation.Text;
+            var left = overrides.SwitchVolumes
+                ? []
+                : await FindLeftVolumesAsync(client, state, list, cancellationToken);
+            ProjectReport.Demand(session, list.Translation, "volume", left.Select(it => (it.Line, $"{it.Text} {Advice}")));
+            if (pending.Count == 0)
+                return;
+
+            // A new secret restarts its service, so it is stored only if the list will be taken.
+            await DemandAcceptedAsync(
+                client,
+                new ListBody(body) { Source = list.TextWithout(pending) }, overrides,
+                cancellationToken
+            );
+            var stored = new IntentReply { Revision = await secrets.StoreAsync(pending, cancellationToken) };
+
+            // New secrets start an update. Proctor must have seen it, or --wait would follow one that is about to be superseded.
+            if (state.Stored.Applied is not null)
+                await Waiting.DemandTakenAsync(
+                    client,
+                    stored,
+                    new StateRequest { OnlySummary = true },
+                    cancellationToken
+                );
+            session.Report($"Set {PlacementText.Count(pending.Count, "secret")}.");
+        }
+    }
+
+    private static async Task<(ProjectState, ProjectList)> ReadAsync(
+        PlacementClient client,
+        ComposeOptions project, ListOverrides overrides, CancellationToken cancellationToken
+    )
+    {
+        await client.Node.DemandUpgradedFlockAsync(cancellationToken);
+        var state = await ProjectState.ReadAsync(client, ProjectList.NameOf(client.Session, project), overrides, cancellationToken);
+        var list = new ProjectList(client.Session, project with { Stored = state.Stored });
+        ProjectReport.Tell(client.Session, list.Translation.Messages.Where(IsNews));
+        return (state, list);
+    }
+
+    private static async Task DemandAcceptedAsync(
+        PlacementClient client,
+        ListBody body, ListOverrides overrides, CancellationToken cancellationToken
+    )
+    {
+        var preview = await client.Calls.PreviewAsync(
+            new PreviewRequest { List = body },
+            client.Options(cancellationToken)
+        );
+        var objections = preview.Objections.Select(it => new Objection(it.Service, it.Text, it.Flag));
+        if (Objection.FindRefusal(objections, [.. overrides.Flags]) is { } refusal)
+            throw new Failure(ExitCode.No, refusal);
+        if (preview.Stops.Count > 0 && !client.Session.AllowsStop)
+            throw new Failure(ExitCode.No, StopText.Unchanged(preview.Stops));
+        if (Hordes.VerdictJson.Of(preview.Admission) is { Admitted: false })
+            throw new Failure(ExitCode.No, "The horde denies this list; nothing was changed. 'crux plan' says why.");
+    }
+
+    // These say what to do with an imported list, and are done or checked here, or by proctor.
+    private static bool IsNews(Message message) => message.Topic is not ("build" or "secret not set" or "ingress");
+
+    private static string? DescribeOrphans(ProjectState state, ProjectList list) =>
+        state.Stored.Applied is { } applied
+        && ProjectChanges.FindOrphans(applied, list.File.List).ToList() is [_, ..] orphans
+            ? $"The list '{list.File.Name}' runs {PlacementText.Names(orphans)}, which this project lacks and would stop"
+            : null;
+
+    private static async Task<List<(int Line, string Text)>> FindLeftVolumesAsync(
+        PlacementClient client,
+        ProjectState state,
+        ProjectList list,
+        CancellationToken cancellationToken
+    )
+    {
+        var next = list.File.List;
+        if (state.Unavailable.Length > 0 && next.Services.Any(service => service.Program.AllVolumes.Any()))
+            client.Session.Warn($"The flock's volumes could not be compared with the project's. {state.Unavailable}");
+        if (!VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, []).Any())
+            return [];
+
+        // The lists decide, and not the volume's state: the instance of a deleted list may still be stopping.
+        var others = (await client.GetListsAsync("", cancellationToken)).Where(other => other.Name != list.File.Name);
+        return
+        [
+            .. VolumeChanges.FindUnused(
+                list.File.Name,
+                next,
+                state.VolumeIds,
+                others.Select(other => KhanList.Read(other.Source))
+            ),
+        ];
+    }
+}

@@ -1,0 +1,25 @@
+using Crux.Intent.Snapshots;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Which kinds of <see cref="Objection"/> to a list the operator overrides.</summary>
+internal sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphans = false, bool Pull = false)
+{
+    /// <summary>As the node and its objections name them.</summary>
+    public IEnumerable<string> Flags
+    {
+        get
+        {
+            if (SwitchVolumes)
+                yield return Objection.SwitchVolumes;
+            if (RemoveOrphans)
+                yield return Objection.RemoveOrphans;
+            if (Pull)
+                yield return Objection.Pull;
+        }
+    }
+
+    /// <summary>The objections of a preview that are not overridden.</summary>
+    public List<ListObjection> FindStanding(PreviewReply preview) => [.. preview.Objections.Where(objection => !Flags.Contains(objection.Flag))];
+}

@@ -1,0 +1,18 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>The answer of <c>crux plan</c>, <c>crux whatif</c> and <c>crux scale --dry-run</c>.</summary>
+/// <param name="PlanId">For <c>--if-plan</c>; null if the plan is not of a khan list.</param>
+[AnswerOf("plan", "whatif lose")]
+[AnswerOf("scale", When = "with --dry-run")]
+internal sealed record PlanJson(
+    List<string> LostNodes,
+    List<ServiceChangeJson> Services,
+    Hordes.VerdictJson? Admission,
+    bool NeedsAllowStop,
+    List<ObjectionJson> Objections,
+    string? PlanId
+)
+{
+    public static PlanJson Of(ListPlan plan) =>
+        new([.. plan.Preview.LostNodes], [.. plan.Preview.Services.Select(ServiceChangeJson.Of)], VerdictJson.Of(plan.Preview.Admission), plan.Preview.Stops.Count > 0, plan.Objections.ConvertAll(ObjectionJson.Of), plan.PlanId);
+}

@@ -1,0 +1,43 @@
+using Crux.Cli.Placement;
+using Crux.Compose;
+using Crux.Contracts.Instances;
+using Crux.Intent.Snapshots;
+using Crux.Khan;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Compose;
+
+/// <summary>What the flock has of a project.</summary>
+/// <param name="Source">The text of its applied list; empty if it has none.</param>
+/// <param name="Unavailable">Why its volumes are unknown; empty if they are known.</param>
+internal sealed record ProjectState(
+    StoredData Stored,
+    string Source,
+    IReadOnlyList<string> VolumeIds,
+    string Unavailable
+)
+{
+    public static async Task<ProjectState> ReadAsync(
+        PlacementClient client,
+        string name, ListOverrides overrides,
+        CancellationToken cancellationToken
+    )
+    {
+        var source = await client.GetListsAsync(name, cancellationToken) is [var list] ? list.Source : null;
+        var applied = source is null ? null : KhanList.Read(source);
+        var state = await client.GetStateAsync(
+            new StateRequest { IncludeVolumes = true, OnlySummary = true },
+            cancellationToken
+        );
+        var all = state
+            .Volumes.Select(it => (Id: VolumeId.TryParse(it.Id, out var id) ? id : default, it.Mount))
+            .ToList();
+        var volumes = all.Where(it => it.Mount.Length == 0).Select(it => it.Id).ToList();
+        var mounts = all.Where(it => it.Mount.Length > 0).Select(it => (it.Id.Service, it.Mount));
+        var stored = new StoredData(applied, [.. volumes.Select(id => (id.Service, id.Name))], [.. mounts])
+        {
+            MaySwitch = overrides.SwitchVolumes,
+        };
+        return new(stored, source ?? "", volumes.ConvertAll(id => id.ToString()), state.Unavailable);
+    }
+}

@@ -1,0 +1,12 @@
+using Crux.Cli.Files;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Placement;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>How many instances a service is to have.</summary>
+internal sealed record ScaleRequest(string Service, int Count, bool IsDryRun, ApplyTerms Terms);

@@ -1,0 +1,151 @@
+using Crux.Cli.Files;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Placement;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Signs the applied list again with another count for one service.</summary>
+internal static class Scaling
+{
+    public static async Task<Outcome<ListPlan>> PlanAsync(Session session, ScaleRequest request, CancellationToken cancellationToken)
+    {
+        var client = new PlacementClient(session);
+        var (list, body, preview) = await PrepareAsync(client, request, cancellationToken);
+        return ListPlans.Judge(session, preview, request.Terms.Overrides, ListConditions.PlanIdOf(body, list));
+    }
+
+    public static async Task<Outcome<ChangeResult>> ScaleAsync(Session session, ScaleRequest request, CancellationToken cancellationToken)
+    {
+        var client = new PlacementClient(session);
+        var (service, wanted, _, terms) = request;
+        var (list, body, _) = await PrepareAsync(client, request, cancellationToken);
+        using var key = OperatorOrders.Read(session.KeyPath);
+        var reply = await ListChanges.SendAsync(client, key, body, list.Revision, terms.Overrides, cancellationToken);
+        var watched = new StateRequest { Service = service };
+        await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
+        if (reply.Changed)
+        {
+            reply.Warnings.Add($"The applied list '{list.Name}' now differs from its file, and applying that file sets the count back. " + $"Change the file too; 'crux lists {list.Name}' prints the applied text.");
+        }
+        var done = $"{service} is set to {PlacementText.Count(wanted, "instance")}.";
+        return await Waiting.FinishAsync(client, reply, done, terms.Wait, watched, state => WaitVerdict.OfServices(state, 1), cancellationToken);
+    }
+
+    /// <exception cref="Failure">The statement takes no fixed count.</exception>
+    public static string Rewrite(string text, string name, int count)
+    {
+        var service = Find(text, name);
+        var obstacle = service switch
+        {
+            null => "the list can't be read",
+            { On: not null } => "it runs on each node of a set. Change the set in its list",
+            { Program.Beside: { } main } => $"it runs beside {main}. Scale that",
+            _ when ReadsManifest(service.Count) => $"its count comes from its manifest. Use 'crux manifest set {name}'",
+            _ => null,
+        };
+        var edited = obstacle is null ? KhanEditor.SetCount(text, service!, count) : "";
+        return
+            Find(edited, name) is { Count: Count.Number number, Min: 0, Max: KhanList.MaxCount }
+            && number.Value == count
+            ? edited
+            : throw new Failure(
+                ExitCode.No,
+                $"{name} can't be scaled: {obstacle ?? "its list is not valid with this count. Edit it, and see 'crux plan'"}."
+            );
+    }
+
+    private static async Task<(ListState List, ListBody Body, PreviewReply Preview)> PrepareAsync(PlacementClient client, ScaleRequest request, CancellationToken cancellationToken)
+    {
+        var ((service, wanted, _, terms), keyPath) = (request, client.Session.KeyPath);
+        if (wanted is < 0 or > KhanList.MaxCount)
+            throw new Failure(ExitCode.Usage, $"The count is from 0 to {KhanList.MaxCount}.");
+        var list = await FindListAsync(client, service, cancellationToken);
+        var body = await AppliedBody.ReadAsync(client, list, keyPath, cancellationToken);
+        body.Source = Rewrite(body.Source, service, wanted);
+        await KeepVersionsAsync(client, body, list, keyPath, cancellationToken);
+        terms.Conditions.Demand(list.Name, body, list);
+        var preview = await client.Calls.PreviewAsync(new() { List = body }, client.Options(cancellationToken));
+        DemandNoReplacement(preview, list.Name);
+        return (list, body, preview);
+    }
+
+    private static Service? Find(string text, string name) =>
+        KhanList.Read(text).Services.FirstOrDefault(it => it.Name == name);
+
+    private static bool ReadsManifest(Count count) =>
+        count is Count.Manifest
+        || (count is Count.Arithmetic sum && (ReadsManifest(sum.Left) || ReadsManifest(sum.Right)));
+
+    private static async Task<ListState> FindListAsync(
+        PlacementClient client,
+        string service,
+        CancellationToken cancellationToken
+    )
+    {
+        var lists = await client.GetListsAsync("", cancellationToken);
+        if (
+            lists.Find(list => ServicesOf(list).Contains(service)) is { } found
+            && await client.GetListsAsync(found.Name, cancellationToken) is [var whole]
+        )
+            return whole;
+        var guess = Typos.Closest(service, lists.SelectMany(ServicesOf)) is { } closest
+            ? $" Did you mean '{closest}'?"
+            : "";
+        throw new Failure(ExitCode.No, $"No list runs '{service}'.{guess} 'crux lists' shows what the lists run.");
+
+        static IEnumerable<string> ServicesOf(ListState list) =>
+            list.Instances.Select(instance => InstanceName.Parse(instance).Api);
+    }
+
+    // A new list ends the updates of the old one, so it has to name the versions that they brought.
+    private static async Task KeepVersionsAsync(
+        PlacementClient client,
+        ListBody body,
+        ListState list,
+        string keyPath,
+        CancellationToken cancellationToken
+    )
+    {
+        var running = list.Instances.Select(InstanceName.Parse).ToDictionary(instance => instance.Api);
+        foreach (
+            var (index, listed) in body
+                .Artifacts.Select(artifact => InstanceName.Parse(artifact.Instance))
+                .Index()
+                .ToList()
+        )
+        {
+            if (!running.TryGetValue(listed.Api, out var instance) || instance.Equals(listed))
+                continue;
+            var record = await MusterLookup.FindAsync(client.Node, keyPath, instance.ToString(), cancellationToken)
+                ?? throw new Failure(
+                    ExitCode.No,
+                    $"{instance} runs, but is no longer published; nothing was changed. Publish it again."
+                );
+            body.Artifacts[index] = ListFormat.ArtifactOf(record);
+            if (Find(body.Source, listed.Api) is { Instance: not null } statement)
+                body.Source = KhanEditor.SetInstance(body.Source, statement, instance);
+        }
+    }
+
+    private static void DemandNoReplacement(PreviewReply preview, string list)
+    {
+        if (
+            preview
+                .Services.Where(service => service.Totals.GetValueOrDefault("replace") > 0)
+                .Select(service => service.Name)
+                .ToList()
+            is [_, ..] names
+        )
+        {
+            throw new Failure(
+                ExitCode.No,
+                $"Scaling would also replace instances of {PlacementText.Names(names)}, which differ from the list '{list}'; "
+                    + "nothing was changed. Wait for the rollout to end; after a revert, edit the list and apply it. See 'crux update status'."
+            );
+        }
+    }
+}

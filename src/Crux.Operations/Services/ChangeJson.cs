@@ -1,0 +1,35 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>The answer of a command that changes intent.</summary>
+[AnswerOf(
+    "apply",
+    "run",
+    "delete",
+    "restart",
+    "scale",
+    "rebalance",
+    "node drain",
+    "node undrain",
+    "node forget",
+    "hold release",
+    "job run",
+    "volume move",
+    "update",
+    "update pause",
+    "update resume",
+    "update promote",
+    "update revert"
+)]
+[AnswerOf("update status", When = "with --wait")]
+internal sealed record ChangeJson(bool Changed, long Revision, bool Done, List<InstanceJson> Instances)
+{
+    public List<UpdateJson> Updates { get; init; } = [];
+
+    public static ChangeJson Of(ChangeResult change) =>
+        change.Waited is { } waited
+            ? new(change.Changed, change.Revision, waited.Verdict.IsDone, InstanceJson.Of(waited.Instances))
+            {
+                Updates = waited.Rollouts.ConvertAll(it => UpdateJson.Of(it.Service, it.LastOutput)),
+            }
+            : new(change.Changed, change.Revision, Done: false, []);
+}

@@ -1,0 +1,92 @@
+using System.Text;
+using Crux.Cli.Text;
+using Crux.Intent;
+using Crux.Placement;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Puts rollouts into words.</summary>
+internal static class RolloutText
+{
+    private const int BarWidth = 24,
+        OutputLines = 20;
+
+    private static readonly string[] RungTitles =
+    [
+        "held",
+        "started",
+        "serving",
+        "preferred",
+        "old drained",
+        "old gone",
+    ];
+
+    public static string? Refusal(ServiceState service) =>
+        service.RefusedChange.Length == 0
+            ? null
+            : $"The change of {service.Name} is refused, and {service.Instance} keeps running: {service.RefusedChange}.";
+
+    /// <summary>The ladder in one line.</summary>
+    public static string Brief(ServiceState service) =>
+        $"{service.Name} is {service.Rollout.State}: of {service.Rollout.Instances}, {string.Join(", ", RungTitles.Zip(service.Rollout.Rungs, (title, count) => $"{count} {title}"))}";
+
+    /// <summary>A title, a bar for each rung, and what holds the rollout up.</summary>
+    public static IEnumerable<string> Ladder(ServiceState service)
+    {
+        var (rollout, summary) = (service.Rollout, service.Rollout.Summary);
+        var goesToOtherBuild =
+            summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted && summary.From != summary.To;
+        yield return $"{service.Name}: {Versions(summary)}, {rollout.State}{(goesToOtherBuild ? $" to {summary.From}" : "")}";
+        foreach (var (title, count) in RungTitles.Zip(rollout.Rungs).Where(_ => summary.Phase != RolloutPhase.Reverted))
+            yield return $"  {title, -12}{new string('█', BarWidth * count / Math.Max(1, rollout.Instances)).PadRight(BarWidth, '░')} {count}/{rollout.Instances}";
+        if (rollout.UnknownNodes.Count > 0)
+            yield return $"  {"unknown", -12}{PlacementText.Names(rollout.UnknownNodes)}";
+        if (summary.GapMs > 0)
+            yield return $"  {"gap", -12}an instance had to stop first, and was out of service for {summary.GapMs / 1000.0:0.0} s";
+        if (summary.Reason.Length > 0)
+            yield return $"  {"reason", -12}{summary.Reason}";
+        if (rollout.WaitsFor.Length > 0)
+            yield return $"  {"now", -12}{rollout.WaitsFor}";
+    }
+
+    /// <summary>The end of the failing instance's log, which stays on its node; empty if there is none, or the node can't be asked.</summary>
+    public static async Task<string> ReadLastOutputAsync(
+        PlacementClient client,
+        ServiceState service,
+        CancellationToken cancellationToken
+    )
+    {
+        if (service.Rollout.Summary is not { FailedId.Length: > 0 } summary)
+            return "";
+        try
+        {
+            using var call = client.Calls.ReadLogs(
+                new LogRequest
+                {
+                    Service = service.Name,
+                    Node = summary.FailedNode,
+                    TailLines = OutputLines,
+                    IncludeStopped = true,
+                },
+                client.Options(cancellationToken)
+            );
+            return Encoding.UTF8.GetString(
+                await call
+                    .ResponseStream.ReadAllAsync(cancellationToken)
+                    .Where(part => part.Id == summary.FailedId)
+                    .SelectMany(part => part.Output)
+                    .ToArrayAsync(cancellationToken)
+            );
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return "";
+        }
+    }
+
+    public static string Versions(RolloutSummary summary) =>
+        summary.From.Length == 0 || summary.From == summary.To ? summary.To : $"{summary.From} -> {summary.To}";
+}
