@@ -53,7 +53,7 @@ internal static class TrustChangeCommands
         command.Add(mode);
         command.Add(target);
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new NewTrustMode(ReadMode(values.GetChoice(mode)!), values.Get(target)))
+        command.Reads(terminal, options, values => new NewTrustMode(ReadMode(values.Get(mode)!), values.Get(target)))
             .Answers(AccessRules.SetModeAsync, RuleChangesJson.Of, Write);
         return command;
     }
@@ -68,5 +68,13 @@ internal static class TrustChangeCommands
     public static void WriteRevision(Terminal terminal, ChangedRules changed) =>
         terminal.Out.WriteLine($"Revision {changed.Revision}, order {changed.Sequence}; {changed.Spread}.");
 
-    private static TrustMode ReadMode(string word) => word == "unset" ? TrustMode.None : Enum.Parse<TrustMode>(word, ignoreCase: true);
+    private static TrustMode ReadMode(string word) =>
+        word switch
+        {
+            "learn" => TrustMode.Learn,
+            "warn" => TrustMode.Warn,
+            "strict" => TrustMode.Strict,
+            "unset" => TrustMode.None,
+            _ => throw Values.Misuse($"Argument '{word}' not recognized. Must be one of: 'learn', 'warn', 'strict', 'unset'"),
+        };
 }
