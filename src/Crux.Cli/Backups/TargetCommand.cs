@@ -1,3 +1,8 @@
+using Google.Protobuf;
+using Crux.Node.Security;
+using Crux.Backups;
+using System.Text;
+using System.Security.Cryptography;
 using System.CommandLine;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
@@ -10,11 +15,6 @@ namespace Crux.Cli.Backups;
 /// <summary><c>crux backup target</c> and <c>crux backup password</c>.</summary>
 internal static class TargetCommand
 {
-    public const string DefaultSchedule = "0 4 * * *";
-    public const int DefaultKeep = 14;
-
-    private const int MaxKeep = 1_000;
-
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var remove = new TaughtCommand(
@@ -23,16 +23,13 @@ internal static class TargetCommand
         )
         {
             Examples = [("crux backup target rm", "until a target is set again")],
-        }.ForBackups(terminal, options, async client =>
-        {
-            await client.RunAsync(new() { RemoveTarget = true });
-            client.Run.Answer(() => new TargetJson(null), screen => screen.Out.WriteLine("No backup target is set."));
-            return ExitCode.Ok;
-        });
+        };
+        remove.Reads(terminal, options, _ => default(NoRequest)).Answers(BackupTargets.RemoveAsync, (screen, _, _) => screen.Out.WriteLine("No backup target is set."));
         var claim = new TaughtCommand("claim", "Lets a restored site write to the target. Until then it only reads it.")
         {
             Examples = [("crux backup target claim", "when this flock replaces the original, and not for a trial")],
-        }.ForBackups(terminal, options, ClaimAsync);
+        };
+        claim.Reads(terminal, options, _ => default(NoRequest)).Answers(BackupTargets.ClaimAsync, JsonOf, Write);
         return new TaughtCommand("target", "Says where backups go.") { CreateSet(terminal, options), claim, remove };
     }
 
@@ -45,41 +42,8 @@ internal static class TargetCommand
         {
             Examples = [("crux backup password --operator-key prod.operator", "as restic's --password-command")],
         }.Signing(options);
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                return run.GuardAsync(_ => Task.FromResult(Print(run, parsed.GetValue(options.OperatorKey)!)), token);
-            }
-        );
+        command.Reads(terminal, options, _ => default(NoRequest)).WithoutNode().Answers(BackupTargets.GetPasswordAsync, (screen, _, answer) => screen.Out.WriteLine(answer.Password));
         return command;
-    }
-
-    private static async Task<int> ClaimAsync(BackupClient client)
-    {
-        await client.RunAsync(new() { ClaimTarget = true });
-        return await AnswerAsync(client);
-    }
-
-    private static async Task<int> AnswerAsync(BackupClient client)
-    {
-        var state = await client.GetStateAsync();
-        var repository = state.Target?.Repository;
-        var text = state.IsUnclaimed
-            ? $"{repository} has the backups of another flock."
-            : $"Backups go to {repository}. Take the first with 'crux backup now'.";
-        client.Run.Answer(() => new TargetJson(repository), screen => screen.Out.WriteLine(text));
-        if (state.IsUnclaimed)
-            client.Run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
-        return ExitCode.Ok;
-    }
-
-    private static int Print(CommandRun run, string keyPath)
-    {
-        using var root = OperatorOrders.Read(keyPath);
-        var password = TargetRules.PasswordOf(root);
-        run.Answer(() => new PasswordJson(password), screen => screen.Out.WriteLine(password));
-        return ExitCode.Ok;
     }
 
     private static Command CreateSet(Terminal terminal, GlobalOptions options)
@@ -89,7 +53,7 @@ internal static class TargetCommand
         {
             Description = "When the site and its data are backed up",
             HelpName = "CRON",
-            DefaultValueFactory = _ => DefaultSchedule,
+            DefaultValueFactory = _ => BackupTargets.DefaultSchedule,
         };
         var zone = new Option<string>("--zone")
         {
@@ -101,9 +65,9 @@ internal static class TargetCommand
         {
             Description = "How many scheduled snapshots of each stay",
             HelpName = "N",
-            DefaultValueFactory = _ => DefaultKeep,
+            DefaultValueFactory = _ => BackupTargets.DefaultKeep,
         };
-        return new TaughtCommand(
+        var command = new TaughtCommand(
             "set",
             "Sets the bucket or directory of all backups, and their schedule. Needs the root key."
         )
@@ -118,37 +82,14 @@ internal static class TargetCommand
                 ),
                 ("crux backup target set /srv/backups --every '0 * * * *' --keep 48", "a network file system"),
             ],
-        }
-            .Signing(options)
-            .ForBackups(terminal, options, async client =>
-            {
-                var parsed = client.Run.Parsed;
-                var schedule = new Schedule(parsed.GetValue(every)!, parsed.GetValue(zone)!);
-                if (schedule.FindProblem() is { } problem)
-                    throw new Failure(
-                        ExitCode.Usage,
-                        $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\"."
-                    );
-                if (schedule.FindDifferenceFromCron() is { } difference)
-                    throw new Failure(ExitCode.Usage, difference);
-                if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
-                    throw new Failure(
-                        ExitCode.Usage,
-                        "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata."
-                    );
-                if (parsed.GetValue(keep) is < 1 or > MaxKeep)
-                    throw new Failure(ExitCode.Usage, $"--keep is from 1 to {MaxKeep}.");
-                using var root = await InfoCommand.ReadRootKeyAsync(
-                    client.Node,
-                    parsed.GetValue(options.OperatorKey)!,
-                    client.Cancellation
-                );
-                var (target, secrets) = place.Read(client.Run, root);
-                target.Schedule = schedule.Cron;
-                target.Zone = schedule.Zone;
-                target.Keep = parsed.GetValue(keep);
-                await TargetOptions.SetAsync(client, root, target, secrets);
-                return await AnswerAsync(client);
-            });
+        };
+        command.NeedKey(options);
+        command.Reads(terminal, options, values => new TargetSetting(place.Read(values), values.Get(every)!, values.Get(zone)!, values.Get(keep))).Answers(BackupTargets.SetAsync, JsonOf, Write);
+        return command;
     }
+
+    private static TargetJson JsonOf(BackupState state) => new(state.Target?.Repository);
+
+    private static void Write<TRequest>(Terminal terminal, TRequest _, BackupState state) =>
+        terminal.Out.WriteLine(state.IsUnclaimed ? $"{state.Target?.Repository} has the backups of another flock." : $"Backups go to {state.Target?.Repository}. Take the first with 'crux backup now'.");
 }

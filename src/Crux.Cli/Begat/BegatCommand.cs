@@ -103,8 +103,8 @@ internal sealed class BegatCommand(GlobalOptions options)
                     string.IsNullOrEmpty(parsed.GetValue(options.OperatorKey))
                     || parsed.GetValue(_local)
                     || parsed.GetValue(_graph)
-                    ? run.GuardAsync(stop => RunAsync(run, node: null, stop), token)
-                    : run.AskAsync((node, stop) => RunAsync(run, node, stop), token);
+                    ? run.GuardAsync(stop => RunAsync(run, usesFlock: false, stop), token)
+                    : run.AskAsync((_, stop) => RunAsync(run, usesFlock: true, stop), token);
             }
         );
         return command;
@@ -132,12 +132,12 @@ internal sealed class BegatCommand(GlobalOptions options)
             : text;
     }
 
-    private async Task<int> RunAsync(CommandRun run, NodeConnection? node, CancellationToken cancellationToken)
+    private async Task<int> RunAsync(CommandRun run, bool usesFlock, CancellationToken cancellationToken)
     {
         var (parsed, path, text) = (run.Parsed, run.Parsed.GetValue(_file)!, "");
         if (parsed.GetValue(_jobs) is < 1 or > MaxJobs)
             throw new Failure(ExitCode.Usage, $"--jobs is from 1 to {MaxJobs}.");
-        if (parsed.GetValue(_remote) && (node is null || parsed.GetValue(_jobs) > RemoteWorkers.MaxWorkers))
+        if (parsed.GetValue(_remote) && (!usesFlock || parsed.GetValue(_jobs) > RemoteWorkers.MaxWorkers))
             throw new Failure(
                 ExitCode.Usage,
                 $"--remote needs an operator key and at most {RemoteWorkers.MaxWorkers} jobs, and excludes --local and --graph."
@@ -147,7 +147,8 @@ internal sealed class BegatCommand(GlobalOptions options)
         try
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
-            using var shared = node is null ? null : await FlockCache.OpenAsync(run, options, node, cancellationToken);
+            var quiet = run.Session.For(new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed));
+            using var shared = usesFlock ? await FlockCache.OpenAsync(run.Session, quiet, cancellationToken) : null;
             using var files = new Workspace(parsed.GetValue(_directory)!);
             var graph = BuildGraph.Read(
                 text,
@@ -155,21 +156,10 @@ internal sealed class BegatCommand(GlobalOptions options)
                 files.Glob,
                 files.Exists
             );
-            var quiet = new CommandRun(
-                run.Terminal with
-                {
-                    Out = TextWriter.Null,
-                    Error = TextWriter.Null,
-                },
-                options,
-                parsed
-            );
             await using var remote = !parsed.GetValue(_remote)
                 ? null
                 : new RemoteWorkers(
-                    run,
-                    new PlacementClient(quiet, node!),
-                    parsed.GetValue(options.OperatorKey)!,
+                    run.Session, new PlacementClient(quiet), run.Session.KeyPath,
                     parsed.GetValue(_remoteSettings) ?? [],
                     files,
                     !parsed.GetValue(_noSandbox)
@@ -229,7 +219,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         foreach (var step in graph.Steps.Where(step => step.PublishAs is not null && failed is null && !isDryRun))
         {
             if (publisher is null)
-                run.Warn($"{step.Name} was not published as {step.PublishAs}: that needs a flock and an operator key.");
+                run.Session.Warn($"{step.Name} was not published as {step.PublishAs}: that needs a flock and an operator key.");
             else if (
                 await publisher.PublishAsync(files.PathOf(step.Name), step.PublishAs!, cancellationToken) is
                 { } instance
@@ -237,8 +227,8 @@ internal sealed class BegatCommand(GlobalOptions options)
                 published.Add(instance);
         }
         await (shared?.TrimAsync(cancellationToken) ?? Task.CompletedTask);
+        run.Session.Warn(shared?.Warning ?? "");
         report.Answer(results, published);
-        run.Warn(shared?.Warning ?? "");
         return failed is null
             ? ExitCode.Ok
             : run.Fail(ExitCode.No, $"{failed.Step.Name} was not built: {failed.Reason}.");

@@ -17,11 +17,8 @@ namespace Crux.Cli.Begat;
 /// The history in group info and the outputs in pastiche. A record is the step's key and its outputs' digests, signed by the operator who built it:
 /// what comes from here may be published, so a node must not be able to forge it.
 /// </summary>
-internal sealed class FlockCache(
-    CommandRun run,
-    GlobalOptions options,
-    NodeConnection node,
-    string keyPath,
+/// <param name="quiet">For transfers. They run side by side, and would mix their progress lines and warnings.</param>
+internal sealed class FlockCache(Session session, Session quiet, 
     OrderScrutiny scrutiny,
     Dictionary<string, ByteString> records
 ) : ISharedCache, IDisposable
@@ -34,22 +31,11 @@ internal sealed class FlockCache(
     private const int MaxTransfers = 4,
         MaxWrites = 100;
 
-    private readonly Store.Wire.Info.InfoClient _info = new(node.Invoker);
-    private readonly OperatorKey _key = OperatorOrders.Read(keyPath);
+    private readonly Store.Wire.Info.InfoClient _info = new(session.Node.Invoker);
+    private readonly OperatorKey _key = OperatorOrders.Read(session.KeyPath);
     private readonly SemaphoreSlim _transfers = new(MaxTransfers);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string[]?> _checked = [];
-
-    // Transfers run side by side, and would mix their progress lines and warnings.
-    private readonly CommandRun _quiet = new(
-        run.Terminal with
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-        },
-        options,
-        run.Parsed
-    );
     private int _stored;
     private volatile bool _isStoreFailing;
 
@@ -59,28 +45,23 @@ internal sealed class FlockCache(
     private string FlockId => $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
 
     public static async Task<FlockCache> OpenAsync(
-        CommandRun run,
-        GlobalOptions options,
-        NodeConnection node,
+        Session session, Session quiet,
         CancellationToken cancellationToken
     )
     {
-        var keyPath = run.Parsed.GetValue(options.OperatorKey)!;
-        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
-        if (node.Horde.Length > 0)
-            return new FlockCache(run, options, node, keyPath, scrutiny, [])
+        
+        var scrutiny = await session.Node.GetScrutinyAsync(session.KeyPath, cancellationToken);
+        if (session.Node.Horde.Length > 0)
+            return new FlockCache(session, quiet, scrutiny, [])
             {
                 Warning = "A horde has no shared cache, so only this machine's was used.",
             };
-        var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
+        var listing = await new Store.Wire.Info.InfoClient(session.Node.Invoker).ListAllAsync(
             Prefix,
-            node.WithinElection(cancellationToken)
+            session.Node.WithinElection(cancellationToken)
         );
         return new FlockCache(
-            run,
-            options,
-            node,
-            keyPath,
+            session, quiet,
             scrutiny,
             listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value)
         );
@@ -94,7 +75,7 @@ internal sealed class FlockCache(
 
     public Task FetchAsync(string digest, string path, CancellationToken cancellationToken) =>
         TryAsync(
-            () => Download.SaveAsync(_quiet, node, ChecksumOf(digest), path, cancellationToken),
+            () => Download.SaveAsync(quiet, ChecksumOf(digest), path, cancellationToken),
             cancellationToken
         );
 
@@ -106,7 +87,7 @@ internal sealed class FlockCache(
     )
     {
         if (
-            node.Horde.Length > 0
+            session.Node.Horde.Length > 0
             || Interlocked.Add(ref _stored, digests.Length) > MaxOutputs
             || await TryAsync(UploadAsync, cancellationToken)
         )
@@ -117,11 +98,11 @@ internal sealed class FlockCache(
         {
             if (_isStoreFailing)
                 return;
-            using var progress = new ProgressLine(_quiet.Terminal);
+            using var progress = quiet.StartProgress();
             foreach (var digest in digests)
             {
                 using var upload = await Upload.OfFileAsync(pathOf(digest), progress, cancellationToken);
-                await upload.SendAsync(_quiet, node, FileMarks.None, progress, cancellationToken);
+                await upload.SendAsync(quiet, quiet.Node, FileMarks.None, progress, cancellationToken);
             }
             var write = new Write { Key = Prefix + key };
             lock (_gate)
@@ -135,13 +116,13 @@ internal sealed class FlockCache(
                 );
             await _info.CommitAsync(
                 new CommitRequest { Writes = { write } },
-                node.WithinElection(cancellationToken)
+                session.Node.WithinElection(cancellationToken)
             );
         }
     }
 
     public OutputPublisher CreatePublisher(string folder, bool allowsOlder) =>
-        new(run, node, keyPath, folder, allowsOlder);
+        new(session, folder, allowsOlder);
 
     /// <summary>Removes the oldest records beyond the limit, and the files that only they name.</summary>
     public Task TrimAsync(CancellationToken cancellationToken) =>
@@ -151,7 +132,7 @@ internal sealed class FlockCache(
                 async () =>
                 {
                     var outputs = 0;
-                    var isOld = (await _info.ListAllAsync(Prefix, node.WithinElection(cancellationToken)))
+                    var isOld = (await _info.ListAllAsync(Prefix, session.Node.WithinElection(cancellationToken)))
                         .Items.OrderByDescending(item => item.Revision)
                         .Select(item => (item.Key, Files: WordsOf(item.Value).Skip(1).Select(ChecksumOf).ToList()))
                         .ToLookup(it => (outputs += it.Files.Count) > MaxOutputs);
@@ -167,7 +148,7 @@ internal sealed class FlockCache(
                     )
                         await _info.CommitAsync(
                             new CommitRequest { Writes = { writes }, Force = true },
-                            node.WithinElection(cancellationToken)
+                            session.Node.WithinElection(cancellationToken)
                         );
                 },
                 cancellationToken
@@ -199,7 +180,7 @@ internal sealed class FlockCache(
             return null;
         return
             document.FindProblem(Kind, FlockId, signer =>
-                SignerRoles.Prove(scrutiny, keyPath, node.Believed, signer, "built this output")
+                SignerRoles.Prove(scrutiny, session.KeyPath, session.Node.Believed, signer, "built this output")
             )
                 is null
             ? digests

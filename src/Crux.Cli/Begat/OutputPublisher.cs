@@ -8,9 +8,7 @@ namespace Crux.Cli.Begat;
 /// <param name="folder">The project's.</param>
 /// <param name="allowsOlder">Whether a build from older sources may become an api's next version.</param>
 internal sealed class OutputPublisher(
-    CommandRun run,
-    NodeConnection node,
-    string keyPath,
+    Session session,
     string folder,
     bool allowsOlder
 )
@@ -22,7 +20,7 @@ internal sealed class OutputPublisher(
         var checkout = await Checkout.FindAsync(folder, cancellationToken);
         if (!InstanceName.TryParse(name, out var instance, out _))
         {
-            var listed = await MusterLookup.ListAsync(node, new ListMusterRequest { Api = name }, cancellationToken);
+            var listed = await MusterLookup.ListAsync(session.Node, new ListMusterRequest { Api = name }, cancellationToken);
             var records = listed
                 .Select(it => it.Record)
                 .OrderByDescending(record => InstanceName.Parse(record.Instance))
@@ -30,11 +28,11 @@ internal sealed class OutputPublisher(
             instance = InstanceName.Parse(
                 records is [var newest, ..] ? MusterRules.NextAfter(newest.Instance) : $"{name}_1"
             );
-            using var progress = new ProgressLine(run.Terminal);
+            using var progress = session.StartProgress();
             using var packed = (
                 await Publisher.PackAsync(
                     path,
-                    keyPath,
+                    session.KeyPath,
                     instance,
                     exec: null,
                     function: null,
@@ -57,9 +55,9 @@ internal sealed class OutputPublisher(
             ? null
             : new MusterRecord { SourceCommit = checkout.Commit, SourceUnixSeconds = checkout.UnixSeconds };
         var publication = await Publisher.RunAsync(
-            run,
-            node,
-            keyPath,
+            session,
+            session.Node,
+            session.KeyPath,
             path,
             instance,
             exec: null,

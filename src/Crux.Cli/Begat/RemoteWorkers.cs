@@ -13,7 +13,7 @@ namespace Crux.Cli.Begat;
 /// <summary>Runs recipes on the flock's nodes. A worker is one signed command inside a job. It starts when a recipe finds none idle, and lasts for the build.</summary>
 /// <param name="client">One that prints nothing.</param>
 internal sealed class RemoteWorkers(
-    CommandRun run,
+    Session session,
     PlacementClient client,
     string keyPath,
     string[] settings,
@@ -55,7 +55,7 @@ internal sealed class RemoteWorkers(
         await _ending.CancelAsync();
         await Task.WhenAll(_calls);
         if (!await _jobs.DeleteAsync())
-            run.Warn(
+            session.Warn(
                 "The workers' lists could not be deleted. Their jobs end by themselves, and the next remote build deletes them."
             );
         _ending.Dispose();
@@ -85,7 +85,7 @@ internal sealed class RemoteWorkers(
             when (problem is Failure or RpcException && !cancellationToken.IsCancellationRequested)
         {
             _refusal = ReasonOf(problem);
-            run.Warn(_calls.Count > 0 ? $"Only {PlacementText.Count(_calls.Count, "worker")} started. {_refusal}" : "");
+            session.Warn(_calls.Count > 0 ? $"Only {PlacementText.Count(_calls.Count, "worker")} started. {_refusal}" : "");
         }
         finally
         {

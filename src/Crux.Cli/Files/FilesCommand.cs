@@ -24,47 +24,19 @@ internal static class FilesCommand
             FileTaskCommand.Remove.Create(terminal, options),
         };
 
-    public static Argument<Checksum?> SumArgument() =>
-        new("SUM") { Description = "The file's checksum, sha256:...", CustomParser = ParseSum };
+    public static Argument<string> SumArgument() => new("SUM") { Description = "The file's checksum, sha256:..." };
 
-    public static Option<Checksum?> SumOption(string description) =>
-        new("--sha256")
-        {
-            Description = description,
-            HelpName = "SUM",
-            CustomParser = ParseSum,
-        };
+    /// <exception cref="Failure">It is no checksum.</exception>
+    public static Checksum ParseSum(string text) =>
+        Checksum.TryParse(text, out var sum, out var problem) ? sum : throw Values.Misuse(problem);
 
     /// <summary>The names of a file's holders, for a table.</summary>
-    public static Cell HeldBy(FileLocation? file) =>
-        file is null
-            ? new Cell("nobody", Tone.Bad)
-            : Brief([.. Sorted(file).Select(holder => holder.Name)], file.MoreHolders);
-
-    /// <summary>The first few names, and how many more there are.</summary>
-    public static string Brief(IReadOnlyList<string> names, int unnamed = 0)
-    {
-        const int Shown = 5;
-        var more = Math.Max(0, names.Count - Shown) + unnamed;
-        return string.Join(", ", names.Take(Shown)) + (more > 0 ? $" and {more} more" : "");
-    }
-
-    public static IEnumerable<Holder> Sorted(FileLocation file) =>
-        file.Holders.OrderBy(holder => holder.Name, NaturalOrder.Instance);
-
-    public static void WarnAbout(CommandRun run, FileListing listing)
-    {
-        if (listing.Partial)
-            run.Warn("The leader did not answer, so files and holders may be missing. See 'crux leader'.");
-        if (listing.Truncated)
-            run.Warn(
-                $"Only the first {PasticheLimits.MaxListedFiles:N0} files are listed. Ask for others with 'crux files where SUM'."
-            );
-    }
+    public static Cell HeldBy(FileJson? file) =>
+        file is null ? new Cell("nobody", Tone.Bad) : NameList.Brief(file.Holders, file.Copies - file.Holders.Count);
 
     private static TaughtCommand CreatePut(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "The file to store" });
+        var path = new Argument<string>("FILE") { Description = "The file to store" };
         var command = new TaughtCommand("put", "Stores a file on three nodes, and prints its checksum.")
         {
             Arguments = { path },
@@ -74,17 +46,8 @@ internal static class FilesCommand
                 ("sum=$(crux files put model.bin)", "in a script"),
             ],
         };
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            using var progress = new ProgressLine(terminal);
-            using var upload = await Upload.OfFileAsync(run.Parsed.GetValue(path)!, progress, token);
-            var holders = await upload.SendAsync(run, node, FileMarks.Standalone, progress, token);
-            run.Answer(
-                () => new PutJson(upload.Checksum.ToString(), upload.SizeBytes, holders),
-                screen => screen.Out.WriteLine(upload.Checksum)
-            );
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => values.GetNonEmpty(path)!).Answers(StoredFiles.PutAsync, (screen, _, stored) => screen.Out.WriteLine(stored.Checksum));
+        return command;
     }
 
     private static TaughtCommand CreateGet(Terminal terminal, GlobalOptions options)
@@ -96,16 +59,8 @@ internal static class FilesCommand
             Options = { target },
             Examples = [("crux files get $sum --out model.bin", "from whichever node has it")],
         };
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            var (wanted, path) = (run.Parsed.GetValue(sum)!, run.Parsed.GetValue(target)!);
-            var sizeBytes = await Download.SaveAsync(run, node, wanted, path, token);
-            run.Answer(
-                () => new GetJson(wanted.ToString(), sizeBytes, path),
-                screen => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)sizeBytes)} to {path}.")
-            );
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => new FileDownload(ParseSum(values.Get(sum)!), values.GetNonEmpty(target)!)).Answers(StoredFiles.GetAsync, (screen, _, file) => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)file.SizeBytes)} to {file.Path}."));
+        return command;
     }
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
@@ -122,19 +77,8 @@ internal static class FilesCommand
                 ("crux files ls --json | jq '.files[] | select(.copies < 3)'", "files with few copies"),
             ],
         };
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(
-                new ListFilesRequest(),
-                node.Within(token)
-            );
-            run.Answer(
-                () => new FileListJson([.. listing.Files.Select(FileJson.Of)]),
-                screen => WriteFiles(listing, screen)
-            );
-            WarnAbout(run, listing);
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(StoredFiles.ListAsync, (screen, _, listing) => WriteFiles(listing, screen));
+        return command;
     }
 
     private static TaughtCommand CreateWhere(Terminal terminal, GlobalOptions options)
@@ -145,28 +89,11 @@ internal static class FilesCommand
             Arguments = { sum },
             Examples = [("crux files where $sum", "ends with 1 if no node has it")],
         };
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            var wanted = run.Parsed.GetValue(sum)!;
-            var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(
-                new ListFilesRequest { Checksums = { wanted.ToString() } },
-                node.Within(token)
-            );
-            var file = listing.Files.FirstOrDefault() ?? new FileLocation { Checksum = wanted.ToString() };
-            run.Answer(() => FileJson.Of(file), screen => WriteHolders(file, screen));
-            WarnAbout(run, listing);
-            return file.Holders.Count > 0 ? ExitCode.Ok : ExitCode.No;
-        });
+        command.Reads(terminal, options, values => ParseSum(values.Get(sum)!)).Answers(StoredFiles.LocateAsync, FileJson.Of, (screen, _, file) => WriteHolders(file, screen));
+        return command;
     }
 
-    private static Checksum? ParseSum(ArgumentResult result)
-    {
-        if (!Checksum.TryParse(result.Tokens.Single().Value, out var sum, out var problem))
-            result.AddError(problem);
-        return sum;
-    }
-
-    private static void WriteFiles(FileListing listing, Terminal terminal)
+    private static void WriteFiles(FileListJson listing, Terminal terminal)
     {
         if (listing.Files.Count == 0)
         {
@@ -179,7 +106,7 @@ internal static class FilesCommand
                 file.Checksum,
                 Words.Bytes((ulong)file.SizeBytes),
                 HeldBy(file),
-                FileJson.Of(file).Pinned ? "pinned" : ""
+                file.Pinned ? "pinned" : ""
             );
         // A checksum that is cut or wrapped can't be copied.
         table.Write(terminal with { Width = null });
@@ -193,7 +120,7 @@ internal static class FilesCommand
             return;
         }
         var table = new TextTable("NODE", "RACK", "ADDRESS");
-        foreach (var holder in Sorted(file))
+        foreach (var holder in FileJson.Sorted(file))
             table.Add(new Cell(holder.Name, Tone.Strong), holder.Rack, holder.Address);
         table.Write(terminal);
     }

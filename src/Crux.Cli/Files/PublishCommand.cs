@@ -11,37 +11,28 @@ internal static class PublishCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(
-            new Argument<string>("PATH")
+        var path = new Argument<string>("PATH")
             {
                 Description =
                     "An executable, a script, a directory, a tar(.gz) archive, a container image, or the URL of a file",
-            }
-        );
+            };
         var url = new UrlOptions();
-        var instance = InstanceOption("--as", "Its instance name: api, underscore, version");
-        instance.Required = true;
-        var exec = UnsetVariable.Refuse(
-            new Option<string?>("--exec")
+        var instance = new Option<string>("--as") { Description = "Its instance name: api, underscore, version", HelpName = "INSTANCE", Required = true, };
+        var exec = new Option<string?>("--exec")
             {
                 Description = "The program inside PATH, if there are several",
                 HelpName = "RELATIVE-PATH",
-            }
-        );
-        var function = UnsetVariable.Refuse(
-            new Option<string?>("--function")
+            };
+        var function = new Option<string?>("--function")
             {
                 Description = "For a plugin, its method with [CruxService]",
                 HelpName = "Namespace.Type.Method",
-            }
-        );
-        var arch = UnsetVariable.Refuse(
-            new Option<string?>("--arch")
+            };
+        var arch = new Option<string?>("--arch")
             {
                 Description = "For an image with several architectures: x64 or arm64. Default: this machine's",
                 HelpName = "ARCH",
-            }
-        );
+            };
         var command = new TaughtCommand(
             "publish",
             "Stores a program on three nodes under an instance name.",
@@ -60,113 +51,42 @@ internal static class PublishCommand
             ],
         };
         command.NeedKey(options);
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            var (parsed, source) = (run.Parsed, run.Parsed.GetValue(path)!);
-            Task<Publication> PublishAsync(string local) =>
-                Publisher.RunAsync(
-                    run,
-                    node,
-                    parsed.GetValue(options.OperatorKey)!,
-                    local,
-                    parsed.GetValue(instance)!,
-                    parsed.GetValue(exec),
-                    parsed.GetValue(function),
-                    parsed.GetValue(arch),
-                    extras: null,
-                    token
-                );
-            var isUrl = UrlOptions.IsUrl(source) && !Images.LocalImage.IsReference(source);
-            if (!isUrl && parsed.GetValue(url.Sum) is not null)
-                throw new Failure(ExitCode.Usage, "--sha256 is only for a URL.");
-            return Answer(
-                run,
-                await (
-                    isUrl
-                        ? PublishUrlAsync(run, node, await url.ReadAsync(run, source, token), PublishAsync, token)
-                        : PublishAsync(source)
-                )
-            );
-        });
+        command.Reads(terminal, options, values => new ProgramUpload(url.Read(values, values.GetNonEmpty(path)!), ParseInstance(values.Get(instance)!)) { Exec = values.GetNonEmpty(exec), Function = values.GetNonEmpty(function), Arch = values.GetNonEmpty(arch), }).Answers(ProgramPublishing.RunAsync, (screen, _, done) => Write(done, screen));
+        return command;
     }
 
-    /// <summary>An option whose value is an instance name.</summary>
+    /// <exception cref="Failure">It is no instance name.</exception>
+    public static InstanceName ParseInstance(string text) =>
+        InstanceName.TryParse(text, out var instance, out var problem) ? instance : throw Values.Misuse(problem);
+
+    private static void Write(PublishJson done, Terminal terminal)
+    {
+        terminal.Out.WriteLine(
+                    done.Created
+                        ? $"Published {done.Instance}."
+                        : $"{done.Instance} is already published with these bytes."
+                );
+                terminal.Out.WriteLine(
+                    $"  runs      {new Cell(done.Function.Length > 0 ? $"{done.Function} in {done.Exec}" : done.Exec).Text}"
+                );
+                terminal.Out.WriteLine($"  checksum  {done.Checksum}");
+                terminal.Out.WriteLine($"  size      {Words.Bytes((ulong)done.SizeBytes)}");
+                terminal.Out.WriteLine($"  held by   {new Cell(string.Join(", ", done.Holders)).Text}");
+        MusterChangeCommands.WriteRemoved(done.Removed, terminal);
+    }
+
+    // TRANSITION begins
     public static Option<InstanceName?> InstanceOption(string name, string description) =>
         new(name)
         {
             Description = description,
             HelpName = "INSTANCE",
-            CustomParser = ParseInstance,
-        };
-
-    public static InstanceName? ParseInstance(ArgumentResult result)
-    {
-        if (!InstanceName.TryParse(result.Tokens.Single().Value, out var instance, out var problem))
-            result.AddError(problem);
-        return instance;
-    }
-
-    // The content comes to this machine, because the operator signs only what crux has packed itself.
-    private static async Task<Publication> PublishUrlAsync(
-        CommandRun run,
-        NodeConnection node,
-        FetchRequest request,
-        Func<string, Task<Publication>> publish,
-        CancellationToken cancellationToken
-    )
-    {
-        // Now, while the connection's deadline has not passed.
-        await node.GetAuthorityAsync(cancellationToken);
-        request.IsTemporary = true;
-        await FetchCommand.FetchAsync(run, node, request, cancellationToken);
-        var folder = Directory.CreateTempSubdirectory("crux-publish-");
-        try
-        {
-            var name = Uri.TryCreate(request.Url, UriKind.Absolute, out var url) ? Path.GetFileName(url.LocalPath) : "";
-            var path = Path.Join(folder.FullName, name.Length > 0 && !name.Any(char.IsControl) ? name : "program");
-            await Download.SaveAsync(run, node, Checksum.Parse(request.Checksum), path, cancellationToken);
-            return await publish(path);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
-    private static int Answer(CommandRun run, Publication done)
-    {
-        var record = done.Record;
-        run.Answer(
-            () =>
-                new PublishJson(
-                    record.Horde,
-                    record.Api,
-                    record.Instance,
-                    record.Checksum,
-                    record.SizeBytes,
-                    record.Exec,
-                    record.Function,
-                    record.SelfRegistering,
-                    done.Created,
-                    done.Holders,
-                    done.Removed
-                ),
-            terminal =>
+            CustomParser = result =>
             {
-                terminal.Out.WriteLine(
-                    done.Created
-                        ? $"Published {record.Instance}."
-                        : $"{record.Instance} is already published with these bytes."
-                );
-                terminal.Out.WriteLine(
-                    $"  runs      {new Cell(record.Function.Length > 0 ? $"{record.Function} in {record.Exec}" : record.Exec).Text}"
-                );
-                terminal.Out.WriteLine($"  checksum  {record.Checksum}");
-                terminal.Out.WriteLine($"  size      {Words.Bytes((ulong)record.SizeBytes)}");
-                terminal.Out.WriteLine($"  held by   {new Cell(string.Join(", ", done.Holders)).Text}");
-                MusterChangeCommands.WriteRemoved(done.Removed, terminal);
-            }
-        );
-        return ExitCode.Ok;
-    }
+                if (!InstanceName.TryParse(result.Tokens.Single().Value, out var instance, out var problem))
+                    result.AddError(problem);
+                return instance;
+            },
+        };
+    // TRANSITION ends
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Amazon.S3;
+
 using Crux.Cli.Manifests;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
@@ -9,97 +9,23 @@ namespace Crux.Cli.Files;
 /// <summary>The options of a command that reads a URL.</summary>
 internal sealed class UrlOptions
 {
-    private const int MaxCertificateBytes = 1 << 20;
-
-    /// <summary>How long the node has to start the download.</summary>
-    private static readonly TimeSpan SignatureLifetime = TimeSpan.FromHours(1);
-
-    public Option<Checksum?> Sum { get; } = FilesCommand.SumOption("The checksum that the URL's content must have");
+    public Option<string?> Sum { get; } =
+        new("--sha256") { Description = "The checksum that the URL's content must have", HelpName = "SUM" };
 
     public Option<string?> Endpoint { get; } =
-        UnsetVariable.Refuse(
-            new Option<string?>("--endpoint")
+        new Option<string?>("--endpoint")
             {
                 Description = "The server of an s3:// URL; also AWS_ENDPOINT_URL. Default: Amazon's",
                 HelpName = "URL",
-            }
-        );
+            };
 
     public Option<string?> Ca { get; } =
-        UnsetVariable.Refuse(
-            new Option<string?>("--ca")
+        new Option<string?>("--ca")
             {
                 Description = "The root certificates to trust for the URL, in PEM",
                 HelpName = "FILE",
-            }
-        );
+            };
 
-    public static bool IsUrl(string text) => text.Contains("://", StringComparison.Ordinal);
-
-    /// <summary>What to ask of the node. An <c>s3://</c> URL is presigned here, so the node never gets the secret key.</summary>
-    public async Task<FetchRequest> ReadAsync(CommandRun run, string url, CancellationToken cancellationToken)
-    {
-        var isS3 = url.StartsWith(S3Input.Scheme, StringComparison.OrdinalIgnoreCase);
-        var ca = run.Parsed.GetValue(Ca) ?? (isS3 ? run.Terminal.Variable("AWS_CA_BUNDLE") : null);
-        return new FetchRequest
-        {
-            Checksum = run.Parsed.GetValue(Sum)?.ToString()
-                ?? throw new Failure(ExitCode.Usage, "A URL needs --sha256 with the checksum of its content."),
-            Url = isS3 ? await PresignAsync(run, url) : url,
-            RootCertificates = string.IsNullOrEmpty(ca)
-                ? ""
-                : CertificatesOf(
-                    await TextInput.ReadAsync(run.Terminal, ca, MaxCertificateBytes, cancellationToken),
-                    ca
-                ),
-        };
-    }
-
-    // Without a private key that the file may hold as well.
-    private static string CertificatesOf(string pem, string path)
-    {
-        var certificates = new List<string>();
-        for (
-            var rest = pem.AsSpan();
-            System.Security.Cryptography.PemEncoding.TryFind(rest, out var fields);
-            rest = rest[fields.Location.End..]
-        )
-        {
-            if (rest[fields.Label] is "CERTIFICATE")
-                certificates.Add(rest[fields.Location].ToString());
-        }
-        return certificates.Count > 0
-            ? string.Join('\n', certificates)
-            : throw new Failure(ExitCode.Usage, $"{path} holds no certificate in PEM.");
-    }
-
-    private async Task<string> PresignAsync(CommandRun run, string url)
-    {
-        if (url[S3Input.Scheme.Length..].Split('/', 2) is not [{ Length: > 0 } bucket, { Length: > 0 } key])
-            throw new Failure(ExitCode.Usage, $"'{url}' names no object. Write s3://BUCKET/KEY.");
-        try
-        {
-            using var client = S3Input.Connect(run.Terminal, run.Parsed.GetValue(Endpoint));
-            var protocol =
-                client.Config.ServiceURL?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true
-                    ? Protocol.HTTP
-                    : Protocol.HTTPS;
-            return await client.GetPreSignedURLAsync(
-                new()
-                {
-                    BucketName = bucket,
-                    Key = key,
-                    Protocol = protocol,
-                    Expires = DateTime.UtcNow + SignatureLifetime,
-                }
-            );
-        }
-        catch (Exception problem) when (problem is Amazon.Runtime.AmazonClientException or ArgumentException)
-        {
-            throw new Failure(
-                ExitCode.Usage,
-                $"{url} can't be signed: {problem.Message.TrimEnd('.')}. Check the name, --endpoint and AWS_REGION."
-            );
-        }
-    }
+    public UrlSource Read(Values values, string url) =>
+        new(url, values.Get(Sum) is { } sum ? FilesCommand.ParseSum(sum) : null, values.GetNonEmpty(Endpoint), values.GetNonEmpty(Ca));
 }

@@ -200,7 +200,7 @@ internal sealed class PeerCommand
         var path = client.Run.Parsed.GetValue(_file)!;
         var invitation = InvitationFile.Parse(
             await TextInput.ReadAsync(
-                client.Run.Terminal,
+                client.Run,
                 path,
                 InvitationFile.MaxBytes,
                 client.Options.CancellationToken

@@ -49,7 +49,7 @@ internal sealed class LocalImage : IDisposable
         return (record, config);
     }
 
-    public async Task LoadAsync(string source, string? arch, ProgressLine progress, CancellationToken cancellationToken)
+    public async Task LoadAsync(string source, string? arch, IProgressDisplay progress, CancellationToken cancellationToken)
     {
         if (IsReference(source))
         {
@@ -92,7 +92,7 @@ internal sealed class LocalImage : IDisposable
     public async Task<IReadOnlyList<string>> SendAsync(
         CommandRun run,
         NodeConnection node,
-        ProgressLine progress,
+        IProgressDisplay progress,
         CancellationToken cancellationToken
     )
     {

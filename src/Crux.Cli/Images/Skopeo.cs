@@ -8,7 +8,7 @@ namespace Crux.Cli.Images;
 
 /// <summary>Reads an image from a registry with skopeo, which knows this user's credentials, mirrors and signature policy.</summary>
 /// <param name="arch">Chooses among several architectures; null for this machine's.</param>
-internal sealed partial class Skopeo(string reference, string? arch, ProgressLine progress)
+internal sealed partial class Skopeo(string reference, string? arch, IProgressDisplay progress)
 {
     public const string Scheme = "docker://";
 

@@ -26,58 +26,6 @@ internal static class InfoCommand
         };
 
     public static Argument<string> KeyArgument() =>
-        UnsetVariable.Refuse(new Argument<string>("KEY") { Description = "The key, such as shop/motd" });
+        new Argument<string>("KEY") { Description = "The key, such as shop/motd" };
 
-    public static async Task<Reply> ListAllAsync(this Store.Wire.Info.InfoClient info, string prefix, CallOptions call)
-    {
-        using var parts = info.List(new KeyRequest { Key = prefix }, call);
-        var listing = new Reply();
-        await foreach (var part in parts.ResponseStream.ReadAllAsync(call.CancellationToken))
-            listing.MergeFrom(part);
-        return listing;
-    }
-
-    /// <exception cref="Failure">The key is not the flock's root key.</exception>
-    public static async Task<OperatorKey> ReadRootKeyAsync(
-        NodeConnection node,
-        string path,
-        CancellationToken cancellationToken
-    )
-    {
-        var root = (await node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
-        var key = OperatorOrders.Read(path);
-        if (root.Span.SequenceEqual(key.PublicKey))
-            return key;
-        key.Dispose();
-        throw new Failure(
-            ExitCode.Refused,
-            $"This needs the flock's root key, and {path} is another key. Give the NAME.operator file that 'crux secret new' made."
-        );
-    }
-
-    /// <summary>Makes <paramref name="action"/> the command's work, with a connection to the node.</summary>
-    public static Command Asking(
-        this Command command,
-        Terminal terminal,
-        GlobalOptions options,
-        Func<CommandRun, Store.Wire.Info.InfoClient, CallOptions, Task<int>> action
-    ) => command.Connecting(terminal, options, (run, node, stop) => action(run, new(node.Invoker), node.Within(stop)));
-
-    /// <summary>The same, for work that sets its own deadlines.</summary>
-    public static Command Connecting(
-        this Command command,
-        Terminal terminal,
-        GlobalOptions options,
-        Func<CommandRun, NodeConnection, CancellationToken, Task<int>> action
-    )
-    {
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                return run.AskAsync((node, stop) => action(run, node, stop), token);
-            }
-        );
-        return command;
-    }
 }

@@ -11,9 +11,6 @@ namespace Crux.Cli.Info;
 /// <summary><c>crux info keepers</c> and <c>check</c>.</summary>
 internal static class InfoKeeperCommands
 {
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200),
-        ShortestWait = TimeSpan.FromMinutes(1);
-
     public static Command CreateKeepers(Terminal terminal, GlobalOptions options)
     {
         var add = new Option<string[]>("--add")
@@ -27,7 +24,7 @@ internal static class InfoKeeperCommands
             HelpName = "NODE",
         };
         var auto = new Option<bool>("--auto") { Description = "Let Crux choose the keepers again" };
-        return new TaughtCommand("keepers", "Adds, removes or moves keepers, and waits until that is done.")
+        var command = new TaughtCommand("keepers", "Adds, removes or moves keepers, and waits until that is done.")
         {
             Options = { add, remove, auto },
             Examples =
@@ -35,219 +32,32 @@ internal static class InfoKeeperCommands
                 ("crux info keepers --remove node2 --add node9", "move one"),
                 ("crux info keepers --auto", "1, 3 or 5, spread over racks"),
             ],
-        }.Connecting(terminal, options, (run, node, stop) =>
-            ChooseAsync(
-                run,
-                node,
-                run.Parsed.GetValue(add) ?? [],
-                run.Parsed.GetValue(remove) ?? [],
-                run.Parsed.GetValue(auto),
-                stop
-            )
-        );
+        };
+        command.Reads(terminal, options, values => new KeeperSelection(values.Get(add) ?? [], values.Get(remove) ?? [], values.Get(auto))).Answers(InfoKeepers.ChooseAsync, (screen, _, status) => InfoStatusCommand.Print(status, screen));
+        return command;
     }
 
-    public static Command CreateCheck(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand(
+    public static Command CreateCheck(Terminal terminal, GlobalOptions options)
+    {
+        var command = new TaughtCommand(
             "check",
             "Verifies each keeper's log on disk, and repairs it. Exit code 1 unless all were intact."
         )
         {
             Examples = [("crux info check", "keepers also do this every hour")],
-        }.Connecting(terminal, options, async (run, node, stop) =>
-        {
-            var reply = await new Store.Wire.Info.InfoClient(node.Invoker).CheckAsync(
-                new(),
-                node.WithinElection(stop)
-            );
-            var logs = reply
-                .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
-                .Select(it =>
-                    it.Repaired.Length > 0
-                        ? new InfoCheckJson.LogCheck(it.Keeper.Name, "repaired", it.Repaired)
-                        : new(it.Keeper.Name, it.Answered ? "intact" : "unknown", null)
-                )
-                .ToList();
-            var table = new TextTable("KEEPER", "LOG");
-            logs.ForEach(it =>
-                table.Add(
-                    it.Name,
-                    it.State == "intact"
-                        ? new Cell(it.State, Tone.Good)
-                        : new Cell($"{it.State}: {it.Damage ?? "no answer, or no log"}", Tone.Warn)
-                )
-            );
-            run.Answer(() => new InfoCheckJson(logs), table.Write);
-            return logs.TrueForAll(it => it.State == "intact") ? ExitCode.Ok : ExitCode.No;
-        });
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(InfoKeepers.CheckAsync, (screen, _, check) => Write(check, screen));
+        return command;
+    }
 
-    /// <summary>Polls the status until it satisfies <paramref name="isDone"/>; null if it does not in time.</summary>
-    public static async Task<StoreStatus?> WaitAsync(
-        CommandRun run,
-        NodeConnection node,
-        Func<StoreStatus, bool> isDone,
-        CancellationToken cancellationToken
-    )
+    private static void Write(InfoCheckJson check, Terminal terminal)
     {
-        using var progress = new ProgressLine(run.Terminal);
-        for (
-            var end = DateTime.UtcNow + (run.Timeout > ShortestWait ? run.Timeout : ShortestWait);
-            DateTime.UtcNow < end;
-            await Task.Delay(PollPeriod, cancellationToken)
-        )
+        var table = new TextTable("KEEPER", "LOG");
+        foreach (var it in check.Keepers)
         {
-            var status = await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(
-                new(),
-                node.WithinElection(cancellationToken)
-            );
-            if (status.Problem.Length == 0 && !status.Keepers.Any(it => it.Keeper.Learner) && isDone(status))
-                return status;
-            progress.Show(
-                $"Keepers so far: {string.Join(", ", status.Keepers.Select(it => it.Keeper.Learner ? $"{it.Keeper.Name} (copying)" : it.Keeper.Name))}"
-            );
+            table.Add(it.Name, it.State == "intact" ? new Cell(it.State, Tone.Good) : new Cell($"{it.State}: {it.Damage ?? "no answer, or no log"}", Tone.Warn));
         }
-        return null;
-    }
 
-    private static async Task<int> ChooseAsync(
-        CommandRun run,
-        NodeConnection node,
-        string[] added,
-        string[] removed,
-        bool isAuto,
-        CancellationToken cancellationToken
-    )
-    {
-        if (isAuto == added.Length + removed.Length > 0)
-            throw new Failure(
-                ExitCode.Usage,
-                "Give --add NODE, --remove NODE or both, or only --auto. 'crux info status' shows the keepers."
-            );
-        var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), node.WithinElection(cancellationToken));
-        var joining = await FindMembersAsync(node, added, cancellationToken);
-        var revision = (await info.GetAsync(new() { Key = InfoLimits.ChosenKeepersKey }, call))
-            .Items.FirstOrDefault()
-            ?.Revision
-            ?? 0;
-        var before = await info.GetStatusAsync(new(), call);
-        if (before.Etcd.Length > 0 || before.Problem.Length > 0)
-            throw new Failure(
-                ExitCode.Refused,
-                before.Etcd.Length > 0
-                    ? "Group info is in etcd, so there are no keepers. Change its members with etcdctl."
-                    : before.Problem
-            );
-        await ReplaceGoneAsync(node, before.Chosen, cancellationToken);
-        var (chosen, write) = (
-            isAuto ? [] : Choose(before, joining, removed),
-            new Write { Key = InfoLimits.ChosenKeepersKey }
-        );
-        if (!isAuto)
-            write.Value = new Roster { Keepers = { chosen } }.ToByteString();
-        if (
-            !(
-                await info.CommitAsync(
-                    new()
-                    {
-                        Force = true,
-                        Conditions =
-                        {
-                            new Condition { Key = write.Key, Revision = revision },
-                        },
-                        Writes = { write },
-                    },
-                    call
-                )
-            ).Succeeded
-        )
-            throw new Failure(
-                ExitCode.No,
-                "Nothing was changed, because another operator has just chosen keepers. See 'crux info status'."
-            );
-        var after = await WaitAsync(
-            run,
-            node,
-            status =>
-                isAuto
-                || chosen.Select(it => it.Node).ToHashSet().SetEquals(status.Keepers.Select(it => it.Keeper.Node)),
-            cancellationToken
-        )
-            ?? throw new Failure(
-                ExitCode.Timeout,
-                "The choice is stored, but the keepers don't match it yet. Is one of the chosen nodes down? See 'crux info status'."
-            );
-        var code = InfoStatusCommand.Show(run, after);
-        if (chosen.Count is 1 or 2 or 4 or 6)
-            run.Warn(
-                chosen.Count < 3
-                    ? "With fewer than 3 keepers, the loss of one stops group info."
-                    : $"{chosen.Count} keepers tolerate no more failures than {chosen.Count - 1}."
-            );
-        return code;
-    }
-
-    // As the keepers' leader does, it takes a new node for the chosen one whose name it has.
-    private static async Task ReplaceGoneAsync(
-        NodeConnection node,
-        IEnumerable<Keeper> chosen,
-        CancellationToken cancellationToken
-    )
-    {
-        var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
-        foreach (var keeper in chosen.Where(keeper => !members.Any(member => member.NodeId == keeper.Node)))
-        {
-            if (members.FirstOrDefault(member => member.Name == keeper.Name && !member.Unreachable) is { } successor)
-                (keeper.Node, keeper.Address) = (successor.NodeId, successor.Address);
-        }
-    }
-
-    private static List<Keeper> Choose(StoreStatus status, List<Keeper> joining, string[] removed)
-    {
-        var present =
-            status.Chosen.Count > 0
-                ? [.. status.Chosen]
-                : status.Keepers.Select(it => it.Keeper).Where(it => !it.Learner).DistinctBy(it => it.Node).ToList();
-        // By the roster, since a keeper that is removed is often no member any more.
-        var leaving = removed.Select(word =>
-            present.FindAll(it =>
-                it.Name == word || Words.Hex(it.Node) == word || it.Address == word || Words.HostOf(it.Address) == word
-            )
-                is [var one]
-                ? one
-                : throw new Failure(
-                    ExitCode.Refused,
-                    $"'{word}' does not name one of the keepers {string.Join(", ", present.Select(it => it.Name))}. Name one of them."
-                )
-        );
-        var chosen = present.Except(leaving).UnionBy(joining, it => it.Node).ToList();
-        return chosen.Count is > 0 and <= InfoLimits.MaxKeepers
-            ? chosen
-            : throw new Failure(
-                ExitCode.Refused,
-                $"Group info needs 1 to {InfoLimits.MaxKeepers} keepers, and this leaves {chosen.Count}. See 'crux info status' for the present ones."
-            );
-    }
-
-    private static async Task<List<Keeper>> FindMembersAsync(
-        NodeConnection node,
-        string[] words,
-        CancellationToken cancellationToken
-    )
-    {
-        var ids = await NodeNames.FindLiveAsync(node, words, cancellationToken);
-        var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
-        return
-        [
-            .. ids.Select(id =>
-                members.FirstOrDefault(it => NodeId.Read(it.NodeId.Span) == id) is { } member
-                    ? new Keeper
-                    {
-                        Node = member.NodeId,
-                        Name = member.Name,
-                        Address = member.Address,
-                    }
-                    : throw new Failure(ExitCode.Refused, $"Node {id} is not a member. See 'crux members'.")
-            ),
-        ];
+        table.Write(terminal);
     }
 }

@@ -12,13 +12,11 @@ internal static class InfoReadCommands
     public static Command CreateGet(Terminal terminal, GlobalOptions options)
     {
         var key = InfoCommand.KeyArgument();
-        var file = UnsetVariable.Refuse(
-            new Option<string?>("--out")
+        var file = new Option<string?>("--out")
             {
                 Description = "Write the value's exact bytes to this file",
                 HelpName = "FILE",
-            }
-        );
+            };
         var command = new TaughtCommand(
             "get",
             "Prints the value of a key. Exit code 1 if there is no such key.",
@@ -33,23 +31,8 @@ internal static class InfoReadCommands
         };
         command.Add(key);
         command.Add(file);
-        return command.Asking(terminal, options, async (run, info, call) =>
-        {
-            var item = await FindAsync(info, run.Parsed.GetValue(key)!, call);
-            if (run.Parsed.GetValue(file) is { } path)
-            {
-                Save(item, path);
-                run.Answer(
-                    () => InfoEntryJson.Of(item),
-                    screen => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)item.Value.Length)} to {path}.")
-                );
-            }
-            else
-            {
-                run.Answer(() => InfoEntryJson.Of(item), screen => Print(item, screen));
-            }
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => new InfoQuery(values.GetNonEmpty(key)!, values.GetNonEmpty(file))).Answers(InfoReads.GetAsync, InfoEntryJson.Of, Write);
+        return command;
     }
 
     public static Command CreateList(Terminal terminal, GlobalOptions options)
@@ -64,15 +47,8 @@ internal static class InfoReadCommands
             Examples = [("crux info list", "every key"), ("crux info list shop/ --json", "with whole values")],
         };
         command.Add(prefix);
-        return command.Asking(terminal, options, async (run, info, call) =>
-        {
-            var listing = await info.ListAllAsync(run.Parsed.GetValue(prefix) ?? "", call);
-            run.Answer(
-                () => new InfoListJson(listing.Revision, [.. listing.Items.Select(InfoEntryJson.Of)]),
-                screen => Print(listing, screen)
-            );
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => values.Get(prefix) ?? "").Answers(InfoReads.ListAsync, listing => new InfoListJson(listing.Revision, [.. listing.Items.Select(InfoEntryJson.Of)]), (screen, _, listing) => Print(listing, screen));
+        return command;
     }
 
     public static Command CreateWatch(Terminal terminal, GlobalOptions options)
@@ -97,44 +73,12 @@ internal static class InfoReadCommands
         };
         command.Add(prefix);
         command.Add(from);
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                var request = new WatchRequest { Prefix = parsed.GetValue(prefix) ?? "" };
-                if (parsed.GetValue(from) is { } revision)
-                    request.AfterRevision = revision;
-                return run.FollowAsync(
-                    end => run.AskAsync((node, stop) => FollowAsync(run, node, request, stop), end),
-                    token
-                );
-            }
-        );
+        command.Reads(terminal, options, values => new InfoWatchStart(values.Get(prefix) ?? "", values.Get(from))).Streams<WatchedWrite, InfoChangeJson>(InfoReads.WatchAsync, it => InfoChangeJson.Of(it.Revision, it.Write), (screen, _, it) => Print(it, screen), isEndless: _ => true);
         return command;
     }
 
-    /// <exception cref="Failure">There is no such key.</exception>
-    public static async Task<Item> FindAsync(Store.Wire.Info.InfoClient info, string key, CallOptions call) =>
-        (await info.GetAsync(new KeyRequest { Key = key }, call)).Items.FirstOrDefault()
-        ?? throw new Failure(ExitCode.No, $"There is no key '{key}'. See 'crux info list'.");
-
     private static Argument<string?> PrefixArgument() =>
         new("PREFIX") { Arity = ArgumentArity.ZeroOrOne, Description = "The start of the keys. Default: all keys" };
-
-    private static void Save(Item item, string path)
-    {
-        try
-        {
-            File.WriteAllBytes(path, item.Value.Span);
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            throw new Failure(
-                ExitCode.Refused,
-                $"{path} can't be written: {problem.Message.TrimEnd('.')}. Check the folder's permissions and free space."
-            );
-        }
-    }
 
     private static void Print(Item item, Terminal terminal)
     {
@@ -158,45 +102,21 @@ internal static class InfoReadCommands
         }
         var table = new TextTable("KEY", "REVISION", "VALUE");
         foreach (var item in listing.Items)
-            table.Add(new Cell(item.Key, Tone.Strong), $"{item.Revision}", InfoValue.Preview(item.Value));
+            table.Add(new Cell(item.Key, Tone.Strong), $"{item.Revision}", ValuePreview.Of(item.Value));
         table.Write(terminal);
     }
 
-    private static async Task<int> FollowAsync(
-        CommandRun run,
-        NodeConnection node,
-        WatchRequest request,
-        CancellationToken cancellationToken
-    )
+    private static void Write(Terminal terminal, InfoQuery query, Item item)
     {
-        var info = new Store.Wire.Info.InfoClient(node.Invoker);
-        // The stream has no deadline, so this call is the one that finds a store that is down.
-        var status = await info.GetStatusAsync(new StatusRequest(), node.Within(cancellationToken));
-        if (status.Problem.Length > 0)
-            throw new Failure(ExitCode.Refused, status.Problem);
-        if (!request.HasAfterRevision)
-            request.AfterRevision = status.Revision;
-        using var call = info.Watch(request, new CallOptions(cancellationToken: cancellationToken));
-        if (!run.IsJson)
-            await run.Terminal.Error.WriteLineAsync(
-                $"Watching for changes after revision {request.AfterRevision}. Ctrl-C ends."
-            );
-        await foreach (var batch in call.ResponseStream.ReadAllAsync(cancellationToken))
-        {
-            foreach (var write in batch.Writes)
-            {
-                run.Tell(
-                    () => InfoChangeJson.Of(batch.Revision, write),
-                    screen =>
-                        screen.Out.WriteLine(
-                            write.HasValue
-                                ? $"{batch.Revision}  put     {write.Key}  {InfoValue.Preview(write.Value).For(screen)}"
-                                : $"{batch.Revision}  delete  {write.Key}"
-                        )
-                );
-            }
-            await run.Terminal.Out.FlushAsync(cancellationToken);
-        }
-        throw new Failure(ExitCode.Unreachable, "The node has stopped. See 'systemctl status fulcrum'.");
+        if (query.OutPath is null)
+            Print(item, terminal);
+        else
+            terminal.Out.WriteLine($"Wrote {Words.Bytes((ulong)item.Value.Length)} to {query.OutPath}.");
+    }
+
+    private static void Print(WatchedWrite change, Terminal terminal)
+    {
+        var (revision, write) = change;
+        terminal.Out.WriteLine(write.HasValue ? $"{revision}  put     {write.Key}  {ValuePreview.Of(write.Value).For(terminal)}" : $"{revision}  delete  {write.Key}");
     }
 }

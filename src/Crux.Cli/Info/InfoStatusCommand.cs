@@ -8,8 +8,9 @@ namespace Crux.Cli.Info;
 /// <summary><c>crux info status</c>: the store and its keepers.</summary>
 internal static class InfoStatusCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand(
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var command = new TaughtCommand(
             "status",
             "Shows the store and its keepers. Exit code 1 if it is unavailable.",
             Traits.OnlyReads
@@ -20,65 +21,12 @@ internal static class InfoStatusCommand
                 ("crux info status", "revision, size and keepers"),
                 ("crux info status --json | jq -r .leader", "the node that leads the keepers"),
             ],
-        }.Asking(terminal, options, async (run, info, call) =>
-            Show(run, await info.GetStatusAsync(new StatusRequest(), call))
-        );
-
-    public static int Show(CommandRun run, StoreStatus reply)
-    {
-        var etcd = reply.Etcd.Length > 0 ? reply.Etcd : null;
-        var isUp = reply.Problem.Length == 0;
-        long? Known(long figure) => isUp ? figure : null;
-        var keepers = reply
-            .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
-            .Select(it => new InfoKeeperJson(
-                it.Keeper.Name,
-                Words.Hex(it.Keeper.Node),
-                it.Keeper.Address,
-                it.Keeper.Rack,
-                it.Leads ? "leader"
-                    : it.Keeper.Learner ? "learner"
-                    : "voter",
-                isUp ? StateOf(it) : "unknown",
-                Known(it.Behind),
-                isUp ? it.SilentMs / 1000.0 : null,
-                KeeperHealth.Describe(it)
-            ))
-            .ToList();
-        var status = new InfoStatusJson(
-            isUp,
-            Words.Hex(reply.Store),
-            keepers.Find(it => it.Role == "leader")?.Name,
-            etcd is null ? Known(reply.Term) : null,
-            Known(reply.Revision),
-            etcd is null ? Known(reply.OldestRevision) : null,
-            Known(reply.Keys),
-            Known(reply.SizeBytes),
-            keepers,
-            [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)],
-            etcd
-        );
-        run.Answer(() => status, screen => Print(status, screen));
-        foreach (var warning in reply.Warnings.Prepend(reply.Problem))
-            run.Warn(
-                warning
-                    .Replace(", then see 'crux info status'", "", StringComparison.Ordinal)
-                    .Replace(" See 'crux info status'.", "", StringComparison.Ordinal)
-            );
-        return isUp ? ExitCode.Ok : ExitCode.No;
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(InfoStoreStatus.GetAsync, (screen, _, status) => Print(status, screen));
+        return command;
     }
 
-    private static string StateOf(KeeperStatus keeper) =>
-        KeeperHealth.FaultOf(keeper) switch
-        {
-            KeeperFault.Lost => "lost",
-            KeeperFault.Disk => "disk",
-            KeeperFault.Silent => "away",
-            KeeperFault.Stalled => "stalled",
-            _ => "up",
-        };
-
-    private static void Print(InfoStatusJson status, Terminal terminal)
+    public static void Print(InfoStatusJson status, Terminal terminal)
     {
         if (status.Store.Length > 0)
             terminal.Out.WriteLine($"store     {status.Store}");

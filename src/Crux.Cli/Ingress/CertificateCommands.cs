@@ -44,9 +44,9 @@ internal static class CertificateCommands
         };
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
             {
-                var text = await TextInput.ReadAsync(terminal, client.Run.Parsed.GetValue(chain)!, MaxFileBytes, stop);
+                var text = await TextInput.ReadAsync(client.Run, client.Run.Parsed.GetValue(chain)!, MaxFileBytes, stop);
                 var secret = client.Run.Parsed.GetValue(key) is { } path
-                    ? await TextInput.ReadAsync(terminal, path, MaxFileBytes, stop)
+                    ? await TextInput.ReadAsync(client.Run, path, MaxFileBytes, stop)
                     : text;
                 var state = await IngressCommand
                     .CallsOf(client)

@@ -20,57 +20,17 @@ internal static class ManifestCommand
             ManifestWriteCommands.CreateDelete(terminal, options),
         };
 
-    public static Command Signing(this TaughtCommand command, GlobalOptions options)
+    public static Argument<string> AppArgument() => new("APP") { Description = "The application's api name, such as shop4" };
+
+    /// <exception cref="Failure">It is no name.</exception>
+    public static string GetApp(this Values values, Argument<string> app) =>
+        values.Get(app) is { } name && NameRules.Holds(name) ? name : throw Values.Misuse($"The first argument must be the application's name, with {NameRules.InWords}");
+
+    // TRANSITION begins
+    public static TaughtCommand Signing(this TaughtCommand command, GlobalOptions options)
     {
-        ((TaughtCommand)command).NeedKey(options);
+        command.NeedKey(options);
         return command;
     }
-
-    /// <summary>Makes APP the command's first argument, and <paramref name="action"/> its work.</summary>
-    public static Command ForApp(
-        this Command command,
-        Terminal terminal,
-        GlobalOptions options,
-        Func<ManifestClient, Task<int>> action
-    ) => command.ForApp(terminal, options, (_, _) => Task.FromResult(0), (client, _) => action(client));
-
-    /// <param name="read">Reads the input before the node is asked, so that typing it does not count against the timeout.</param>
-    public static Command ForApp<T>(
-        this Command command,
-        Terminal terminal,
-        GlobalOptions options,
-        Func<CommandRun, CancellationToken, Task<T>> read,
-        Func<ManifestClient, T, Task<int>> action
-    )
-    {
-        var app = new Argument<string>("APP") { Description = "The application's api name, such as shop4" };
-        app.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token] && !NameRules.Holds(token.Value))
-                result.AddError($"The first argument must be the application's name, with {NameRules.InWords}");
-        });
-        command.Arguments.Insert(0, app);
-        command.SetAction(
-            (parsed, token) =>
-            {
-                var run = new CommandRun(terminal, options, parsed);
-                return run.GuardAsync(
-                    async reading =>
-                    {
-                        var input = await read(run, reading);
-                        return await run.AskAsync(
-                            (node, stop) =>
-                                action(
-                                    new(run, node, parsed.GetValue(app)!, parsed.GetValue(options.OperatorKey), stop),
-                                    input
-                                ),
-                            reading
-                        );
-                    },
-                    token
-                );
-            }
-        );
-        return command;
-    }
+    // TRANSITION ends
 }

@@ -11,55 +11,25 @@ internal static class ManifestReadCommands
 {
     public static Command CreateGet(Terminal terminal, GlobalOptions options)
     {
-        var key = UnsetVariable.Refuse(
-            new Argument<string?>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "Default: all keys" }
-        );
+        var key = new Argument<string?>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "Default: all keys" };
         var version = VersionOption();
-        return new TaughtCommand(
+        var app = ManifestCommand.AppArgument();
+        var command = new TaughtCommand(
             "get",
             "Prints a manifest, or one value. Exit code 1 if there is none.",
             Traits.OnlyReads
         )
         {
-            Arguments = { key },
+            Arguments = { app, key },
             Options = { version },
             Examples =
             [
                 ("crux manifest get shop4", "values, and the names of secrets"),
                 ("crux manifest get shop4 copies", "just the value"),
             ],
-        }.ForApp(terminal, options, async client =>
-        {
-            var manifest = await client.GetAsync(client.Run.Parsed.GetValue(version));
-            if (client.Run.Parsed.GetValue(key) is not { } name)
-            {
-                client.Run.Answer(
-                    () => ManifestJson.Of(manifest, client.Node),
-                    screen => Print(ManifestJson.Of(manifest, client.Node), screen)
-                );
-                return ExitCode.Ok;
-            }
-            var value = manifest.Values.GetValueOrDefault(name)
-                ?? throw (
-                    manifest.Secrets.ContainsKey(name)
-                        ? new Failure(
-                            ExitCode.Refused,
-                            $"'{name}' is a secret, and crux prints none. 'crux secret set' replaces it."
-                        )
-                        : new Failure(
-                            ExitCode.No,
-                            $"{client.App} has no key '{name}'. See 'crux manifest get {client.App}'."
-                        )
-                );
-            client.Run.Answer(
-                () => new SettingJson(client.App, manifest.Version, name, value),
-                screen =>
-                    screen.Out.WriteLine(
-                        screen.Width is null || InfoValue.IsPrintable(value) ? value : new Cell(value).Text
-                    )
-            );
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, values => new ManifestSelection(values.GetApp(app), values.Get(version), values.GetNonEmpty(key))).Answers(ManifestReads.GetAsync, (screen, _, manifest) => Print(manifest, screen), when: it => it.Key is null).Answers(ManifestReads.GetValueAsync, (screen, _, setting) => Print(setting.Value, screen));
+        return command;
     }
 
     public static Command CreateExport(Terminal terminal, GlobalOptions options)
@@ -68,116 +38,49 @@ internal static class ManifestReadCommands
         {
             Description = "The file format",
             DefaultValueFactory = _ => "json",
-        }.AcceptOnlyFromAmong(SettingsFile.Formats);
+        };
+        format.CompletionSources.Add(SettingsFile.Formats);
         var version = VersionOption();
-        return new TaughtCommand(
+        var app = ManifestCommand.AppArgument();
+        var command = new TaughtCommand(
             "export",
             "Prints the values as a file that 'crux manifest import' reads. Secrets are left out.",
             Traits.OnlyReads
         )
         {
+            Arguments = { app },
             Options = { format, version },
             Examples = [("crux manifest export shop4 --format yaml > shop4.yaml", "to edit and import")],
-        }.ForApp(terminal, options, async client =>
-        {
-            var manifest = ManifestJson.Of(await client.GetAsync(client.Run.Parsed.GetValue(version)), client.Node);
-            client.Run.Answer(
-                () => manifest,
-                screen =>
-                {
-                    screen.Out.Write(SettingsFile.Write(manifest.Values, client.Run.Parsed.GetValue(format)!));
-                    if (manifest.Secrets.Count > 0)
-                        screen.Error.WriteLine($"Secrets are not exported: {string.Join(", ", manifest.Secrets)}.");
-                }
-            );
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, values => (Manifest: new ManifestSelection(values.GetApp(app), values.Get(version)), Format: values.GetChoice(format)!)).Answers((session, export, token) => ManifestReads.GetAsync(session, export.Manifest, token), (screen, export, manifest) => Export(manifest, export.Format, screen));
+        return command;
     }
 
-    public static Command CreateHistory(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand(
+    public static Command CreateHistory(Terminal terminal, GlobalOptions options)
+    {
+        var app = ManifestCommand.AppArgument();
+        var command = new TaughtCommand(
             "history",
             $"Shows who changed what in the last {ManifestRules.KeptVersions} versions.",
             Traits.OnlyReads
         )
         {
+            Arguments = { app },
             Examples = [("crux manifest history shop4", "the newest comes last")],
-        }.ForApp(terminal, options, async client =>
-        {
-            var authority = await client.Node.GetAuthorityAsync(client.Call.CancellationToken);
-            var history = await client.GetHistoryAsync() is { Count: > 0 } kept ? kept : throw client.Missing;
-            var roster = authority.ProveRoster();
-            string SignerOf(Manifest manifest) =>
-                manifest.FindProblem(
-                    client.Node.Qualify(client.App),
-                    $"{authority.Reply.Bloc}/{authority.Reply.Flock}",
-                    _ => Machines.Flock.Authority.OperatorRole.Operate
-                )
-                    is null
-                    ? manifest.Signer == authority.Root
-                        ? "root"
-                        : roster.Find(manifest.Signer)?.Name
-                            ?? client.Node.Hordes.Grants[manifest.Signer.ToString()].FirstOrDefault()?.Record.Grant.Name
-                            ?? $"{manifest.Signer} (not an operator)"
-                    : "(invalid signature)";
+        };
+        command.Reads(terminal, options, values => values.GetApp(app)).Answers(ManifestReads.GetHistoryAsync, (screen, _, history) => Print(history, screen));
+        return command;
+    }
 
-            List<ManifestVersionJson> versions =
-            [
-                .. history.Select(
-                    (it, index) =>
-                        new ManifestVersionJson(
-                            it.Version,
-                            Words.At(it.ChangedUnixMs),
-                            SignerOf(it),
-                            ManifestDiff.Between(history.ElementAtOrDefault(index - 1), it)
-                        )
-                ),
-            ];
-            client.Run.Answer(
-                () => new ManifestHistoryJson(client.App, versions),
-                screen =>
-                    versions.ForEach(it =>
-                    {
-                        screen.Out.WriteLine(
-                            $"{new Cell($"version {it.Version}", Tone.Strong).For(screen)}  {it.ChangedAt}  by {it.Operator}"
-                        );
-                        ManifestDiff.Print(it.Changes, screen);
-                    })
-            );
-            return ExitCode.Ok;
-        });
-
-    public static Command CreateList(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand("list", "Lists the applications that have a manifest.", Traits.OnlyReads)
+    public static Command CreateList(Terminal terminal, GlobalOptions options)
+    {
+        var command = new TaughtCommand("list", "Lists the applications that have a manifest.", Traits.OnlyReads)
         {
             Examples = [("crux manifest list", "with their versions")],
-        }.Connecting(terminal, options, async (run, node, stop) =>
-        {
-            var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), node.Within(stop));
-            List<ManifestJson> manifests =
-            [
-                .. ManifestClient
-                    .ManifestsIn(await info.ListAllAsync(ManifestKeys.Current, call))
-                    .Select(it => ManifestJson.Of(it, node)),
-            ];
-            var table = new TextTable("APP", "VERSION", "VALUES", "SECRETS", "CHANGED");
-            manifests.ForEach(it =>
-                table.Add(
-                    new Cell(it.App, Tone.Strong),
-                    $"{it.Version}",
-                    $"{it.Values.Count}",
-                    $"{it.Secrets.Count}",
-                    it.ChangedAt
-                )
-            );
-            run.Answer(
-                () => new ManifestListJson(manifests),
-                manifests.Count > 0
-                    ? table.Write
-                    : screen => screen.Out.WriteLine("No manifests. 'crux manifest set APP KEY=VALUE' makes one.")
-            );
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(ManifestReads.ListAsync, (screen, _, list) => Print(list, screen));
+        return command;
+    }
 
     private static Option<long?> VersionOption() =>
         new("--at") { Description = "Read this earlier version", HelpName = "VERSION" };
@@ -187,7 +90,7 @@ internal static class ManifestReadCommands
         terminal.Out.WriteLine($"{manifest.App}, version {manifest.Version} of {manifest.ChangedAt}");
         var table = new TextTable("KEY", "VALUE");
         foreach (var (key, value) in manifest.Values)
-            table.Add(new Cell(key, Tone.Strong), ManifestDiff.Preview(value));
+            table.Add(new Cell(key, Tone.Strong), ManifestText.Preview(value));
         foreach (var key in manifest.Secrets)
             table.Add(new Cell(key, Tone.Strong), new Cell("(secret)", Tone.Faint));
         table.Write(terminal);
@@ -199,5 +102,38 @@ internal static class ManifestReadCommands
             terminal.Out.WriteLine(
                 $"These services may read the secrets: {string.Join(", ", manifest.AllowedServices)}"
             );
+    }
+
+    private static void Print(string value, Terminal terminal) =>
+        terminal.Out.WriteLine(terminal.Width is null || InfoValue.IsPrintable(value) ? value : new Cell(value).Text);
+
+    private static void Print(ManifestHistoryJson history, Terminal terminal)
+    {
+        foreach (var it in history.Versions)
+        {
+            terminal.Out.WriteLine($"{new Cell($"version {it.Version}", Tone.Strong).For(terminal)}  {it.ChangedAt}  by {it.Operator}");
+            ManifestText.Print(it.Changes, terminal);
+        }
+    }
+
+    private static void Print(ManifestListJson list, Terminal terminal)
+    {
+        var table = new TextTable("APP", "VERSION", "VALUES", "SECRETS", "CHANGED");
+        foreach (var it in list.Manifests)
+        {
+            table.Add(new Cell(it.App, Tone.Strong), $"{it.Version}", $"{it.Values.Count}", $"{it.Secrets.Count}", it.ChangedAt);
+        }
+
+        if (list.Manifests.Count > 0)
+            table.Write(terminal);
+        else
+            terminal.Out.WriteLine("No manifests. 'crux manifest set APP KEY=VALUE' makes one.");
+    }
+
+    private static void Export(ManifestJson manifest, string format, Terminal terminal)
+    {
+        terminal.Out.Write(SettingsFile.Write(manifest.Values, format));
+        if (manifest.Secrets.Count > 0)
+            terminal.Error.WriteLine($"Secrets are not exported: {string.Join(", ", manifest.Secrets)}.");
     }
 }

@@ -22,7 +22,7 @@ internal static class EventsCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var (on, since, limit) = (
-            NodeChoice.Option("Only what these nodes recorded"),
+            NodeSetOption.Create("Only what these nodes recorded"),
             SinceOption.Create(),
             MonitorClient.LimitOption("How many of the newest", 100)
         );

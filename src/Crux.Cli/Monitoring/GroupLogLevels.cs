@@ -16,7 +16,7 @@ internal sealed class GroupLogLevels
             HelpName = "API",
         }
     );
-    private readonly Option<string?> _on = NodeChoice.Option("On these nodes");
+    private readonly Option<string?> _on = NodeSetOption.Create("On these nodes");
 
     public GroupLogLevels(Command command)
     {

@@ -17,7 +17,7 @@ internal static class TopCommand
             Description = "Only this service",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var (on, limit) = (NodeChoice.Option("Only these nodes"), MonitorClient.LimitOption("How many lines", 20));
+        var (on, limit) = (NodeSetOption.Create("Only these nodes"), MonitorClient.LimitOption("How many lines", 20));
         var sort = new Option<string>("--sort")
         {
             Description = "What the busiest means",

@@ -12,9 +12,6 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux volume</c>, with <c>ls</c> and <c>rm</c>.</summary>
 internal static class VolumeCommand
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100),
-        ReportLimit = TimeSpan.FromSeconds(30);
-
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var list = new TaughtCommand(
@@ -25,17 +22,9 @@ internal static class VolumeCommand
         {
             Examples = [("crux volume ls", "also those that no list uses any more")],
         };
-        list.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            {
-                var volumes = (await ReadAsync(client, stop))
-                    .Volumes.OrderBy(volume => volume.Id, NaturalOrder.Instance)
-                    .ToList();
-                client.Run.Answer(() => JsonOf(volumes), screen => Write(screen, volumes));
-                return ExitCode.Ok;
-            }));
-        var id = UnsetVariable.Refuse(
-            new Argument<string>("VOLUME") { Description = "As 'crux volume ls' shows it: db1.0.data" }
-        );
+        list.Reads(terminal, options, _ => default(NoRequest)).Answers(InstanceVolumes.ListAsync, JsonOf, (screen, _, volumes) => Write(screen, volumes));
+
+        var id = new Argument<string>("VOLUME") { Description = "As 'crux volume ls' shows it: db1.0.data" };
         var node = new Option<string?>("--node")
         {
             Description = "Its node, if several have a volume of that name",
@@ -63,16 +52,8 @@ internal static class VolumeCommand
             ],
         };
         remove.NeedKey(options);
-        remove.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
-            {
-                var parsed = client.Run.Parsed;
-                return RemoveAsync(
-                    client,
-                    new(parsed.GetValue(id)!, parsed.GetValue(node), parsed.GetValue(lost), parsed.GetValue(useOrphan)),
-                    parsed.GetValue(options.OperatorKey)!,
-                    stop
-                );
-            }));
+        remove.Reads(terminal, options, values => new VolumeRemoval(values.GetNonEmpty(id)!, values.Get(node), values.Get(lost), values.Get(useOrphan))).Answers(InstanceVolumes.RemoveAsync, volume => JsonOf([volume]), (screen, _, volume) => WriteRemoved(screen, volume));
+
         var command = new TaughtCommand(
             "volume",
             "Lists, moves, backs up and deletes the volumes of instances.",
@@ -84,74 +65,6 @@ internal static class VolumeCommand
         };
         Backups.VolumeSnapshotCommands.Create(terminal, options).ToList().ForEach(command.Add);
         return command;
-    }
-
-    private static async Task<int> RemoveAsync(
-        PlacementClient client,
-        VolumeRemoval removal,
-        string keyPath,
-        CancellationToken cancellationToken
-    )
-    {
-        var (id, volume) = (removal.Id, removal.Choose((await ReadAsync(client, cancellationToken)).Volumes));
-        if (volume.Path.Length > 0)
-            await SignedCall.RunAsync(
-                client,
-                keyPath,
-                new NodeCommand { NodeId = volume.NodeId, RemoveVolume = client.Node.Qualify(id) },
-                Stream.Null,
-                _ => { },
-                cancellationToken
-            );
-        // Proctor would bind it again for as long as the node's last report has it.
-        await UntilAsync(
-            state => !state.Volumes.Any(it => (it.Id, it.NodeId) == (id, volume.NodeId) && it.Path.Length > 0),
-            $"{volume.Node} still reports {id}. See 'crux volume ls', and repeat the command."
-        );
-        if (volume.State != VolumeStates.Orphaned)
-        {
-            var released = await client.Calls.ReleaseVolumeAsync(
-                new NameRequest { Name = id },
-                client.Options(cancellationToken)
-            );
-            // 'crux volume ls' asks proctor, which learns of the write a moment later.
-            await UntilAsync(
-                state => state.Revision >= released.Revision,
-                $"{id} is released, but proctor has not seen that yet. See 'crux volume ls'."
-            );
-        }
-        client.Run.Answer(
-            () => JsonOf([volume]),
-            screen =>
-                screen.Out.WriteLine(
-                    new Cell(
-                        volume.Path.Length > 0
-                            ? $"Deleted {id} on {volume.Node}."
-                            : $"{id} is no longer bound to {volume.Node}."
-                    ).Text
-                )
-        );
-        return ExitCode.Ok;
-
-        async Task UntilAsync(Func<PlacementState, bool> holds, string otherwise)
-        {
-            for (
-                var watch = Stopwatch.StartNew();
-                !holds(await ReadAsync(client, cancellationToken));
-                await Task.Delay(LookPeriod, cancellationToken)
-            )
-            {
-                if (watch.Elapsed > ReportLimit)
-                    throw new Failure(ExitCode.Timeout, otherwise);
-            }
-        }
-    }
-
-    private static async Task<PlacementState> ReadAsync(PlacementClient client, CancellationToken cancellationToken)
-    {
-        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
-        var state = await client.GetStateAsync(request, cancellationToken);
-        return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : state;
     }
 
     private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(VolumesJson.Volume.Of));
@@ -190,4 +103,7 @@ internal static class VolumeCommand
 
     private static bool IsRecent(VolumeMove move) =>
         DateTimeOffset.UtcNow.AddDays(-1).ToUnixTimeMilliseconds() < move.EndedUnixMs;
+
+    private static void WriteRemoved(Terminal terminal, VolumeState volume) =>
+        terminal.Out.WriteLine(new Cell(volume.Path.Length > 0 ? $"Deleted {volume.Id} on {volume.Node}." : $"{volume.Id} is no longer bound to {volume.Node}.").Text);
 }

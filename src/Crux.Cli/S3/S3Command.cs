@@ -23,7 +23,7 @@ internal static class S3Command
         };
 
     private static Argument<string> NameArgument() =>
-        UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "The key's name, such as ci" });
+        new Argument<string>("NAME") { Description = "The key's name, such as ci" };
 
     private static Option<string[]> OnOption() =>
         new("--on")
@@ -33,34 +33,22 @@ internal static class S3Command
             HelpName = "NODE",
         };
 
-    private static List<string> ItemsOf(CommandRun run, Option<string[]> option) =>
+    private static List<string> ItemsOf(Values values, Option<string[]> option) =>
         [
-            .. (run.Parsed.GetValue(option) ?? [])
+            .. (values.Get(option) ?? [])
                 .SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries))
                 .Distinct(),
         ];
 
-    private static TaughtCommand CreateEndpoints(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand("endpoints", "Lists the nodes that serve S3.", Traits.OnlyReads)
+    private static TaughtCommand CreateEndpoints(Terminal terminal, GlobalOptions options)
+    {
+        var command = new TaughtCommand("endpoints", "Lists the nodes that serve S3.", Traits.OnlyReads)
         {
             Examples = [("crux s3 endpoints", "ends with 1 if there is none")],
-        }.Asking(terminal, options, async (run, node, token) =>
-        {
-            var reply = await new S3Desk.S3DeskClient(node.Invoker).ListEndpointsAsync(
-                new S3Empty(),
-                node.WithinElection(token)
-            );
-            var endpoints = reply
-                .Endpoints.Select(it => new S3EndpointsJson.Endpoint(it.Node, it.Url))
-                .OrderBy(it => it.Node, NaturalOrder.Instance)
-                .ToList();
-            if (endpoints.Count == 0)
-                throw new Failure(ExitCode.No, KeyIssuer.NoEndpoint);
-            var table = new TextTable("NODE", "URL");
-            endpoints.ForEach(endpoint => table.Add(endpoint.Node, endpoint.Url));
-            run.Answer(() => new S3EndpointsJson(endpoints), screen => table.Write(screen));
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(S3Access.ListEndpointsAsync, (screen, _, found) => WriteEndpoints(found, screen));
+        return command;
+    }
 
     private static TaughtCommand CreateNew(Terminal terminal, GlobalOptions options)
     {
@@ -85,29 +73,8 @@ internal static class S3Command
             ],
         };
         command.NeedKey(options);
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            using var own = OperatorOrders.Read(run.Parsed.GetValue(options.OperatorKey)!);
-            var key = await new KeyIssuer(node, own, token).CreateAsync(
-                run.Parsed.GetValue(name)!,
-                ItemsOf(run, publish),
-                run.Parsed.GetValue(readOnly),
-                ItemsOf(run, on)
-            );
-            run.Answer(
-                () => key,
-                screen =>
-                {
-                    screen.Out.WriteLine(
-                        $"Made the S3 key {key.Name} for {new Cell(string.Join(", ", key.Nodes)).Text}. Its secret is not shown again."
-                    );
-                    screen.Out.WriteLine(
-                        $"  endpoint    {new Cell(key.Endpoint!).Text}\n  access key  {key.AccessKey}\n  secret key  {key.SecretKey}"
-                    );
-                }
-            );
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => new NewS3Key(values.GetNonEmpty(name)!, ItemsOf(values, publish), values.Get(readOnly), ItemsOf(values, on))).Answers(S3Access.CreateKeyAsync, (screen, _, key) => WriteNew(key, screen));
+        return command;
     }
 
     private static TaughtCommand CreateShare(Terminal terminal, GlobalOptions options)
@@ -120,61 +87,33 @@ internal static class S3Command
             Examples = [("crux s3 key share ci --on node7", "after node7 got an endpoint")],
         };
         command.NeedKey(options);
-        return command.Asking(terminal, options, async (run, node, token) =>
-        {
-            using var own = OperatorOrders.Read(run.Parsed.GetValue(options.OperatorKey)!);
-            var key = await new KeyIssuer(node, own, token).ShareAsync(run.Parsed.GetValue(name)!, ItemsOf(run, on));
-            run.Answer(() => key, screen => Write([key], screen));
-            return ExitCode.Ok;
-        });
+        command.Reads(terminal, options, values => new S3KeySharing(values.GetNonEmpty(name)!, ItemsOf(values, on))).Answers(S3Access.ShareKeyAsync, (screen, _, key) => Write([key], screen));
+        return command;
     }
 
-    private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand("ls", "Lists the keys, without their secrets.", Traits.OnlyReads)
+    private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
+    {
+        var command = new TaughtCommand("ls", "Lists the keys, without their secrets.", Traits.OnlyReads)
         {
             Examples = [("crux s3 key ls", "by name")],
-        }.Asking(terminal, options, async (run, node, token) =>
-        {
-            var reply = await new S3Desk.S3DeskClient(node.Invoker).ListKeysAsync(
-                new S3Empty(),
-                node.WithinElection(token)
-            );
-            var found = reply
-                .Keys.SelectMany(signed =>
-                    KeyFormat.TryRead(signed.Document.Memory, out _, out var key)
-                        ? new[] { (Key: S3KeyJson.Of(key), signed.Problem) }
-                        : []
-                )
-                .ToList();
-            var keys = found.Select(it => it.Key).OrderBy(key => key.Name, NaturalOrder.Instance).ToList();
-            run.Answer(() => new S3KeyJson.Listing(keys), screen => Write(keys, screen));
-            foreach (var (key, problem) in found.Where(it => it.Problem.Length > 0))
-                run.Warn(
-                    $"The key {key.Name} is not accepted: {problem}. Run 'crux s3 key rm {key.Name}', and make a new one."
-                );
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(S3Access.ListKeysAsync, (screen, _, listing) => Write(listing.Keys, screen));
+        return command;
+    }
 
     private static TaughtCommand CreateRemove(Terminal terminal, GlobalOptions options)
     {
         var name = NameArgument();
-        return new TaughtCommand("rm", "Removes a key. What it has stored and published stays.")
+        var command = new TaughtCommand("rm", "Removes a key. What it has stored and published stays.")
         {
             Arguments = { name },
             Examples = [("crux s3 key rm ci", "its presigned URLs stop working too")],
-        }.Asking(terminal, options, async (run, node, token) =>
-        {
-            var request = new KeyName { Name = run.Parsed.GetValue(name)! };
-            await new S3Desk.S3DeskClient(node.Invoker).RemoveKeyAsync(request, node.WithinElection(token));
-            run.Answer(
-                () => new S3KeyJson.Removal(request.Name),
-                screen => screen.Out.WriteLine($"Removed the S3 key {request.Name}.")
-            );
-            return ExitCode.Ok;
-        });
+        };
+        command.Reads(terminal, options, values => values.GetNonEmpty(name)!).Answers(S3Access.RemoveKeyAsync, (screen, _, key) => screen.Out.WriteLine($"Removed the S3 key {key.Name}."));
+        return command;
     }
 
-    private static void Write(List<S3KeyJson> keys, Terminal terminal)
+    private static void Write(IReadOnlyList<S3KeyJson> keys, Terminal terminal)
     {
         if (keys.Count == 0)
         {
@@ -191,5 +130,23 @@ internal static class S3Command
                 string.Join(", ", key.Nodes)
             );
         table.Write(terminal);
+    }
+
+    private static void WriteEndpoints(S3EndpointsJson found, Terminal terminal)
+    {
+        var table = new TextTable("NODE", "URL");
+        foreach (var endpoint in found.Endpoints)
+            table.Add(endpoint.Node, endpoint.Url);
+        table.Write(terminal);
+    }
+
+    private static void WriteNew(S3KeyJson key, Terminal terminal)
+    {
+        terminal.Out.WriteLine(
+                        $"Made the S3 key {key.Name} for {new Cell(string.Join(", ", key.Nodes)).Text}. Its secret is not shown again."
+                    );
+                    terminal.Out.WriteLine(
+                        $"  endpoint    {new Cell(key.Endpoint!).Text}\n  access key  {key.AccessKey}\n  secret key  {key.SecretKey}"
+                    );
     }
 }

@@ -35,15 +35,7 @@ public sealed class S3ImportTests
             $"{key.GetProperty("accessKey")}",
             $"{key.GetProperty("secretKey")}"
         );
-        using var s3 = S3Input.Connect(
-            new Terminal
-            {
-                Out = TextWriter.Null,
-                Error = TextWriter.Null,
-                Variable = crux.Variables.GetValueOrDefault,
-            },
-            endpoint: null
-        );
+        using var s3 = S3Input.Connect(crux.Variables.GetValueOrDefault, endpoint: null);
         await s3.PutBucketAsync("config", Cancel);
         await s3.PutObjectAsync(
             new()

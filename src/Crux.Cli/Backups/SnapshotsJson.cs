@@ -1,5 +1,0 @@
-namespace Crux.Cli.Backups;
-
-/// <summary>Snapshots that were listed, taken, restored or deleted.</summary>
-[AnswerOf("backup now", "backup ls", "backup rm", "volume snapshot", "volume snapshots", "volume restore")]
-internal sealed record SnapshotsJson(IReadOnlyList<SnapshotJson> Snapshots);

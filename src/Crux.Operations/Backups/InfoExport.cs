@@ -1,0 +1,18 @@
+using Crux.Backups.Rules;
+using Crux.Cli.Files;
+using Crux.Cli.Manifests;
+using Crux.Cli.Text;
+using Crux.Node.Security;
+using Crux.Plumbing;
+using Crux.Store;
+using Crux.Store.Recovery;
+using Crux.Store.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Info;
+
+/// <summary>A backup of group info to write.</summary>
+/// <param name="Salvages">Whether it reads the most advanced keeper that is left.</param>
+/// <param name="Replaces">Whether a file at that path may be replaced.</param>
+internal sealed record InfoExport(string Path, bool Salvages, bool Replaces);

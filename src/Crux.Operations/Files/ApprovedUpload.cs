@@ -1,0 +1,12 @@
+using System.Globalization;
+using Crux.Cli.Text;
+using Crux.Intent.Muster;
+using Crux.Placement.Muster;
+using Google.Protobuf;
+
+namespace Crux.Cli.Files;
+
+/// <summary>An instance that came through S3, and that an operator has signed.</summary>
+/// <param name="IsNew">False if an operator had signed it before.</param>
+/// <param name="Removed">The older instances that the retention rule removed.</param>
+internal sealed record ApprovedUpload(string Instance, bool IsNew, string Publisher, string Checksum, IReadOnlyList<string> Removed);

@@ -1,0 +1,10 @@
+using System.Globalization;
+using Crux.Store;
+using Crux.Store.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Info;
+
+/// <summary>A value to store: a text, or else the bytes of a file.</summary>
+internal sealed record InfoPut(InfoWriteTarget Target, string? Value, string? Path = null);

@@ -1,0 +1,11 @@
+using System.Globalization;
+using Crux.Store;
+using Crux.Store.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Info;
+
+/// <summary>The result of a write to group info.</summary>
+/// <param name="Unmet">Why nothing was changed, as a clause; null if it succeeded.</param>
+internal sealed record InfoWriteResult(long Revision, string? Unmet);

@@ -1,0 +1,50 @@
+using Crux.Backups;
+using Crux.Backups.Repository;
+using Crux.Backups.Rules;
+using Crux.Cli.Text;
+using Crux.Launcher.Disks;
+using Grpc.Core;
+
+namespace Crux.Cli.Backups;
+
+/// <summary>Sentences about snapshots.</summary>
+internal static class BackupText
+{
+    private const int MaxLostShown = 5;
+
+    public static string AgeOf(long unixMs) =>
+        SpanText.Brief(
+            TimeSpan.FromSeconds(Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - unixMs) / 1000)
+        );
+
+    /// <summary>As in "the snapshot 1a2b3c4d (3h old, 1.2 GiB)".</summary>
+    public static string Describe(Snapshot snapshot) =>
+        $"the snapshot {SnapshotList.ShortId(snapshot)} ({AgeOf(snapshot.UnixMs)} old, {DiskText.Size(snapshot.Bytes)})";
+
+    /// <summary>For <c>crux why</c>: names the newest snapshot of each instance whose volumes are on a node that is away.</summary>
+    public static async Task WarnOfLostVolumesAsync(BackupClient client, string service)
+    {
+        BackupState state;
+        try
+        {
+            state = await client.GetStateAsync();
+        }
+        catch (RpcException) when (!client.Cancellation.IsCancellationRequested)
+        {
+            // The node or the leader is of an earlier release.
+            return;
+        }
+        var lost = state.Parts.Where(part =>
+            part.NodeIsAway && part.Subject[..part.Subject.LastIndexOf('.')] == service
+        );
+        foreach (var part in lost.Where(_ => state.Target is not null).Take(MaxLostShown))
+        {
+            client.Session.Warn(
+                part.Newest is null
+                    ? $"The volumes of {part.Subject} are on {part.Node}, which is away, and have no snapshot."
+                    : $"If {part.Node} is gone for good, the newest data of {part.Subject} is {Describe(part.Newest)}. "
+                        + $"Restore it with 'crux volume restore {part.Subject} --lost --to NODE'."
+            );
+        }
+    }
+}
