@@ -14,7 +14,7 @@ internal sealed class GroupLogLevels
             Description = "The instances of this service, instead of the daemon",
             HelpName = "API",
         };
-    private readonly Option<string?> _on = NodeChoice.Option("On these nodes");
+    private readonly Option<string?> _on = NodeSetOption.Create("On these nodes");
 
     public GroupLogLevels(Command command)
     {

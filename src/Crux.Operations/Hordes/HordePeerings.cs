@@ -50,7 +50,7 @@ internal static class HordePeerings
         
         var invitation = InvitationFile.Parse(
             await TextInput.ReadAsync(
-                ((CommandRun)session).Terminal,
+                session.Caller,
                 path,
                 InvitationFile.MaxBytes,
                 cancellationToken
