@@ -32,7 +32,8 @@ internal static class SiteRestoreCommand
                 ("crux backup restore https://s3.example/backups/prod", "shows its plan, and asks"),
                 ("crux backup restore https://s3.example/backups/prod --yes", "in a script; repeat it to resume"),
             ],
-        }.Signing(options);
+        };
+        command.NeedKey(options);
         command.Reads(terminal, options, values => new SiteRecovery(place.Read(values)) { SnapshotId = values.GetNonEmpty(id), IsConfirmed = values.Get(yes), AcceptsUnsigned = values.Get(unsigned), ExportPath = values.GetNonEmpty(export), }).WithoutNode(when: IsExport).Answers(SiteRestore.ExportAsync, (screen, _, done) => screen.Out.WriteLine(done.Plan[0]), when: IsExport).Answers(SiteRestore.RunAsync, (screen, _, done) => screen.Out.WriteLine(done.Restored ? "The site is restored." : "The site is restored in part."));
         return command;
     }

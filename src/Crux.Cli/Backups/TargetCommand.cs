@@ -41,7 +41,8 @@ internal static class TargetCommand
         )
         {
             Examples = [("crux backup password --operator-key prod.operator", "as restic's --password-command")],
-        }.Signing(options);
+        };
+        command.NeedKey(options);
         command.Reads(terminal, options, _ => default(NoRequest)).WithoutNode().Answers(BackupTargets.GetPasswordAsync, (screen, _, answer) => screen.Out.WriteLine(answer.Password));
         return command;
     }

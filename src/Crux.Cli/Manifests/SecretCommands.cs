@@ -102,7 +102,8 @@ internal static class SecretCommands
         )
         {
             Examples = [("crux secret unlock --operator-key prod.operator", "when 'crux doctor' says secrets-locked")],
-        }.Signing(options);
+        };
+        command.NeedKey(options);
         command.Reads(terminal, options, _ => default(NoRequest)).Answers(SecretUnlocking.RunAsync, (screen, _, result) => screen.Out.WriteLine($"Unlocked {result.Unlocked} of {result.Stored} stored secrets."));
         return command;
     }

@@ -49,11 +49,11 @@ internal sealed class SiteRestore(Session session, SiteRecovery recovery)
             client => _plan.Authority.RestoreRulesAsync(client, session.KeyPath, _plan.Members),
             client => _plan.Authority.RestoreAdmissionAsync(client, session.KeyPath),
             async client => _hasFailed |= !await new SiteNodes(client, session.KeyPath, _plan.Successors).TrySetAsync(),
-            RestoreFilesAsync,
+            client => SiteFiles.RestoreAsync(client, _restic, _plan.Site),
             RestoreInfoAsync,
             SetTargetAsync,
             async client => _hasFailed |= !await new SiteNodes(client, session.KeyPath, _plan.Successors).TryAssignAsync(),
-            ShareKeysAsync,
+            SiteS3Keys.ShareAsync,
             RestoreVolumesAsync,
         ];
         await PlanAsync(new(session, cancellationToken));
@@ -273,49 +273,6 @@ internal sealed class SiteRestore(Session session, SiteRecovery recovery)
         }
     }
 
-    private async Task RestoreFilesAsync(BackupClient client)
-    {
-        if (_plan.Site.Contents.Files == 0)
-            return;
-        var (count, standalone) = (0, _plan.Site.Contents.Standalone.ToHashSet());
-        await _restic.DumpAsync(
-            _plan.Site.Snapshot.Id,
-            $"/{SiteBackup.FilesFolder}",
-            UploadAllAsync,
-            client.Cancellation
-        );
-        if (count != _plan.Site.Contents.Files)
-            throw new Failure(
-                ExitCode.Refused,
-                $"The snapshot has {count} of its {_plan.Site.Contents.Files} files. Choose another with --snapshot."
-            );
-
-        async Task UploadAllAsync(Stream archive, CancellationToken token)
-        {
-            using var progress = session.StartProgress();
-            await using var entries = new TarReader(archive, leaveOpen: true);
-            while (await entries.GetNextEntryAsync(copyData: false, token) is { } entry)
-            {
-                if (entry.EntryType == TarEntryType.Directory)
-                    continue;
-                progress.Show($"Restoring file {++count} of {_plan.Site.Contents.Files}");
-                using var shown = session.StartProgress();
-                using var upload = await Upload.OfOutputAsync(
-                    spool => (entry.DataStream ?? Stream.Null).CopyToAsync(spool, token),
-                    shown,
-                    token
-                );
-                if (upload.Checksum.Hex != Path.GetFileName(entry.Name))
-                    throw new Failure(
-                        ExitCode.Refused,
-                        $"The snapshot's file {entry.Name} is damaged. Choose another snapshot with --snapshot."
-                    );
-                var marks = standalone.Contains(upload.Checksum.Hex) ? FileMarks.Standalone : FileMarks.None;
-                await upload.SendAsync(client.Session, client.Node, marks, shown, token);
-            }
-        }
-    }
-
     private async Task RestoreInfoAsync(BackupClient client)
     {
         if (_resumes)
@@ -352,33 +309,6 @@ internal sealed class SiteRestore(Session session, SiteRecovery recovery)
         target.Region = _restic.Target.Region;
         await RetryAsync(client, () => client.GetStateAsync());
         await BackupTargets.StoreAsync(client, root, target, _secrets);
-    }
-
-    // Each key is encrypted for the endpoints that had it, and those are gone.
-    private async Task ShareKeysAsync(BackupClient client)
-    {
-        using var root = OperatorOrders.Read(session.KeyPath);
-        await client.GetFlockIdAsync();
-        var keys = await new S3Desk.S3DeskClient(client.Node.Invoker).ListKeysAsync(
-            new(),
-            client.Node.WithinElection(client.Cancellation)
-        );
-        foreach (var signed in keys.Keys)
-        {
-            if (!KeyFormat.TryRead(signed.Document.Memory, out _, out var key))
-                continue;
-            try
-            {
-                string[] nodes = S3KeyJson.Of(key).Publishes.Count > 0 ? [.. key.ForEndpoints.Keys] : [];
-                await new KeyIssuer(client.Node, root, client.Cancellation).ShareAsync(key.Name, nodes);
-            }
-            catch (Failure problem)
-            {
-                session.Warn(
-                    $"No endpoint accepts the S3 key {key.Name} until 'crux s3 key share {key.Name}'. {problem.Message}"
-                );
-            }
-        }
     }
 
     private async Task RestoreVolumesAsync(BackupClient client)
