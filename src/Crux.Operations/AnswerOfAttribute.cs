@@ -1,8 +1,8 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Names the commands, such as <c>node drain</c>, that print this record with <c>--json</c>. The reference lists its keys under them.</summary>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
-internal sealed class AnswerOfAttribute(params string[] commands) : Attribute
+public sealed class AnswerOfAttribute(params string[] commands) : Attribute
 {
     public IReadOnlyList<string> Commands => commands;
 

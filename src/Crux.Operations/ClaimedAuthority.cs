@@ -1,10 +1,10 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>What a node says of its flock's operators and orders, and how much of that is proved, if the root key is the one that it names.</summary>
-internal sealed class ClaimedAuthority : IDisposable
+public sealed class ClaimedAuthority : IDisposable
 {
     private readonly OrderSignatures _signatures;
     private readonly List<OperatorOrder> _orders;

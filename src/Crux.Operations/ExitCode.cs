@@ -1,7 +1,7 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>What <c>crux</c> tells a script. Documented in docs/reference/cli.md; a number never changes its meaning.</summary>
-internal static class ExitCode
+public static class ExitCode
 {
     /// <summary>Done.</summary>
     public const int Ok = 0;

@@ -1,9 +1,9 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Why a command could not be done. The message says what is wrong and what to do next.</summary>
-internal sealed class Failure(int exitCode, string message) : Exception(message)
+public sealed class Failure(int exitCode, string message) : Exception(message)
 {
-    /// <summary>One of <see cref="Cli.ExitCode"/>.</summary>
+    /// <summary>One of <see cref="ExitCode"/>.</summary>
     public int ExitCode { get; } = exitCode;
 
     /// <summary>Somebody is there, who may not be asked by this user.</summary>

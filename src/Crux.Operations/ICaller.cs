@@ -1,7 +1,7 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Who has asked for an operation: a user of the command line, or a request of the API.</summary>
-internal interface ICaller
+public interface ICaller
 {
     /// <summary>Whether a program reads the result. It gets everything, where a person would get a summary.</summary>
     bool IsProgram { get; }
@@ -25,6 +25,9 @@ internal interface ICaller
     void LogWarning(string text);
 
     IProgressDisplay StartProgress();
+
+    /// <summary>Is called for each new connection, before it is used.</summary>
+    Task NoteConnectedAsync(NodeConnection node, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Asks a question of yes or no.</summary>
     Task<bool> ConfirmAsync(string question, CancellationToken cancellationToken);

@@ -1,7 +1,7 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Shows how far one long step is. Each call replaces the last, and disposing erases it.</summary>
-internal interface IProgressDisplay : IDisposable
+public interface IProgressDisplay : IDisposable
 {
     /// <summary>Whether <see cref="ShowLines"/> shows anything.</summary>
     bool HasRoomForLines { get; }

@@ -1,13 +1,13 @@
 using System.Globalization;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>
 /// The flocks that an operator's key has given orders to: a file beside the key, <c>NAME.operator.flocks</c>. A signature shows that something was once
 /// ordered; whose signature counts, and that something newer was ordered since, has to be remembered.
 /// </summary>
 /// <remarks>A line for each: <c>BLOC/NAME/UUID</c>, and the three words of a <see cref="KnownFlock"/>.</remarks>
-internal sealed class KnownFlocks
+public sealed class KnownFlocks
 {
     private const string Remedy = "move it away, and run the next signed command on a node that you trust";
 

@@ -1,10 +1,10 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>
 /// The nodes that an operator's key may be shown to and whose answers count: a file beside the key, <c>NAME.operator.nodes</c>. A node comes
 /// into it by <c>--node-id</c>, and then by the word of nodes that stand in it.
 /// </summary>
-internal sealed class KnownNodes
+public sealed class KnownNodes
 {
     private readonly KeyCompanion _file;
     private readonly Dictionary<NodeId, string> _names = [];

@@ -1,7 +1,7 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Makes every error end with what to do next. A test demands that of the texts in this program; the others come from nodes and libraries.</summary>
-internal static class NextStep
+public static class NextStep
 {
     /// <summary>The verbs with which advice begins.</summary>
     private static readonly string[] Verbs =

@@ -1,7 +1,7 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>For a step that nobody watches.</summary>
-internal sealed class NoProgress : IProgressDisplay
+public sealed class NoProgress : IProgressDisplay
 {
     public bool HasRoomForLines => false;
 

@@ -1,4 +1,4 @@
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>The request of an operation without parameters.</summary>
-internal readonly struct NoRequest;
+public readonly struct NoRequest;

@@ -8,10 +8,10 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>An open connection to a node, with one deadline over everything that the command asks.</summary>
-internal sealed class NodeConnection : IDisposable
+public sealed class NodeConnection : IDisposable
 {
     // A whole registry comes in one answer: tens of thousands of entries fit.
     private const int MaxAnswerBytes = 64 << 20;

@@ -2,10 +2,10 @@ using Crux.Hordes.Scopes;
 using Crux.Scheduling.Changes;
 using Grpc.Core;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Turns what ends an operation into an exit code, and a message that says what to do.</summary>
-internal static class NodeErrors
+public static class NodeErrors
 {
     /// <summary>Null for a fault of this program.</summary>
     public static Failure? FailureOf(Exception problem, SessionOptions options, OperationFacts facts) =>

@@ -1,13 +1,12 @@
-using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Events;
 using Crux.Protos;
 using Google.Protobuf;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Which node an operator means: by name, address or id.</summary>
-internal static class NodeNames
+public static class NodeNames
 {
     public const string InWords = "a name, an address or an id, as 'crux members' and 'crux node list' show them";
 

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>The way into the local node, and what to do where there is none.</summary>
-internal static class NodeSocket
+public static class NodeSocket
 {
     /// <summary>Where <c>fulcrum</c> listens unless told otherwise.</summary>
     public const string DefaultPath = "/run/crux/reeve.sock";

@@ -5,10 +5,10 @@ using Crux.Protos;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Signs what an operator orders, here and with the operator's key, and hands it to the local node.</summary>
-internal static class OperatorOrders
+public static class OperatorOrders
 {
     /// <summary>Signs an order for the flock of the local node and gives it.</summary>
     /// <param name="node">Who is given the order.</param>

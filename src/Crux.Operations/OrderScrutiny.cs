@@ -1,6 +1,6 @@
 using Crux.Machines.Flock.Authority;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>
 /// Looks at what a command's orders rest on, before any leaves this machine. They hold on every member, and the one node that was asked may be a
@@ -11,7 +11,7 @@ namespace Crux.Cli;
 /// <param name="known">What the key has seen before.</param>
 /// <param name="ownKey">Stands for the key that signs.</param>
 /// <param name="believed">The ids of <c>--believe</c>.</param>
-internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known, Id128 ownKey, IReadOnlyList<string> believed)
+public sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known, Id128 ownKey, IReadOnlyList<string> believed)
 {
     /// <summary>How far a sequence may be ahead of this clock unproved, as that of a seal is. For so long an order that the node holds back goes before later ones.</summary>
     private static readonly TimeSpan ClockSlack = TimeSpan.FromMinutes(1);

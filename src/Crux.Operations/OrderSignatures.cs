@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Who signed which order, and whether that one might: checked here, and not taken from the node.</summary>
-internal sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposable
+public sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposable
 {
     private readonly P256NodeSigner _signer = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
     private readonly List<OperatorRoster> _rosters = [];

@@ -1,12 +1,10 @@
-using Crux.Cli.Text;
-
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>
 /// A file with a secret that counts only once an order holds. Where the order certainly does not, the file goes; where it may, it stays: nobody
 /// could make it again.
 /// </summary>
-internal sealed class OrderedFile(ICaller caller) : IDisposable
+public sealed class OrderedFile(ICaller caller) : IDisposable
 {
     private string? _path;
     private bool _mayHold;

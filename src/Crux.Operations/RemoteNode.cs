@@ -6,10 +6,10 @@ using System.Security.Cryptography.X509Certificates;
 using Crux.Node;
 using Crux.Services.Hordes;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>The way to a node from a distance: TLS 1.3, the operator's key on this side, and on the other a node whose id is known here.</summary>
-internal sealed class RemoteNode : IDisposable
+public sealed class RemoteNode : IDisposable
 {
     private readonly X509Certificate2 _certificate;
     private readonly NetAddress _address;

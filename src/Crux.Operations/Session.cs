@@ -1,10 +1,10 @@
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>What every operation gets: the connection to a node, the operator's key, and the caller.</summary>
-internal sealed class Session(SessionOptions options, ICaller caller) : IDisposable
+public sealed class Session(SessionOptions options, ICaller caller) : IDisposable
 {
     private RemoteNode? _remote;
     private NodeConnection? _node;
@@ -58,6 +58,7 @@ internal sealed class Session(SessionOptions options, ICaller caller) : IDisposa
         await _node.EnterAsync(options.Horde, cancellationToken);
         if (_remote is { IsToTell: true })
             await LearnAsync(_remote.Known, cancellationToken);
+        await caller.NoteConnectedAsync(_node, cancellationToken);
     }
 
     /// <summary>Runs an operation, and accounts for the orders that it has given. Returns the exit code.</summary>

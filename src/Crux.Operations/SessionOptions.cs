@@ -1,10 +1,10 @@
 using Grpc.Core.Interceptors;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Which node a <see cref="Session"/> asks and as whom, and what the operator has agreed to.</summary>
 /// <param name="Timeout">How long to wait for the node.</param>
-internal sealed record SessionOptions(string SocketPath, TimeSpan Timeout)
+public sealed record SessionOptions(string SocketPath, TimeSpan Timeout)
 {
     /// <summary>The environment variable that names the operator's key.</summary>
     public const string KeyVariable = "CRUX__OPERATOR_KEY";

@@ -1,10 +1,10 @@
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Finds the role of a document's signer without trusting the node that is asked.</summary>
-internal static class SignerRoles
+public static class SignerRoles
 {
     /// <param name="action">What the signer did, for a message: "published this program".</param>
     /// <param name="findRefusal">Given the command's own key, why <c>--believe</c> would not help it; null if it may.</param>

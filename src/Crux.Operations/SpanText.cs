@@ -1,10 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
-namespace Crux.Cli.Text;
+namespace Crux.Operations;
 
 /// <summary>Durations as people write and read them: <c>10m</c>, <c>1h30m</c>, <c>2d 4h</c>.</summary>
-internal static class SpanText
+public static class SpanText
 {
     /// <inheritdoc cref="DurationText.TryParse"/>
     public static bool TryParse(string? text, out TimeSpan span, [NotNullWhen(false)] out string? problem) => DurationText.TryParse(text, out span, out problem);

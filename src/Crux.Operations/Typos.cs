@@ -1,8 +1,7 @@
-
-namespace Crux.Cli;
+namespace Crux.Operations;
 
 /// <summary>Guesses what was meant.</summary>
-internal static class Typos
+public static class Typos
 {
     /// <summary>The word among <paramref name="known"/> that is at most a third of its letters away; null where none is.</summary>
     public static string? Closest(string typed, IEnumerable<string> known) => known

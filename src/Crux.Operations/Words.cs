@@ -1,11 +1,10 @@
 using System.Globalization;
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Text;
+namespace Crux.Operations;
 
 /// <summary>The protocol's values in the words that tables and JSON share.</summary>
-internal static class Words
+public static class Words
 {
     // The end of the year 9999. Times come from any process and any node.
     private const long LastUnixMs = 253_402_300_799_999;

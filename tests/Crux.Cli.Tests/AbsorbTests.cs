@@ -1,4 +1,5 @@
 using Crux.Machines.Flock.Authority;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,5 +1,9 @@
 using System.Text;
 using Crux.Cli.Contexts;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Events;
+using Crux.Operations;
 using Crux.Services.Operator;
 
 namespace Crux.Cli.Tests;

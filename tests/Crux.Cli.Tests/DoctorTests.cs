@@ -2,6 +2,7 @@ using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
+using Crux.Operations;
 using Crux.Services.Operator;
 
 namespace Crux.Cli.Tests;

@@ -1,6 +1,7 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Election;
 using Crux.Node.Security;
+using Crux.Operations;
 using Crux.Services.Operator;
 
 namespace Crux.Cli.Tests;

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 using Crux.Protos;
 
 namespace Crux.Cli.Tests;
@@ -7,7 +9,7 @@ public sealed class HealthTests
 {
     [Fact]
     public void An_orderly_stop_costs_no_availability() =>
-        Assert.Equal(1, Cli.Text.HealthWords.Available(new() { UpMs = 35_000, DrainingMs = 10_000, LeftMs = 60_000 }));
+        Assert.Equal(1, HealthWords.Available(new() { UpMs = 35_000, DrainingMs = 10_000, LeftMs = 60_000 }));
 
     [Fact]
     public async Task Places_come_with_a_timeline_and_with_what_happened()

@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Tests;
 
 /// <summary>A member can't take the next keys. Doctor and status of the others said that all was well.</summary>

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Crux.Cli.Files;
-using Crux.Cli.Images;
+using Crux.Cli.Text;
+using Crux.Operations.Files;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests;

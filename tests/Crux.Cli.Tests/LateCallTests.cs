@@ -1,4 +1,5 @@
 using Crux.Cli.Tests.Hordes;
+using Crux.Operations;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 

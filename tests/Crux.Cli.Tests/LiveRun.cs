@@ -1,3 +1,6 @@
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+
 namespace Crux.Cli.Tests;
 
 /// <summary>A command that goes on until it is stopped; what it writes can be waited for.</summary>

@@ -1,3 +1,4 @@
+using Crux.Operations;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

@@ -1,6 +1,7 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
 using Crux.Node.Security;
+using Crux.Operations;
 using Crux.Services.Trust;
 
 namespace Crux.Cli.Tests;

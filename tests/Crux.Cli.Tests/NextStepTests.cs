@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Crux.Operations;
 using Crux.System.Tests.Lab;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;

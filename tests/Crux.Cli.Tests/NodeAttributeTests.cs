@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Tests;
 
 public sealed class NodeAttributeTests

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

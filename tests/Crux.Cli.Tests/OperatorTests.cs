@@ -1,4 +1,6 @@
+using Crux.Cli.Running;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

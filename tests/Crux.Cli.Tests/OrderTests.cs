@@ -1,6 +1,7 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
+using Crux.Operations;
 using Grpc.Core;
 
 namespace Crux.Cli.Tests;

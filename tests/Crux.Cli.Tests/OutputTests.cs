@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Services.Operator;
 using Crux.Store;
 using Crux.System.Tests.Lab;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,4 +1,5 @@
 using Crux.Node.Security;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,3 +1,4 @@
+using Crux.Operations;
 using Crux.Services.Operator;
 
 namespace Crux.Cli.Tests;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Crux.Machines.Health;
+using Crux.Operations;
 using Crux.Protos;
 using Crux.Services.Health;
 using Crux.Services.Operator;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Crux.Operations;
 using Crux.Protos;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Crux.Machines.Flock;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

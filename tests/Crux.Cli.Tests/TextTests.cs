@@ -1,4 +1,5 @@
 using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

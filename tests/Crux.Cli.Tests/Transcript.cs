@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
 
 namespace Crux.Cli.Tests;
 

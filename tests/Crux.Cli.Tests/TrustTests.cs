@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -2,6 +2,7 @@ using Crux.Backups;
 using Crux.Cli.Tests.Manifests;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

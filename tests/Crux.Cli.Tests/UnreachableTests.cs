@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Crux.Cli.Running;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

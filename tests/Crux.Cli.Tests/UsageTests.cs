@@ -1,4 +1,8 @@
 using System.CommandLine.Parsing;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Crux.Machines.Health;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Running;
+using Crux.Operations;
+using Crux.Operations.Actions;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 
@@ -19,7 +22,7 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
     {
         var options = target.Shared.Options with { Timeout = ReadTimeout(), Interceptor = _signer };
         using var folder = new RequestFolder(isSmall: route.Kind != RouteKind.Upload);
-        var values = await CommandValues.ReadAsync(route, given, folder, context.Request.Body, cancellationToken);
+        var values = await CommandValues.ReadAsync(route, given, folder, context.Request.Body, namesHorde: horde.Length > 0, cancellationToken);
         var setup = new CallSetup(route.Command, route.Verb, values);
         var reply = new ApiReply(route, folder, given.TextOf(ApiParameter.Input.Name) ?? "");
 
@@ -58,7 +61,7 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
 
         // A command of the whole flock ignores a default horde, but refuses a named one. So a horde may read those, and not change them.
         var named = horde.Length > 0 && !HttpMethods.IsGet(route.Method) ? horde : null;
-        using var session = new Session(setup.Complete(options, call.Horde ?? named, horde), reply);
+        using var session = new Session(setup.Complete(options, call, named, horde), reply);
         if (call.NeedsNode)
             await session.ConnectAsync(cancellationToken);
         return await session.RunAsync(() => call.RunAsync(session, reply, cancellationToken), cancellationToken);

@@ -1,3 +1,4 @@
+using Crux.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Cli.Api;

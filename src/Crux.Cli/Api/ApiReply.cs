@@ -1,4 +1,8 @@
 using System.Text;
+using Crux.Cli.Json;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Api;
 

@@ -1,3 +1,5 @@
+using Crux.Cli.Json;
+using Crux.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Cli.Api;

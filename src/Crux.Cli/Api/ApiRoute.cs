@@ -1,3 +1,5 @@
+using Crux.Cli.Running;
+
 namespace Crux.Cli.Api;
 
 /// <summary>One operation of the API.</summary>

@@ -1,10 +1,5 @@
 using System.CommandLine;
-using Crux.Cli.Backups;
-using Crux.Cli.Dashboard;
-using Crux.Cli.Files;
-using Crux.Cli.Json;
-using Crux.Cli.Monitoring;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
 
 namespace Crux.Cli.Api;
 

@@ -1,12 +1,10 @@
-using Microsoft.AspNetCore.Routing;
-using Microsoft.AspNetCore.Builder;
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Text;
-using Crux.Cli.Dashboard;
-using Crux.Cli.Json;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
 
 namespace Crux.Cli.Api;
 

@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Api;
 
 /// <summary>The node that a server asks, and as whom. It is fixed at the start, and no request can change it.</summary>

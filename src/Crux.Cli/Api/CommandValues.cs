@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Running;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Api;
 
@@ -8,13 +10,15 @@ internal sealed class CommandValues : Values
 {
     private readonly Dictionary<Symbol, List<string>> _texts = [];
 
-    private CommandValues() { }
+    private readonly bool _namesHorde;
+
+    private CommandValues(bool namesHorde) => _namesHorde = namesHorde;
 
     /// <summary>Stores the request's files.</summary>
     /// <exception cref="ApiFault">A value can't be used.</exception>
-    public static async Task<CommandValues> ReadAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, CancellationToken cancellationToken)
+    public static async Task<CommandValues> ReadAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, bool namesHorde, CancellationToken cancellationToken)
     {
-        var values = new CommandValues();
+        var values = new CommandValues(namesHorde);
         string? skipped = null;
         foreach (var parameter in route.Parameters)
         {
@@ -43,7 +47,7 @@ internal sealed class CommandValues : Values
 
     public override T? Get<T>(Argument<T> argument) where T : default => (T?)(Convert<T>(argument) ?? (argument.HasDefaultValue ? argument.GetDefaultValue() : Nothing<T>()));
 
-    public override bool Has(Symbol symbol) => _texts.ContainsKey(symbol);
+    public override bool Has(Symbol symbol) => _texts.ContainsKey(symbol) || (symbol.Name == "--horde" && _namesHorde);
 
     private static object? Nothing<T>() => typeof(T) == typeof(string[]) ? Array.Empty<string>() : default(T);
 
@@ -52,7 +56,7 @@ internal sealed class CommandValues : Values
         var name = given.TextOf("list")!;
         if (!NameRules.Holds(name))
             throw ApiFault.BadRequest($"The name of a list needs {NameRules.InWords}.");
-        if (ListsCommand.HasExtension(name))
+        if (AppliedLists.HasExtension(name))
             throw ApiFault.BadRequest($"Name the list without its file's extension: /lists/{Path.GetFileNameWithoutExtension(name)}");
         if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
             throw ApiFault.BadRequest($"Give the horde in the query: /lists/{HordeNames.LocalOf(name)}?horde={horde}");

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
-using Crux.Cli.Dashboard;
 using Crux.Cli.Json;
+using Crux.Cli.Running;
+using Crux.Operations;
 using static Crux.Cli.Api.JsonSchemas;
 
 namespace Crux.Cli.Api;

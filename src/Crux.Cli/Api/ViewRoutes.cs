@@ -1,4 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Operations;
+using Crux.Operations.Views;
 
 namespace Crux.Cli.Api;
 

@@ -2,7 +2,10 @@ using System.CommandLine;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
-using Crux.Cli.Info;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Backups;
 using Grpc.Core;
 
 namespace Crux.Cli.Backups;

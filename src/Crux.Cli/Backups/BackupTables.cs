@@ -3,6 +3,8 @@ using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Cli.Text;
 using Crux.Launcher.Disks;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Grpc.Core;
 
 namespace Crux.Cli.Backups;

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations.Backups;
 
 namespace Crux.Cli.Backups;
 

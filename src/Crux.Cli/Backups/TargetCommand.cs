@@ -1,14 +1,16 @@
-using Google.Protobuf;
-using Crux.Node.Security;
-using Crux.Backups;
-using System.Text;
-using System.Security.Cryptography;
 using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text;
+using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
-using Crux.Cli.Info;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Khan.Model;
+using Crux.Node.Security;
+using Crux.Operations;
+using Crux.Operations.Backups;
+using Google.Protobuf;
 
 namespace Crux.Cli.Backups;
 

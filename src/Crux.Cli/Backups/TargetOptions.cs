@@ -3,7 +3,9 @@ using System.Security.Cryptography;
 using System.Text;
 using Crux.Backups;
 using Crux.Backups.Repository;
+using Crux.Cli.Running;
 using Crux.Node.Security;
+using Crux.Operations.Backups;
 using Google.Protobuf;
 
 namespace Crux.Cli.Backups;

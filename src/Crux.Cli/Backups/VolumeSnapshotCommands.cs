@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Instances;
+using Crux.Operations.Backups;
+using Crux.Operations.Services;
 using Google.Protobuf;
 using Grpc.Core;
 using Command = System.CommandLine.Command;

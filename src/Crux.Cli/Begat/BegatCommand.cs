@@ -3,7 +3,11 @@ using System.Text;
 using Crux.Begat;
 using Crux.Begat.Rules;
 using Crux.Begat.Storage;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 
 namespace Crux.Cli.Begat;
 
@@ -103,8 +107,8 @@ internal sealed class BegatCommand(GlobalOptions options)
                     string.IsNullOrEmpty(parsed.GetValue(options.OperatorKey))
                     || parsed.GetValue(_local)
                     || parsed.GetValue(_graph)
-                    ? run.GuardAsync(stop => RunAsync(run, usesFlock: false, stop), token)
-                    : run.AskAsync((_, stop) => RunAsync(run, usesFlock: true, stop), token);
+                    ? run.GuardAsync(stop => RunAsync(run, session: null, stop), token)
+                    : run.AskAsync((session, stop) => RunAsync(run, session, stop), token);
             }
         );
         return command;
@@ -132,7 +136,7 @@ internal sealed class BegatCommand(GlobalOptions options)
             : text;
     }
 
-    private async Task<int> RunAsync(CommandRun run, bool usesFlock, CancellationToken cancellationToken)
+    private async Task<int> RunAsync(CommandRun run, Session? session, CancellationToken cancellationToken)
     {
         var (parsed, path, text) = (run.Parsed, run.Parsed.GetValue(_file)!, "");
         if (parsed.GetValue(_jobs) is < 1 or > MaxJobs)
@@ -147,8 +151,8 @@ internal sealed class BegatCommand(GlobalOptions options)
         try
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
-            var quiet = run.Session.For(new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed));
-            using var shared = usesFlock ? await FlockCache.OpenAsync(run.Session, quiet, cancellationToken) : null;
+            var quiet = session?.For(new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed));
+            using var shared = session is null ? null : await FlockCache.OpenAsync(session, quiet!, cancellationToken);
             using var files = new Workspace(parsed.GetValue(_directory)!);
             var graph = BuildGraph.Read(
                 text,
@@ -159,7 +163,7 @@ internal sealed class BegatCommand(GlobalOptions options)
             await using var remote = !parsed.GetValue(_remote)
                 ? null
                 : new RemoteWorkers(
-                    run.Session, new PlacementClient(quiet), run.Session.KeyPath,
+                    session!, new PlacementClient(quiet!), session!.KeyPath,
                     parsed.GetValue(_remoteSettings) ?? [],
                     files,
                     !parsed.GetValue(_noSandbox)
@@ -219,7 +223,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         foreach (var step in graph.Steps.Where(step => step.PublishAs is not null && failed is null && !isDryRun))
         {
             if (publisher is null)
-                run.Session.Warn($"{step.Name} was not published as {step.PublishAs}: that needs a flock and an operator key.");
+                run.Warn($"{step.Name} was not published as {step.PublishAs}: that needs a flock and an operator key.");
             else if (
                 await publisher.PublishAsync(files.PathOf(step.Name), step.PublishAs!, cancellationToken) is
                 { } instance
@@ -227,7 +231,8 @@ internal sealed class BegatCommand(GlobalOptions options)
                 published.Add(instance);
         }
         await (shared?.TrimAsync(cancellationToken) ?? Task.CompletedTask);
-        run.Session.Warn(shared?.Warning ?? "");
+        if (shared?.Warning is { Length: > 0 } warning)
+            run.Warn(warning);
         report.Answer(results, published);
         return failed is null
             ? ExitCode.Ok

@@ -1,6 +1,8 @@
 using Crux.Begat;
 using Crux.Begat.Rules;
-using Crux.Cli.Placement;
+using Crux.Cli.Json;
+using Crux.Cli.Running;
+using Crux.Operations;
 
 namespace Crux.Cli.Begat;
 

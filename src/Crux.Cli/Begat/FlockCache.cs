@@ -1,11 +1,11 @@
 using System.Text;
 using Crux.Begat;
 using Crux.Begat.Storage;
-using Crux.Cli.Files;
-using Crux.Cli.Info;
 using Crux.Contracts.Files;
 using Crux.Documents;
 using Crux.Node.Security;
+using Crux.Operations;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 using Crux.Store.Wire;
 using Google.Protobuf;

@@ -1,5 +1,6 @@
-using Crux.Cli.Files;
 using Crux.Intent.Muster;
+using Crux.Operations;
+using Crux.Operations.Files;
 using Crux.Placement.Muster;
 
 namespace Crux.Cli.Begat;

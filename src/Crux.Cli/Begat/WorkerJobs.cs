@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Crux.Cli.Placement;
 using Crux.Intent;
+using Crux.Operations;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Grpc.Core;

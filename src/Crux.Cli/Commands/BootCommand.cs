@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Flock;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 
 namespace Crux.Cli.Commands;
 

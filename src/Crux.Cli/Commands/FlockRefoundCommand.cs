@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Registry;
+using Crux.Operations.Flock;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;

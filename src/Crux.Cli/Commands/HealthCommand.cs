@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 using Crux.Protos;
 using Grpc.Core;
 

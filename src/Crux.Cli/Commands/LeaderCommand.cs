@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Machines.Registry;
+using Crux.Operations;
+using Crux.Operations.Flock;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;

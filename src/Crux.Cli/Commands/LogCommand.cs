@@ -1,6 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Monitoring;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 using Crux.Protos;
 using Google.Protobuf.WellKnownTypes;
 
@@ -44,7 +47,7 @@ internal static class LogCommand
         };
         command.Add(words);
         command.Add(time);
-        var group = new Monitoring.GroupLogLevels(command);
+        var group = new GroupLogLevels(command);
         Bind(command.Reads(terminal, options, values => group.Read(values, ReadSetting(values.Get(words)!, values.Get(time)))));
         return command;
     }
@@ -52,7 +55,7 @@ internal static class LogCommand
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
         var command = new TaughtCommand("list", "Lists the temporary log levels and their remaining time.", Traits.OnlyReads);
-        var group = new Monitoring.GroupLogLevels(command);
+        var group = new GroupLogLevels(command);
         Bind(command.Reads(terminal, options, values => group.Read(values, setting: null)));
         return command;
     }

@@ -1,7 +1,13 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Hordes;
+using Crux.Cli.Monitoring;
+using Crux.Cli.Placement;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations;
+using Crux.Operations.Flock;
+using Crux.Operations.Trust;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;
@@ -13,11 +19,11 @@ internal static class NodeCommand
     {
         NodeAttributeCommands.CreateSet(terminal, options),
         NodeAttributeCommands.CreateUnset(terminal, options),
-        Hordes.AssignCommand.Create(terminal, options),
-        Placement.ChangeCommands.CreateDrain(terminal, options),
-        Placement.ChangeCommands.CreateUndrain(terminal, options),
-        Placement.HoldCommand.CreateForget(terminal, options),
-        Monitoring.NodeDiskCommand.Create(terminal, options),
+        AssignCommand.Create(terminal, options),
+        ChangeCommands.CreateDrain(terminal, options),
+        ChangeCommands.CreateUndrain(terminal, options),
+        HoldCommand.CreateForget(terminal, options),
+        NodeDiskCommand.Create(terminal, options),
         NodeSafeToStopCommand.Create(terminal, options),
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),

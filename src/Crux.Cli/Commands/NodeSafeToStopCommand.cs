@@ -1,5 +1,7 @@
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Flock;
 using Crux.Protos;
 using Crux.Store;
 using Crux.Store.Wire;

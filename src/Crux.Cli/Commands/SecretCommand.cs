@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Node.Security;
+using Crux.Operations.Flock;
 
 namespace Crux.Cli.Commands;
 
@@ -14,9 +16,9 @@ internal static class SecretCommand
     {
         CreateNew(terminal, options),
         SecretReplaceCommand.Create(terminal, options),
-        Manifests.SecretCommands.CreateSet(terminal, options),
-        Manifests.SecretCommands.CreateAllow(terminal, options),
-        Manifests.SecretCommands.CreateUnlock(terminal, options),
+        SecretCommands.CreateSet(terminal, options),
+        SecretCommands.CreateAllow(terminal, options),
+        SecretCommands.CreateUnlock(terminal, options),
     };
 
     private static TaughtCommand CreateNew(Terminal terminal, GlobalOptions options)

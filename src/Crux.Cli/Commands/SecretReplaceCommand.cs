@@ -1,10 +1,11 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
+using Crux.Operations.Flock;
 using Crux.Protos;
 using Google.Protobuf;
 

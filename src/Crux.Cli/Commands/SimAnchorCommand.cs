@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.Simulator.Anchors;
 using static System.FormattableString;
 

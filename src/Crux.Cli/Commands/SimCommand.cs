@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.Simulator.Scenarios;
 
 namespace Crux.Cli.Commands;

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using Crux.Cli.Running;
+using Crux.Operations;
 using Crux.Simulator.Scenarios;
 using Crux.Simulator.Scenarios.Reports;
 using Crux.Simulator.Scenarios.Running;

@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Machines.Trust;
+using Crux.Operations.Trust;
 
 namespace Crux.Cli.Commands;
 

@@ -1,5 +1,9 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Machines.Trust;
+using Crux.Operations;
+using Crux.Operations.Trust;
 using Google.Protobuf;
 
 namespace Crux.Cli.Commands;

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
-using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Machines.Registry;
+using Crux.Operations;
+using Crux.Operations.Flock;
 using Crux.Protos;
 using Grpc.Core;
 

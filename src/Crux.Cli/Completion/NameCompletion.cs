@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
-using Crux.Cli.Commands;
 using Crux.Cli.Contexts;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Protos;
 using Crux.Scheduling;
 
@@ -71,8 +73,7 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
     {
         options.ChooseContext(typed);
         // An option whose value is still missing would fail the parse, and none of a command's own is needed here.
-        var words = CruxCommand
-            .PathOf(typed)
+        var words = CommandPath.Of(typed)
             .Split(' ')
             .Concat(
                 root.Options.Where(option => typed.GetResult(option) is { Implicit: false, Tokens.Count: 1 })
@@ -87,9 +88,9 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
         IEnumerable<string> names = [];
         var asking = Task.Run(() =>
             run.AskAsync(
-                async (node, stop) =>
+                async (session, stop) =>
                 {
-                    names = await source(new PlacementClient(run, node), stop);
+                    names = await source(new PlacementClient(session), stop);
                     return ExitCode.Ok;
                 },
                 CancellationToken.None

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Compose;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Compose;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Compose;
 using Crux.Khan;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Compose;
 

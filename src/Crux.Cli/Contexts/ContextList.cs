@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Contexts;
 
 /// <summary>The content of the file of contexts.</summary>

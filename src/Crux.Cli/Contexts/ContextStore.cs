@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.Plumbing;
 
 namespace Crux.Cli.Contexts;

@@ -13,6 +13,6 @@ namespace Crux.Cli.Contexts;
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
 )]
 [JsonSerializable(typeof(ContextList))]
-[JsonSerializable(typeof(ContextCommand.Listing))]
-[JsonSerializable(typeof(ContextCommand.Shown))]
+[JsonSerializable(typeof(ContextListingJson))]
+[JsonSerializable(typeof(ContextShownJson))]
 internal sealed partial class ContextsJson : JsonSerializerContext;

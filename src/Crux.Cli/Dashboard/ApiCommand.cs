@@ -1,9 +1,12 @@
 using System.CommandLine;
 using System.Net;
-using Crux.Cli.Dashboard;
-using Crux.Cli.Monitoring;
+using Crux.Cli.Api;
+using Crux.Cli.Json;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
 
-namespace Crux.Cli.Api;
+namespace Crux.Cli.Dashboard;
 
 /// <summary><c>crux api</c>: the JSON API on this machine, which asks the flock as this operator.</summary>
 internal static class ApiCommand
@@ -53,7 +56,7 @@ internal static class ApiCommand
                         var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, DefaultPort);
                         // It goes on when nobody reads its output: a script may take the first line and close the pipe.
                         var code = await run.AskAsync(
-                            (_, stop) => ServeAsync(run, routes(), gate, address, stop),
+                            (session, stop) => ServeAsync(run, session, routes(), gate, address, stop),
                             token
                         );
                         return code == ExitCode.Interrupted ? ExitCode.Ok : code;
@@ -66,13 +69,13 @@ internal static class ApiCommand
     }
 
     private static async Task<int> ServeAsync(
-        CommandRun run, IReadOnlyList<ApiRoute> routes,
+        CommandRun run, Session session, IReadOnlyList<ApiRoute> routes,
         DashboardGate gate,
         IPEndPoint address,
         CancellationToken cancellationToken
     )
     {
-        await using var server = await DashboardServer.StartAsync(run.Session, routes, address, gate, cancellationToken);
+        await using var server = await DashboardServer.StartAsync(session, routes, address, gate, cancellationToken);
         var url = server.Url + ApiRoutes.Prefix;
         run.Tell(
             () => new LinkJson(url),

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Operations;
 using Crux.Plumbing;
 
-namespace Crux.Cli.Api;
+namespace Crux.Cli.Dashboard;
 
 /// <summary>The secret with which scripts call <c>crux api</c>.</summary>
 internal static class ApiToken

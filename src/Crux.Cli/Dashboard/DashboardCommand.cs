@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Net;
-using Crux.Cli.Monitoring;
+using Crux.Cli.Api;
+using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Dashboard;
 
@@ -30,7 +33,7 @@ internal static class DashboardCommand
                 var run = new CommandRun(terminal, options, parsed);
                 var address = parsed.GetValue(listen) ?? new(IPAddress.Loopback, 0);
                 return await run.FollowAsync(
-                    end => run.AskAsync((_, stop) => ServeAsync(run, routes(), address, stop), end),
+                    end => run.AskAsync((session, stop) => ServeAsync(run, session, routes(), address, stop), end),
                     token
                 );
             }
@@ -61,13 +64,13 @@ internal static class DashboardCommand
         };
 
     private static async Task<int> ServeAsync(
-        CommandRun run, IReadOnlyList<ApiRoute> routes,
+        CommandRun run, Session session, IReadOnlyList<ApiRoute> routes,
         IPEndPoint address,
         CancellationToken cancellationToken
     )
     {
         var gate = new DashboardGate();
-        await using var server = await DashboardServer.StartAsync(run.Session, routes, address, gate, cancellationToken);
+        await using var server = await DashboardServer.StartAsync(session, routes, address, gate, cancellationToken);
         var title = $"The dashboard of {server.FlockId} runs until Ctrl-C. This link works once:";
         await foreach (var token in gate.WatchTokenAsync(cancellationToken))
         {

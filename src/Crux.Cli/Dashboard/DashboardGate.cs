@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Crux.Cli.Api;
 using Crux.Services;
 using Microsoft.AspNetCore.Http;
 
@@ -62,7 +63,7 @@ internal sealed class DashboardGate(string? apiToken = null)
             && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
         )
             return secret.Trim();
-        const string Prefix = Api.TerminalSocket.TokenProtocol;
+        const string Prefix = TerminalSocket.TokenProtocol;
         var offered = request.HttpContext.WebSockets is { IsWebSocketRequest: true } socket
             ? socket.WebSocketRequestedProtocols
             : [];

@@ -1,8 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using Crux.Cli.Api;
+using Crux.Cli.Json;
 using Crux.Khan;
 using Crux.Listening;
+using Crux.Operations;
+using Crux.Operations.Views;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 using Grpc.Core;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Files;
+using Crux.Operations;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Files;

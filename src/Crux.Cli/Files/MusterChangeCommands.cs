@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent.Muster;
+using Crux.Operations.Files;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent.Muster;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 using Crux.Placement.Muster;
 using Crux.Protos;

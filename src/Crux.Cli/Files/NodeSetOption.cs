@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Crux.Khan;
 using Crux.Khan.Planning;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 using Crux.Protos;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Files;
+using Crux.Operations;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Files;
@@ -75,18 +78,4 @@ internal static class PublishCommand
         MusterChangeCommands.WriteRemoved(done.Removed, terminal);
     }
 
-    // TRANSITION begins
-    public static Option<InstanceName?> InstanceOption(string name, string description) =>
-        new(name)
-        {
-            Description = description,
-            HelpName = "INSTANCE",
-            CustomParser = result =>
-            {
-                if (!InstanceName.TryParse(result.Tokens.Single().Value, out var instance, out var problem))
-                    result.AddError(problem);
-                return instance;
-            },
-        };
-    // TRANSITION ends
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Contracts.Files;
+using Crux.Operations.Files;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Files;

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent.Hordes;
+using Crux.Operations.Hordes;
 
 namespace Crux.Cli.Hordes;
 

@@ -1,9 +1,10 @@
 using System.CommandLine;
-using Crux.Cli.Commands;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations;
+using Crux.Operations.Hordes;
 using Grpc.Core;
 
 namespace Crux.Cli.Hordes;

@@ -1,7 +1,6 @@
-using Crux.Cli.Files;
-using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Hordes;
+using Crux.Operations.Trust;
 using Grpc.Core;
 
 namespace Crux.Cli.Hordes;

@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Manifests;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Hordes;
+using Crux.Operations.Lists;
 using Crux.Placement;
 using Grpc.Core;
 

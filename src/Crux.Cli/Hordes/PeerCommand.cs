@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
+using Crux.Operations;
+using Crux.Operations.Hordes;
 using Google.Protobuf;
 using Grpc.Core;
 

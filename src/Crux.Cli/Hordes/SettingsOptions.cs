@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Running;
 using Crux.Intent.Hordes;
 using Crux.Khan;
+using Crux.Operations.Hordes;
 
 namespace Crux.Cli.Hordes;
 

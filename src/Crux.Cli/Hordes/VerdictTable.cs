@@ -1,6 +1,7 @@
+using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Intent.Hordes;
-using Crux.Cli.Text;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Hordes;
 

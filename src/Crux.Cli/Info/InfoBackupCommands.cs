@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Crux.Backups.Rules;
-using Crux.Cli.Files;
-using Crux.Cli.Manifests;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Node.Security;
+using Crux.Operations.Backups;
 using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Recovery;

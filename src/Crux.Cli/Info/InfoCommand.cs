@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Node.Security;
 using Crux.Store.Wire;
 using Grpc.Core;

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Info;
 using Crux.Store.Wire;
 using Grpc.Core;
 using Command = System.CommandLine.Command;

@@ -1,4 +1,7 @@
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Info;
 using Crux.Store;
 using Crux.Store.Wire;
 using Command = System.CommandLine.Command;

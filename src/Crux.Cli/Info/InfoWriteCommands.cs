@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations.Info;
 using Crux.Store;
 using Crux.Store.Wire;
 using Google.Protobuf;

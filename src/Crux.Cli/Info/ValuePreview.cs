@@ -1,5 +1,7 @@
 using System.Text.Unicode;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Info;
 using Google.Protobuf;
 
 namespace Crux.Cli.Info;

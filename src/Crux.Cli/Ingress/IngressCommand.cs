@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Ingress;
+using Crux.Operations;
+using Crux.Operations.Ingress;
 
 namespace Crux.Cli.Ingress;
 

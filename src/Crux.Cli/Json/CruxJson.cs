@@ -3,6 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Crux.Cli.Contexts;
+using Crux.Operations.Flock;
+using Crux.Operations.Monitoring;
+using Crux.Operations.Trust;
 
 namespace Crux.Cli.Json;
 
@@ -56,17 +60,17 @@ internal sealed partial class CruxJson : JsonSerializerContext
         TypeInfoResolver = JsonTypeInfoResolver.Combine(
         [
             new CruxJson(),
-            new Backups.BackupsJson(),
-            new Begat.BegatJson(),
-            new Compose.ComposeJson(),
-            new Contexts.ContextsJson(),
-            new Hordes.HordesJson(),
-            new Overlay.OverlayJson(),
-            new Placement.PlacementJson(),
-            new Ingress.IngressJson(),
-            new Info.InfoJson(),
-            new Monitoring.MonitoringJson(),
-            new Files.FilesJson(),
+            new BackupsJson(),
+            new BegatJson(),
+            new ComposeJson(),
+            new ContextsJson(),
+            new HordesJson(),
+            new OverlayJson(),
+            new PlacementJson(),
+            new IngressJson(),
+            new InfoJson(),
+            new MonitoringJson(),
+            new FilesJson(),
         ]),
     };
 

@@ -1,21 +1,23 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Crux.Cli.Json;
-using Crux.Cli.Text;
 using Crux.Monitoring;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
+using Crux.Operations.Services;
+using Crux.Operations.Views;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Protos;
 using Google.Protobuf;
 
-namespace Crux.Cli.Dashboard;
+namespace Crux.Cli.Json;
 
 /// <summary>Every answer that the page gets. Bytes are hexadecimal, and enums are names in camelCase.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AccessView))]
 [JsonSerializable(typeof(HistoryView))]
-[JsonSerializable(typeof(Placement.VolumesJson))]
+[JsonSerializable(typeof(VolumesJson))]
 [JsonSerializable(typeof(DashboardAnswers.SignedIn))]
 [JsonSerializable(typeof(DashboardAnswers.HordeChoices))]
 [JsonSerializable(typeof(List<DashboardAnswers.MemberRow>))]

@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Json;
 
 /// <summary>What a model of another system did. Seconds are null for what did not happen.</summary>

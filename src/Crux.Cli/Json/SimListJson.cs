@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Json;
 
 /// <summary><c>crux sim list --json</c>.</summary>

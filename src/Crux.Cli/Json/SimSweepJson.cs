@@ -1,3 +1,5 @@
+using Crux.Operations;
+
 namespace Crux.Cli.Json;
 
 /// <summary><c>crux sim run --json</c> with several seeds.</summary>

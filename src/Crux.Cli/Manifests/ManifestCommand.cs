@@ -1,4 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
 
 namespace Crux.Cli.Manifests;
 
@@ -26,11 +29,4 @@ internal static class ManifestCommand
     public static string GetApp(this Values values, Argument<string> app) =>
         values.Get(app) is { } name && NameRules.Holds(name) ? name : throw Values.Misuse($"The first argument must be the application's name, with {NameRules.InWords}");
 
-    // TRANSITION begins
-    public static TaughtCommand Signing(this TaughtCommand command, GlobalOptions options)
-    {
-        command.NeedKey(options);
-        return command;
-    }
-    // TRANSITION ends
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations.Manifests;
 
 namespace Crux.Cli.Manifests;
 

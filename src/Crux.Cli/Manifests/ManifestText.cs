@@ -1,6 +1,7 @@
 using Crux.Cli.Info;
 using Crux.Cli.Text;
 using Crux.Documents;
+using Crux.Operations.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Cli.Manifests;

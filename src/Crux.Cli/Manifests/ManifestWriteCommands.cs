@@ -1,7 +1,10 @@
 using System.CommandLine;
-using Crux.Cli.Info;
-using Crux.Cli.Manifests.Formats;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Documents;
+using Crux.Operations;
+using Crux.Operations.Manifests;
+using Crux.Operations.Settings;
 
 namespace Crux.Cli.Manifests;
 

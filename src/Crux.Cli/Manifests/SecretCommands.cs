@@ -1,9 +1,12 @@
 using System.CommandLine;
-using Crux.Cli.Files;
-using Crux.Cli.Hordes;
-using Crux.Cli.Info;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Node.Security;
+using Crux.Operations;
+using Crux.Operations.Files;
+using Crux.Operations.Hordes;
+using Crux.Operations.Manifests;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;

@@ -6,8 +6,11 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Crux.Cli.Files;
+using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 using Crux.Plumbing;
 using Grpc.Core;
 
@@ -47,7 +50,7 @@ internal static class BundleCommand
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static Command Create(Terminal terminal, GlobalOptions options)
+    public static Command Create(Terminal terminal, GlobalOptions options, RunCommandLine runCommand)
     {
         var path = UnsetVariable.Refuse(
             new Option<string?>("--out")
@@ -73,17 +76,13 @@ internal static class BundleCommand
             (parsed, token) =>
             {
                 var run = new CommandRun(terminal, options, parsed);
-                string[] shared = [.. run.ConnectionArguments];
+                RunCommandLine ask = (words, screen, end) => runCommand([.. words, .. run.ConnectionArguments, "--json"], screen, end);
                 return run.AskAsync(
-                    (node, stop) =>
-                        WriteAsync(
-                            run,
-                            node,
+                    (session, stop) => WriteAsync(run, session,
                             Path.GetFullPath(
                                 parsed.GetValue(path) ?? $"crux-bundle-{DateTime.UtcNow:yyyyMMdd-HHmmss}.tar.gz"
                             ),
-                            shared,
-                            stop
+                            ask, stop
                         ),
                     token
                 );
@@ -94,9 +93,9 @@ internal static class BundleCommand
 
     private static async Task<int> WriteAsync(
         CommandRun run,
-        NodeConnection node,
+        Session session,
         string path,
-        string[] shared,
+        RunCommandLine ask,
         CancellationToken cancellationToken
     )
     {
@@ -105,7 +104,7 @@ internal static class BundleCommand
                 ExitCode.Refused,
                 $"{path} {(Path.Exists(path) ? "exists" : "is in a folder that does not exist")}. Name another file with --out."
             );
-        var (files, failed) = await CollectAsync(run, node, shared, cancellationToken);
+        var (files, failed) = await CollectAsync(run, session, ask, cancellationToken);
         var archive = Pack(files);
         try
         {
@@ -126,7 +125,7 @@ internal static class BundleCommand
                 screen.Out.WriteLine("It has names and addresses, but no keys, secrets, settings or program output.");
             }
         );
-        run.Session.Warn(
+        session.Warn(
             failed.Count > 0 ? $"These files hold an error instead of an answer: {string.Join(", ", failed)}." : ""
         );
         return ExitCode.Ok;
@@ -134,8 +133,8 @@ internal static class BundleCommand
 
     private static async Task<(SortedDictionary<string, string> Files, List<string> Failed)> CollectAsync(
         CommandRun run,
-        NodeConnection node,
-        string[] shared,
+        Session session,
+        RunCommandLine ask,
         CancellationToken cancellationToken
     )
     {
@@ -151,7 +150,7 @@ internal static class BundleCommand
         }.ToJsonString(Form);
         try
         {
-            var log = await new MonitorClient(run.Session, node).Calls.GetDaemonLogAsync(new(), node.Within(cancellationToken));
+            var log = await new MonitorClient(session, session.Node).Calls.GetDaemonLogAsync(new(), session.Node.Within(cancellationToken));
             files["fulcrum.log"] = string.Join('\n', log.Lines.Select(BundleFilter.Clean));
         }
         catch (RpcException problem)
@@ -164,8 +163,7 @@ internal static class BundleCommand
             var name = string.Join('-', words.TakeWhile(word => word[0] != '-')) + ".json";
             progress.Show($"Collecting {name}");
             await using var output = new StringWriter();
-            await CruxCommand.RunAsync(
-                [.. words, .. shared, "--json"],
+            await ask(words,
                 new Terminal
                 {
                     Out = output,

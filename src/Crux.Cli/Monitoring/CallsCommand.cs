@@ -1,6 +1,9 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Monitoring;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 
 namespace Crux.Cli.Monitoring;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Crux.Cli.Files;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Monitoring;
 using Crux.Monitoring.Surveys;
+using Crux.Operations.Monitoring;
 
 namespace Crux.Cli.Monitoring;
 

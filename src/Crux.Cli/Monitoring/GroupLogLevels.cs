@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Crux.Cli.Files;
-using Crux.Cli.Placement;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Monitoring;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
+using Crux.Operations.Services;
 
 namespace Crux.Cli.Monitoring;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Monitoring.Surveys;
 
 namespace Crux.Cli.Monitoring;

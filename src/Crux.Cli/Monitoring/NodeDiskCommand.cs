@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Monitoring;
+using Crux.Operations.Monitoring;
 using Grpc.Core;
 
 namespace Crux.Cli.Monitoring;

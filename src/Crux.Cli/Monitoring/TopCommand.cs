@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Files;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Monitoring;
+using Crux.Operations.Monitoring;
 
 namespace Crux.Cli.Monitoring;
 

@@ -1,6 +1,8 @@
 using System.Globalization;
-using Crux.Cli.Placement;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Overlay;
+using Crux.Operations.Services;
 using Crux.Overlay;
 
 namespace Crux.Cli.Overlay;

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Crux.Cli.Compose;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Operations.Lists;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;

@@ -1,4 +1,10 @@
 using System.CommandLine;
+using Crux.Cli.Compose;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
@@ -20,7 +26,7 @@ internal static class ChangeCommands
         {
             Examples = [("crux delete shop --wait", "what was published stays")],
         };
-        var project = new Compose.ProjectOptions(command, "LIST", "A name from 'crux lists', or a Compose file");
+        var project = new ProjectOptions(command, "LIST", "A name from 'crux lists', or a Compose file");
         command.Add(options.AllowStop);
         var revision = ConditionOptions.Revision();
         command.Add(revision);

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Intent.Snapshots;
+using Crux.Operations.Lists;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;

@@ -4,6 +4,7 @@ using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Khan;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Grpc.Core;

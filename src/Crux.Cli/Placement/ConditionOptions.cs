@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Crux.Intent;
+using Crux.Operations.Lists;
 using Crux.Placement;
 using Google.Protobuf;
 

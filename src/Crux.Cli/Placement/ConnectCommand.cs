@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Gateway;
+using Crux.Operations.Services;
 using Crux.Picket.Proxy;
 using Grpc.Core;
 

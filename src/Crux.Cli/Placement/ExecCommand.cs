@@ -1,5 +1,9 @@
-using Crux.Contracts.Instances;
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Contracts.Instances;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Linux;
+using Crux.Operations.Services;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Crux.Cli.Files;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 

@@ -1,6 +1,10 @@
 using System.CommandLine;
 using System.Text;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Khan;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 using Crux.Plumbing;
 
 namespace Crux.Cli.Placement;

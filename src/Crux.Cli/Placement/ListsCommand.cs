@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Lists;
 using Crux.Placement;
 
 namespace Crux.Cli.Placement;

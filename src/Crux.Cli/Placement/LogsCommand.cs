@@ -1,8 +1,11 @@
-using Crux.Ingress;
 using System.CommandLine;
 using System.Text;
-using Crux.Cli.Monitoring;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Ingress;
+using Crux.Operations;
+using Crux.Operations.Ingress;
+using Crux.Operations.Services;
 using Crux.Placement;
 
 namespace Crux.Cli.Placement;

@@ -1,5 +1,7 @@
 using Crux.Cli.Text;
 using Crux.Contracts.Instances;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;

@@ -1,6 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Hordes;
+using Crux.Cli.Compose;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 
@@ -21,7 +24,7 @@ internal static class PreviewCommands
         {
             Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")],
         };
-        var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
+        var project = new ProjectOptions(command, "FILE", "A list, or a Compose file");
         var flags = new ChangeFlags(command);
         command.Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values))).Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
         return command;

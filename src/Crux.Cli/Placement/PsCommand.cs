@@ -1,4 +1,8 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;

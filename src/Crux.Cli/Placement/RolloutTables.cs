@@ -1,6 +1,8 @@
 using System.Text;
 using Crux.Cli.Text;
 using Crux.Intent;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;

@@ -1,6 +1,9 @@
 using System.CommandLine;
-using Crux.Cli.Files;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Khan;
+using Crux.Operations;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Placement;
 

@@ -1,9 +1,11 @@
 using System.CommandLine;
-using Crux.Cli.Files;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Operations.Lists;
 using Crux.Placement;
 using Crux.Scheduling;
 

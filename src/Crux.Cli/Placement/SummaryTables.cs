@@ -1,4 +1,5 @@
 using Crux.Cli.Text;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;

@@ -1,10 +1,13 @@
 using System.CommandLine;
-using Crux.Cli.Files;
 using Crux.Cli.Overlay;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
+using Crux.Operations.Overlay;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Scheduling;

@@ -1,6 +1,10 @@
 using System.CommandLine;
 using Crux.Cli.Overlay;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
 using Crux.Intent;
+using Crux.Operations.Overlay;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;

@@ -1,8 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Crux.Cli.Backups;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Launcher.Disks;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
@@ -63,7 +67,7 @@ internal static class VolumeCommand
             Subcommands = { list, VolumeMoveCommand.Create(terminal, options), remove },
             Examples = [("crux volume ls", "where the data is")],
         };
-        Backups.VolumeSnapshotCommands.Create(terminal, options).ToList().ForEach(command.Add);
+        VolumeSnapshotCommands.Create(terminal, options).ToList().ForEach(command.Add);
         return command;
     }
 

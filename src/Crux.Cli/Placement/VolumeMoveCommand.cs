@@ -1,4 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Running;
+using Crux.Cli.Text;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 

@@ -1,5 +1,11 @@
 using System.CommandLine;
+using Crux.Cli.Ingress;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.Ingress;
+using Crux.Operations.Lists;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Crux.Cli.Files;
+using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Operations;
+using Crux.Operations.S3;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 

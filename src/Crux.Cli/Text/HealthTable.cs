@@ -1,4 +1,6 @@
 using System.Globalization;
+using Crux.Operations;
+using Crux.Operations.Monitoring;
 using Crux.Protos;
 
 namespace Crux.Cli.Text;

@@ -1,4 +1,6 @@
-namespace Crux.Cli.Placement;
+using Crux.Operations;
+
+namespace Crux.Cli.Text;
 
 /// <summary>Several lines on a screen's stderr, which each call replaces.</summary>
 internal sealed class LiveLines(Terminal terminal) : IDisposable

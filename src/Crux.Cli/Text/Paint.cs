@@ -1,3 +1,4 @@
+using Crux.Operations;
 using Crux.Protos;
 
 namespace Crux.Cli.Text;

@@ -1,6 +1,6 @@
-using Crux.Cli.Text;
+using Crux.Operations;
 
-namespace Crux.Cli.Files;
+namespace Crux.Cli.Text;
 
 /// <summary>Shows progress on stderr: one line that is rewritten on a screen, and elsewhere a changed line every few seconds.</summary>
 internal sealed class ProgressLine(Terminal terminal, TimeProvider? time = null) : IProgressDisplay

@@ -1,6 +1,6 @@
-using Crux.Cli.Text;
+using Crux.Operations;
 
-namespace Crux.Cli.Files;
+namespace Crux.Cli.Text;
 
 /// <summary>Describes a transfer with a bar, its recent rate and the time left.</summary>
 internal sealed class TransferMeter(long startBytes, TimeSpan startedAt)

@@ -7,11 +7,11 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
-namespace Crux.Cli.Api;
+namespace Crux.Operations.Actions;
 
 /// <summary>Signs each call of one operation that changes something, so that the node checks the key's role and audits them.</summary>
 /// <param name="what">The words for the audit trail.</param>
-internal sealed class ActionSigner(string? keyPath, string flockId, string what) : Interceptor
+public sealed class ActionSigner(string? keyPath, string flockId, string what) : Interceptor
 {
     public const string NoKey = "Changes need an operator key. Start crux again with --operator-key FILE.";
 

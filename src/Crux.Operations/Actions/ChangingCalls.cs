@@ -4,10 +4,10 @@ using Crux.Machines.Flock.Authority;
 using Crux.Placement;
 using Crux.Services.Operator;
 
-namespace Crux.Cli.Api;
+namespace Crux.Operations.Actions;
 
 /// <summary>Says which calls to a node need a <see cref="SignedAction"/>. It does no IO.</summary>
-internal static class ChangingCalls
+public static class ChangingCalls
 {
     private static readonly Dictionary<string, OperatorRole> Roles = VerbRoles.Of([
         Protos.Operator.Descriptor,

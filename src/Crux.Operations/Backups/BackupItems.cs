@@ -2,10 +2,10 @@ using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Store.Wire;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>Reads and changes the entries of a backup of group info.</summary>
-internal static class BackupItems
+public static class BackupItems
 {
     public static BackupContents Read(Backup backup)
     {

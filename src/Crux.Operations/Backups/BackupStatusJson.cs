@@ -1,11 +1,10 @@
 using Crux.Backups;
-using Crux.Cli.Text;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The answer of <c>crux backup status</c>.</summary>
 [AnswerOf("backup status")]
-internal sealed record BackupStatusJson(
+public sealed record BackupStatusJson(
     string? Repository,
     bool Unclaimed,
     string? Verified,

@@ -1,18 +1,18 @@
-using Google.Protobuf;
-using Crux.Node.Security;
-using Crux.Backups;
-using System.Text;
 using System.Security.Cryptography;
+using System.Text;
+using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
-using Crux.Cli.Info;
-using Crux.Cli.Manifests;
 using Crux.Khan.Model;
+using Crux.Node.Security;
+using Crux.Operations.Info;
+using Crux.Operations.Services;
+using Google.Protobuf;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Sets, claims and removes the target of all backups.</summary>
-internal static class BackupTargets
+public static class BackupTargets
 {
     public const string DefaultSchedule = "0 4 * * *";
     public const int DefaultKeep = 14;

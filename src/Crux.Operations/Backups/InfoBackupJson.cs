@@ -1,5 +1,5 @@
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>The answer of <c>crux info backup</c> and <c>restore</c>.</summary>
 [AnswerOf("info backup", "info restore")]
-internal sealed record InfoBackupJson(string File, string TakenAt, int Keys, long Revision);
+public sealed record InfoBackupJson(string File, string TakenAt, int Keys, long Revision);

@@ -1,7 +1,4 @@
 using Crux.Backups.Rules;
-using Crux.Cli.Files;
-using Crux.Cli.Manifests;
-using Crux.Cli.Text;
 using Crux.Node.Security;
 using Crux.Plumbing;
 using Crux.Store;
@@ -10,9 +7,9 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>A backup of group info to write.</summary>
 /// <param name="Salvages">Whether it reads the most advanced keeper that is left.</param>
 /// <param name="Replaces">Whether a file at that path may be replaced.</param>
-internal sealed record InfoExport(string Path, bool Salvages, bool Replaces);
+public sealed record InfoExport(string Path, bool Salvages, bool Replaces);

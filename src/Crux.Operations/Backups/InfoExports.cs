@@ -1,7 +1,4 @@
 using Crux.Backups.Rules;
-using Crux.Cli.Files;
-using Crux.Cli.Manifests;
-using Crux.Cli.Text;
 using Crux.Node.Security;
 using Crux.Plumbing;
 using Crux.Store;
@@ -10,10 +7,10 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>Writes all of group info to a file.</summary>
-internal static class InfoExports
+public static class InfoExports
 {
     private static readonly TimeSpan TransferLimit = TimeSpan.FromMinutes(10);
 

@@ -1,8 +1,7 @@
 using Crux.Backups.Rules;
-using Crux.Cli.Files;
-using Crux.Cli.Manifests;
-using Crux.Cli.Text;
 using Crux.Node.Security;
+using Crux.Operations.Info;
+using Crux.Operations.Manifests;
 using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Recovery;
@@ -10,10 +9,10 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>Replaces group info with a backup.</summary>
-internal static class InfoRestoration
+public static class InfoRestoration
 {
     private const int PartBytes = 256 << 10;
 

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The answer of <c>crux backup password</c>.</summary>
 [AnswerOf("backup password")]
-internal sealed record PasswordJson(string Password);
+public sealed record PasswordJson(string Password);

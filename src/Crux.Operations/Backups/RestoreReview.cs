@@ -1,14 +1,13 @@
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Intent.Snapshots;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>Compares a backup with what runs, before <c>crux info restore</c> replaces the store.</summary>
-internal static class RestoreReview
+public static class RestoreReview
 {
     private const int MaxNamed = 20;
 

@@ -1,5 +1,4 @@
 using Crux.Backups.Sites;
-using Crux.Cli.Manifests;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
@@ -7,12 +6,12 @@ using Crux.Node.Security;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Backups;
 
 /// <summary>Takes out of a backup of group info each permission that was withdrawn after it.</summary>
 /// <param name="root">Signs the manifests that lose a permission.</param>
 /// <param name="operators">Those of the flock after the restore.</param>
-internal sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
+public sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
 {
     private const int MaxNamed = 20;
 

@@ -1,14 +1,12 @@
-using Crux.Machines.Registry;
 using System.Formats.Tar;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
-using Crux.Cli.Files;
-using Crux.Cli.Info;
-using Crux.Cli.S3;
-using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Node.Security;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 using Crux.Pastiche;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
@@ -16,10 +14,10 @@ using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Puts the files of a site's snapshot into the new flock.</summary>
-internal static class SiteFiles
+public static class SiteFiles
 {
     public static async Task RestoreAsync(BackupClient client, Restic restic, SiteBackup site)
     {

@@ -1,14 +1,13 @@
 using Crux.Backups;
-using Crux.Cli.Files;
-using Crux.Cli.Hordes;
-using Crux.Cli.Text;
 using Crux.Hordes;
+using Crux.Operations.Hordes;
+using Crux.Operations.Services;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Gives the new nodes of a restored site the attributes of the old ones.</summary>
-internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyList<Successor> successors)
+public sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyList<Successor> successors)
 {
     /// <summary>Those of <c>crux node set</c>. Returns whether all have them.</summary>
     public async Task<bool> TrySetAsync()

@@ -1,12 +1,14 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Sites;
+using Crux.Operations.Flock;
+using Crux.Operations.Services;
 using MemberInfo = Crux.Protos.MemberInfo;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>What <c>crux backup restore</c> will do.</summary>
-internal sealed class SitePlan
+public sealed class SitePlan
 {
     /// <param name="snapshots">Those that may be used, the oldest first.</param>
     /// <param name="members">The reachable nodes of the new flock.</param>

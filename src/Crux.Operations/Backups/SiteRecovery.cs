@@ -1,9 +1,7 @@
-using Crux.Cli.Manifests;
-
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Which backup of a site to restore, and what the operator has agreed to.</summary>
-internal sealed record SiteRecovery(TargetPlace Place)
+public sealed record SiteRecovery(TargetPlace Place)
 {
     /// <summary>Null for the newest.</summary>
     public string? SnapshotId { get; init; }

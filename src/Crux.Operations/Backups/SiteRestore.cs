@@ -1,14 +1,12 @@
-using Crux.Machines.Registry;
 using System.Formats.Tar;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
-using Crux.Cli.Files;
-using Crux.Cli.Info;
-using Crux.Cli.S3;
-using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Node.Security;
+using Crux.Operations.Info;
+using Crux.Operations.Services;
 using Crux.Pastiche;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
@@ -16,10 +14,10 @@ using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The steps of <c>crux backup restore</c>. Each can be repeated, and has a connection of its own, with its own deadline.</summary>
-internal sealed class SiteRestore(Session session, SiteRecovery recovery)
+public sealed class SiteRestore(Session session, SiteRecovery recovery)
 {
     private const string HoldKey = "crux/placement/holds/store";
 

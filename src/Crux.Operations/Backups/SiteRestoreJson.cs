@@ -1,5 +1,5 @@
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The answer of <c>crux backup restore</c>.</summary>
 [AnswerOf("backup restore")]
-internal sealed record SiteRestoreJson(SnapshotJson Site, IReadOnlyList<string> Plan, bool Restored);
+public sealed record SiteRestoreJson(SnapshotJson Site, IReadOnlyList<string> Plan, bool Restored);

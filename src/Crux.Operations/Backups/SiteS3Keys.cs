@@ -1,14 +1,12 @@
-using Crux.Machines.Registry;
 using System.Formats.Tar;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
-using Crux.Cli.Files;
-using Crux.Cli.Info;
-using Crux.Cli.S3;
-using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Node.Security;
+using Crux.Operations.S3;
+using Crux.Operations.Services;
 using Crux.Pastiche;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
@@ -16,10 +14,10 @@ using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Gives the S3 keys of a restored site to its new endpoints.</summary>
-internal static class SiteS3Keys
+public static class SiteS3Keys
 {
     // Each key is encrypted for the endpoints that had it, and those are gone.
     public static async Task ShareAsync(BackupClient client)

@@ -1,13 +1,14 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
-using Crux.Cli.Info;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Takes, lists, verifies and deletes the snapshots of a site and its data.</summary>
-internal static class SiteSnapshots
+public static class SiteSnapshots
 {
     public static async Task<Outcome<List<Snapshot>>> TakeAllAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,10 +1,9 @@
 using Crux.Backups;
-using Crux.Cli.Text;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>One snapshot.</summary>
-internal sealed record SnapshotJson(
+public sealed record SnapshotJson(
     string Id,
     string Subject,
     string Time,

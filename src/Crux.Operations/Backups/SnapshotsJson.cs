@@ -1,11 +1,10 @@
 using Crux.Backups;
-using Crux.Cli.Text;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Snapshots that were listed, taken, restored or deleted.</summary>
 [AnswerOf("backup now", "backup ls", "backup rm", "volume snapshot", "volume snapshots", "volume restore")]
-internal sealed record SnapshotsJson(IReadOnlyList<SnapshotJson> Snapshots)
+public sealed record SnapshotsJson(IReadOnlyList<SnapshotJson> Snapshots)
 {
     public static SnapshotsJson Of(List<Snapshot> snapshots) => new(snapshots.ConvertAll(SnapshotJson.Of));
 }

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The backup target; its repository is null if none is set.</summary>
 [AnswerOf("backup target set", "backup target claim", "backup target rm")]
-internal sealed record TargetJson(string? Repository);
+public sealed record TargetJson(string? Repository);

@@ -5,10 +5,10 @@ using Crux.Backups.Repository;
 using Crux.Node.Security;
 using Google.Protobuf;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Where backups are. A bucket's keys come from the environment.</summary>
-internal sealed record TargetPlace(string Url, string? Region = null)
+public sealed record TargetPlace(string Url, string? Region = null)
 {
     private const int MaxKeyLength = 1_024;
 

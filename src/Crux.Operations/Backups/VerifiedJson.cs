@@ -1,5 +1,5 @@
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>The answer of <c>crux backup verify</c>.</summary>
 [AnswerOf("backup verify")]
-internal sealed record VerifiedJson(int Snapshots);
+public sealed record VerifiedJson(int Snapshots);

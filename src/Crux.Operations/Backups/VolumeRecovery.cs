@@ -1,15 +1,13 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Cli.Manifests;
-using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Which snapshot of an instance's volumes to restore, and where.</summary>
-internal sealed record VolumeRecovery(string Volume)
+public sealed record VolumeRecovery(string Volume)
 {
     /// <summary>Null for the newest of this flock.</summary>
     public string? SnapshotId { get; init; }

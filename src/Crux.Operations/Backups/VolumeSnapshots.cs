@@ -1,15 +1,14 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Cli.Manifests;
-using Crux.Cli.Text;
 using Crux.Contracts.Instances;
+using Crux.Operations.Services;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Backups;
 
 /// <summary>Takes, lists and restores snapshots. Each has all volumes of one instance.</summary>
-internal static class VolumeSnapshots
+public static class VolumeSnapshots
 {
     public static async Task<Outcome<List<Snapshot>>> TakeAsync(Session session, string volume, CancellationToken cancellationToken)
     {

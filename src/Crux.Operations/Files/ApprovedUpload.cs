@@ -1,12 +1,11 @@
 using System.Globalization;
-using Crux.Cli.Text;
 using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>An instance that came through S3, and that an operator has signed.</summary>
 /// <param name="IsNew">False if an operator had signed it before.</param>
 /// <param name="Removed">The older instances that the retention rule removed.</param>
-internal sealed record ApprovedUpload(string Instance, bool IsNew, string Publisher, string Checksum, IReadOnlyList<string> Removed);
+public sealed record ApprovedUpload(string Instance, bool IsNew, string Publisher, string Checksum, IReadOnlyList<string> Removed);

@@ -3,10 +3,10 @@ using Crux.Pastiche;
 using Crux.Pastiche.Cache;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Copies a file from pastiche to this machine.</summary>
-internal static class Download
+public static class Download
 {
     /// <summary>Writes the file to <paramref name="path"/>, and returns its size. The file appears only after this machine has verified it.</summary>
     public static async Task<long> SaveAsync(

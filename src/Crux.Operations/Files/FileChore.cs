@@ -1,10 +1,9 @@
 using Crux.Contracts.Files;
-using Crux.Cli.Text;
 using Crux.Pastiche;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>One thing to do to one file on many nodes.</summary>
 /// <param name="Nodes">Names or a khan set; null for the file's holders.</param>
-internal sealed record FileChore(FileAction Action, Checksum Sum, string? Nodes);
+public sealed record FileChore(FileAction Action, Checksum Sum, string? Nodes);

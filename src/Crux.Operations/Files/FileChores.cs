@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Pastiche;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Preloads, pins, unpins, verifies or removes a file on many nodes.</summary>
-internal static class FileChores
+public static class FileChores
 {
     private const int MaxNamedFailures = 5;
 

@@ -1,8 +1,7 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>A file to copy from the flock to this machine.</summary>
-internal sealed record FileDownload(Checksum Sum, string Path);
+public sealed record FileDownload(Checksum Sum, string Path);

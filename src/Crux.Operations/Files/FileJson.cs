@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>A file and the names of its holders; the answer of <c>crux files where</c>.</summary>
 [AnswerOf("files where")]
-internal sealed record FileJson(string Checksum, long SizeBytes, int Copies, IReadOnlyList<string> Holders, bool Pinned)
+public sealed record FileJson(string Checksum, long SizeBytes, int Copies, IReadOnlyList<string> Holders, bool Pinned)
 {
     public static FileJson Of(FileLocation file) =>
         new(

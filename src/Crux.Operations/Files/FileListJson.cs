@@ -1,5 +1,5 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux files ls</c>.</summary>
 [AnswerOf("files ls")]
-internal sealed record FileListJson(IReadOnlyList<FileJson> Files);
+public sealed record FileListJson(IReadOnlyList<FileJson> Files);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux files get</c>.</summary>
 [AnswerOf("files get")]
-internal sealed record GetJson(string Checksum, long SizeBytes, string Path);
+public sealed record GetJson(string Checksum, long SizeBytes, string Path);

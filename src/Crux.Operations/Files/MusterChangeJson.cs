@@ -1,5 +1,5 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux muster rm</c> and <c>approve</c>.</summary>
 [AnswerOf("muster rm", "muster approve")]
-internal sealed record MusterChangeJson(string Instance, IReadOnlyList<string> Removed);
+public sealed record MusterChangeJson(string Instance, IReadOnlyList<string> Removed);

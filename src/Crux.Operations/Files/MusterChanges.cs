@@ -1,14 +1,13 @@
-using Grpc.Core;
 using System.Globalization;
-using Crux.Cli.Text;
 using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Google.Protobuf;
+using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Removes and approves published instances, and sets how many stay.</summary>
-internal static class MusterChanges
+public static class MusterChanges
 {
     public static async Task<Outcome<MusterChangeJson>> RemoveAsync(Session session, InstanceName instance, CancellationToken cancellationToken)
     {

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux muster</c>.</summary>
 [AnswerOf("muster")]
-internal sealed record MusterJson(IReadOnlyList<MusterRecordJson> Records);
+public sealed record MusterJson(IReadOnlyList<MusterRecordJson> Records);

@@ -4,10 +4,10 @@ using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Reads muster records from a node.</summary>
-internal static class MusterLookup
+public static class MusterLookup
 {
     /// <summary>
     /// The record of exactly this instance, or else of the newest instance of this api; null if there is none.

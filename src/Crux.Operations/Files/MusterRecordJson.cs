@@ -1,7 +1,7 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>A published instance, with the nodes that hold it and those that run it.</summary>
-internal sealed record MusterRecordJson(
+public sealed record MusterRecordJson(
     string Horde,
     string Api,
     string Instance,

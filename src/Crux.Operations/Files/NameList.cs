@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Shortens a list of names for a message or a table.</summary>
-internal static class NameList
+public static class NameList
 {
     /// <summary>The first few names, and how many more there are.</summary>
     public static string Brief(IReadOnlyList<string> names, int unnamed = 0)

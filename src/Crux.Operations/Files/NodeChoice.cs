@@ -4,10 +4,10 @@ using Crux.Khan.Planning;
 using Crux.Pastiche;
 using Crux.Protos;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Finds the nodes that <c>--on</c> names: a list of node names, or a set in khan.</summary>
-internal static class NodeChoice
+public static class NodeChoice
 {
     private static readonly TimeSpan NamingPause = TimeSpan.FromSeconds(5);
 

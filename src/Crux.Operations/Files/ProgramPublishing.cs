@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Publishes a program from this machine, a registry or a URL.</summary>
-internal static class ProgramPublishing
+public static class ProgramPublishing
 {
     public static async Task<Outcome<PublishJson>> RunAsync(Session session, ProgramUpload program, CancellationToken cancellationToken)
     {

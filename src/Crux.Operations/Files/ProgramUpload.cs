@@ -1,12 +1,11 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>A program to publish.</summary>
 /// <param name="Source">Its URL, or in place of that a path or the reference of an image.</param>
-internal sealed record ProgramUpload(UrlSource Source, InstanceName Instance)
+public sealed record ProgramUpload(UrlSource Source, InstanceName Instance)
 {
     /// <summary>The program inside it, if there are several.</summary>
     public string? Exec { get; init; }

@@ -1,10 +1,10 @@
 using System.ComponentModel;
 using Crux.Plumbing;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The output of <c>dotnet publish</c> for a C# project that was named in place of a program. Disposing it deletes the output.</summary>
-internal sealed class ProjectBuild : IDisposable
+public sealed class ProjectBuild : IDisposable
 {
     public string Folder { get; } = Directory.CreateTempSubdirectory("crux-build-").FullName;
 

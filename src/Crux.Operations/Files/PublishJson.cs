@@ -1,8 +1,8 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux publish</c>.</summary>
 [AnswerOf("publish")]
-internal sealed record PublishJson(
+public sealed record PublishJson(
     string Horde,
     string Api,
     string Instance,

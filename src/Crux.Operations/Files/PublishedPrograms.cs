@@ -1,13 +1,12 @@
-using Crux.Cli.Text;
 using Crux.Intent.Muster;
 using Crux.Pastiche;
 using Crux.Placement.Muster;
 using Crux.Protos;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Lists what is published, where it is held, and where it runs.</summary>
-internal static class PublishedPrograms
+public static class PublishedPrograms
 {
     public static async Task<Outcome<PublishedListing>> ListAsync(Session session, MusterFilter filter, CancellationToken cancellationToken)
     {

@@ -1,5 +1,3 @@
-using Crux.Cli.Images;
-using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
@@ -10,11 +8,11 @@ using Crux.Placement.Muster.Programs;
 using Crux.Plumbing.Archives;
 using Google.Protobuf;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Publishes a program: packs it, puts the archive into pastiche, and signs its muster record.</summary>
 /// <remarks>It can outlast <see cref="NodeConnection.Deadline"/>, so later calls on the connection need a deadline of their own.</remarks>
-internal static class Publisher
+public static class Publisher
 {
     /// <summary>Publishes <paramref name="path"/>, or confirms that the same program has this name already. Progress goes to stderr.</summary>
     /// <exception cref="Failure">It can't be published; the message says what to do.</exception>

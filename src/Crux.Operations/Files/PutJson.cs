@@ -1,5 +1,5 @@
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>The answer of <c>crux files put</c>.</summary>
 [AnswerOf("files put", "files fetch")]
-internal sealed record PutJson(string Checksum, long SizeBytes, IReadOnlyList<string> Holders);
+public sealed record PutJson(string Checksum, long SizeBytes, IReadOnlyList<string> Holders);

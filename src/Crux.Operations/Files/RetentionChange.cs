@@ -1,12 +1,11 @@
 using System.Globalization;
-using Crux.Cli.Text;
 using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>How many instances of an api stay published.</summary>
 /// <param name="Count">A number, "all" or "default"; null changes nothing.</param>
 /// <param name="Api">Empty for the default of all apis.</param>
-internal sealed record RetentionChange(string? Count, string Api);
+public sealed record RetentionChange(string? Count, string Api);

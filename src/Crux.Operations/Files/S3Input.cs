@@ -2,10 +2,10 @@ using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Files;
 
 /// <summary>Reads text from <c>s3://BUCKET/KEY</c>, with the credentials in AWS's environment variables. It asks no metadata service.</summary>
-internal static class S3Input
+public static class S3Input
 {
     public const string Scheme = "s3://";
 

@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Stores, fetches and lists the flock's files.</summary>
-internal static class StoredFiles
+public static class StoredFiles
 {
     public static async Task<Outcome<PutJson>> PutAsync(Session session, string path, CancellationToken cancellationToken)
     {

@@ -1,10 +1,9 @@
 using System.Text;
-using Crux.Cli.Text;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Files;
 
 /// <summary>Reads text of a limited size from a file or a stream.</summary>
-internal static class TextInput
+public static class TextInput
 {
     public const string StandardInput = "-";
 

@@ -1,14 +1,13 @@
 using System.Security.Cryptography;
-using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Local bytes with their checksum, ready to be put into pastiche.</summary>
-internal sealed class Upload : IDisposable
+public sealed class Upload : IDisposable
 {
     private readonly FileStream _content;
 

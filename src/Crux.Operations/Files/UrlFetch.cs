@@ -1,10 +1,10 @@
 using Crux.Pastiche;
 using Grpc.Core;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>Has one node download a URL.</summary>
-internal static class UrlFetch
+public static class UrlFetch
 {
     public static async Task<Outcome<PutJson>> RunAsync(Session session, UrlImport import, CancellationToken cancellationToken)
     {

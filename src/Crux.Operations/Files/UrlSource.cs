@@ -1,14 +1,13 @@
 using Amazon.S3;
-using Crux.Cli.Manifests;
 using Crux.Contracts.Files;
 using Crux.Pastiche;
 
-namespace Crux.Cli.Files;
+namespace Crux.Operations.Files;
 
 /// <summary>A URL that a node is to download.</summary>
 /// <param name="Endpoint">The server of an <c>s3://</c> URL.</param>
 /// <param name="CaPath">A file with the root certificates to trust.</param>
-internal sealed record UrlSource(string Url, Checksum? Sum = null, string? Endpoint = null, string? CaPath = null)
+public sealed record UrlSource(string Url, Checksum? Sum = null, string? Endpoint = null, string? CaPath = null)
 {
     private const int MaxCertificateBytes = 1 << 20;
 

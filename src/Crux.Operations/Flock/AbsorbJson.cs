@@ -1,6 +1,6 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux flock absorb --json</c>: what is lost, or would be.</summary>
 [AnswerOf("flock absorb")]
-internal sealed record AbsorbJson(
+public sealed record AbsorbJson(
     bool Ordered, string From, string Into, bool IsNear, string SecretTag, uint Members, uint Services, uint Orders, bool NeedsApproval, IReadOnlyList<string> ShutOut);

@@ -1,9 +1,8 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Into which flock this one is to go.</summary>
 /// <param name="IsMeant">False to show only what would be lost.</param>
-internal sealed record Absorption(Id128 Into, bool IsMeant);
+public sealed record Absorption(Id128 Into, bool IsMeant);

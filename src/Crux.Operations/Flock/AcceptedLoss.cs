@@ -1,9 +1,8 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>The order that gave up the unreachable members.</summary>
 /// <param name="Count">Also those whose names the node does not know.</param>
-internal sealed record AcceptedLoss(OrderJson Order, long Count);
+public sealed record AcceptedLoss(OrderJson Order, long Count);

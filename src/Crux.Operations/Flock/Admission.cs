@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Sets whether the flock file suffices to join, and names the members where it does not.</summary>
-internal static class Admission
+public static class Admission
 {
     /// <summary>Until every member has heard that nodes are approved, and whom one had let in before is in view here too.</summary>
     private static readonly TimeSpan TimeToSpread = TimeSpan.FromSeconds(1);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux node list --json</c>. Admission: "open" or "approve".</summary>
 [AnswerOf("node list")]
-internal sealed record AdmissionJson(string Admission, bool MembersNamed, IReadOnlyList<PendingJson> Pending, IReadOnlyList<ShutOutJson> ShutOut);
+public sealed record AdmissionJson(string Admission, bool MembersNamed, IReadOnlyList<PendingJson> Pending, IReadOnlyList<ShutOutJson> ShutOut);

@@ -1,13 +1,12 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>How new nodes are to be admitted.</summary>
 /// <param name="Mode">"open" or "approve".</param>
 /// <param name="Expected">How many members there are, if they are to be named.</param>
-internal sealed record AdmissionRequest(string Mode, int? Expected)
+public sealed record AdmissionRequest(string Mode, int? Expected)
 {
     /// <exception cref="Failure">The values don't go together.</exception>
     public AdmissionRequest Check() =>

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux node set --json</c> and <c>crux node unset --json</c>: all attributes of this node, after the change.</summary>
 [AnswerOf("node set", "node unset")]
-internal sealed record AttributesJson(IReadOnlyDictionary<string, string> Attributes);
+public sealed record AttributesJson(IReadOnlyDictionary<string, string> Attributes);

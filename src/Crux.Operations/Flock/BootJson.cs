@@ -1,11 +1,10 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux boot --json</c>.</summary>
 [AnswerOf("boot")]
-internal sealed record BootJson(bool Booted, IReadOnlyList<BootStepJson> Steps)
+public sealed record BootJson(bool Booted, IReadOnlyList<BootStepJson> Steps)
 {
     public static BootJson Of(GetBootReply boot) =>
         new(NodeBoot.IsDone(boot), [.. boot.Steps.Select(ToJson)]);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux doctor --json</c>.</summary>
 [AnswerOf("doctor")]
-internal sealed record DoctorJson(IReadOnlyList<FindingJson> Findings, string Udp, string Tcp);
+public sealed record DoctorJson(IReadOnlyList<FindingJson> Findings, string Udp, string Tcp);

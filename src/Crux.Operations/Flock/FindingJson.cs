@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>One thing that the doctor found.</summary>
-internal sealed record FindingJson(string Code, bool Trouble, string What, string Remedy);
+public sealed record FindingJson(string Code, bool Trouble, string What, string Remedy);

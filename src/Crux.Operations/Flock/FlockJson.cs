@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux flock show --json</c> and <c>crux flock seal --json</c>.</summary>
 [AnswerOf("flock show", "flock seal")]
-internal sealed record FlockJson(string? Uuid, uint Holders, uint Members, string WaitsFor, string? AbsorbedInto, uint Orders, IReadOnlyList<ForeignJson> Foreigners)
+public sealed record FlockJson(string? Uuid, uint Holders, uint Members, string WaitsFor, string? AbsorbedInto, uint Orders, IReadOnlyList<ForeignJson> Foreigners)
 {
     public static FlockJson Of(GetSealingReply sealing) => new(
         sealing.Uuid.IsEmpty ? null : Words.Hex(sealing.Uuid), sealing.Holders, sealing.Members, sealing.WaitsFor,

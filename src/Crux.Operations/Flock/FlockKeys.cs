@@ -1,12 +1,11 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Shows and rotates the keys that a flock makes for itself.</summary>
-internal static class FlockKeys
+public static class FlockKeys
 {
     public static async Task<Outcome<GetKeysReply>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Machines.Registry;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Who leads a flock, and the state of its steward.</summary>
-internal static class FlockLeader
+public static class FlockLeader
 {
     public static async Task<Outcome<FoundLeader>> FindAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>The members of a flock, as one node sees them.</summary>
-internal static class FlockMembers
+public static class FlockMembers
 {
     public static async Task<Outcome<MembersJson>> ListAsync(Session session, bool withAttributes, CancellationToken cancellationToken)
     {

@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Dissolves a flock, and moves its nodes into another.</summary>
-internal static class FlockMerger
+public static class FlockMerger
 {
     public static async Task<Outcome<AbsorbJson>> AbsorbAsync(Session session, Absorption request, CancellationToken cancellationToken)
     {

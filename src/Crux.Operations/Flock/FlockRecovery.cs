@@ -1,14 +1,12 @@
-using Crux.Cli.Text;
 using System.Globalization;
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Registry;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Recovers a flock from the permanent loss of members or voters.</summary>
-internal static class FlockRecovery
+public static class FlockRecovery
 {
     public static async Task<Outcome<AcceptedLoss>> AcceptLossAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,12 +1,11 @@
 using System.Diagnostics;
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Gives a flock its permanent identity, and tells how it is sealed.</summary>
-internal static class FlockSealing
+public static class FlockSealing
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 

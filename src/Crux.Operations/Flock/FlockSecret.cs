@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Node.Security;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Creates a new flock's file and its root key. It needs no node.</summary>
-internal static class FlockSecret
+public static class FlockSecret
 {
     public static Task<Outcome<SecretJson>> CreateAsync(Session session, NewKeyFiles files, CancellationToken cancellationToken) =>
         Task.FromResult<Outcome<SecretJson>>(Make(files.Name, files.Folder));

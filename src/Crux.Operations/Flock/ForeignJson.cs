@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>Another flock of the same secret.</summary>
-internal sealed record ForeignJson(string Bloc, string Flock, string? Uuid, string Address);
+public sealed record ForeignJson(string Bloc, string Flock, string? Uuid, string Address);

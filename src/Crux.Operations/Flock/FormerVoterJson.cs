@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>One who voted before a refounding.</summary>
-internal sealed record FormerVoterJson(string Name, string NodeId, string Address, string Presence);
+public sealed record FormerVoterJson(string Name, string NodeId, string Address, string Presence);

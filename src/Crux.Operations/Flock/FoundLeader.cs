@@ -1,9 +1,8 @@
-using Crux.Cli.Json;
 using Crux.Machines.Registry;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>What a node knows of its flock's leader.</summary>
 /// <param name="Address">Empty if it is unknown.</param>
-internal sealed record FoundLeader(GetStatusReply Status, string Address, bool IsSelf);
+public sealed record FoundLeader(GetStatusReply Status, string Address, bool IsSelf);

@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Node.Flock;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Gives this machine a new node identity at its next start. No node may run.</summary>
-internal static class IdentityRenewal
+public static class IdentityRenewal
 {
     private const string KeyFile = "node.key";
 

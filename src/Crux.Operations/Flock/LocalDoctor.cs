@@ -4,10 +4,10 @@ using Crux.Node.Confab;
 using Crux.Node.Security;
 using Crux.Protos;
 
-namespace Crux.Cli;
+namespace Crux.Operations.Flock;
 
 /// <summary>What can be seen of a machine where no node answers: looks only, and changes nothing.</summary>
-internal static class LocalDoctor
+public static class LocalDoctor
 {
     /// <summary>Where the flock file lies unless fulcrum is told otherwise.</summary>
     public const string FlockFiles = "/etc/crux";

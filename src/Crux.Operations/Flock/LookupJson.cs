@@ -1,11 +1,10 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux lookup --json</c>.</summary>
 [AnswerOf("lookup")]
-internal sealed record LookupJson(string Selector, IReadOnlyList<OfferJson> Offers, string Steward, string Note, ulong Revision)
+public sealed record LookupJson(string Selector, IReadOnlyList<OfferJson> Offers, string Steward, string Note, ulong Revision)
 {
     public static LookupJson Of(LookupResult found) =>
         new(found.Selector, [.. found.Offers.Select(ToJson)], Words.Of(found.Steward), found.Note, found.Revision);

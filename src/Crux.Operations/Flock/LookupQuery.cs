@@ -1,8 +1,7 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Which instances are looked for.</summary>
 /// <param name="Explains">Whether to list also those that are left out, with the reason.</param>
-internal sealed record LookupQuery(string Selector, bool Explains);
+public sealed record LookupQuery(string Selector, bool Explains);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux members --json</c>.</summary>
 [AnswerOf("members")]
-internal sealed record MembersJson(IReadOnlyList<MemberJson> Members, bool Settled, ulong Revision, uint Unnamed);
+public sealed record MembersJson(IReadOnlyList<MemberJson> Members, bool Settled, ulong Revision, uint Unnamed);

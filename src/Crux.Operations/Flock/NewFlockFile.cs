@@ -1,4 +1,3 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
@@ -6,8 +5,8 @@ using Crux.Node.Security;
 using Crux.Protos;
 using Google.Protobuf;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Where the flock file with the new secret is written.</summary>
 /// <param name="IsMeant">Whether to proceed although members are unreachable.</param>
-internal sealed record NewFlockFile(string Path, bool IsMeant);
+public sealed record NewFlockFile(string Path, bool IsMeant);

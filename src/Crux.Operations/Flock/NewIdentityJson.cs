@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux node new-identity --json</c>: where the key went.</summary>
 [AnswerOf("node new-identity")]
-internal sealed record NewIdentityJson(string Aside);
+public sealed record NewIdentityJson(string Aside);

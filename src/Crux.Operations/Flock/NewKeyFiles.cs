@@ -1,7 +1,6 @@
-using Crux.Cli.Json;
 using Crux.Node.Security;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>The name of new key files, and the folder that gets them.</summary>
-internal sealed record NewKeyFiles(string Name, string Folder);
+public sealed record NewKeyFiles(string Name, string Folder);

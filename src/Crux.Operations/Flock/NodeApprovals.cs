@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Admits or rejects the nodes that ask to join.</summary>
-internal static class NodeApprovals
+public static class NodeApprovals
 {
     public static async Task<Outcome<AdmissionJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>How a node's start-up went, or what it waits for.</summary>
-internal static class NodeBoot
+public static class NodeBoot
 {
     public static async Task<Outcome<GetBootReply>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

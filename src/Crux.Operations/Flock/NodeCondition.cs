@@ -1,12 +1,11 @@
-using Crux.Cli.Json;
-using Crux.Cli.Placement;
+using Crux.Operations.Services;
 using Crux.Protos;
 using Crux.Services.Operator;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>The state of a node and its flock, with all warnings.</summary>
-internal static class NodeCondition
+public static class NodeCondition
 {
     public static async Task<Outcome<GetStatusReply>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

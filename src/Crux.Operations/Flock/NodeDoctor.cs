@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Finds out why a node is alone, or missing.</summary>
-internal static class NodeDoctor
+public static class NodeDoctor
 {
     /// <summary>It connects by itself, and examines this machine if no node answers here.</summary>
     /// <param name="address">Of another node, or its name; empty for the node that is asked.</param>

@@ -2,10 +2,10 @@ using Crux.Machines.Registry;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>What happens on one node, as it happens.</summary>
-internal static class NodeEvents
+public static class NodeEvents
 {
     public static async Task<int> WatchAsync(Session session, NoRequest _, Action<Event> tell, CancellationToken cancellationToken)
     {

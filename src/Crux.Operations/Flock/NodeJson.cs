@@ -1,10 +1,9 @@
-using Crux.Cli.Text;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>The node that answered.</summary>
-internal sealed record NodeJson(string Id, string Name, string Address, string Rack, string FlockId, string Group)
+public sealed record NodeJson(string Id, string Name, string Address, string Rack, string FlockId, string Group)
 {
     public static NodeJson Of(NodeInfo node) => new(Words.Hex(node.NodeId), node.Name, node.Address, node.Rack, node.FlockId, node.Group);
 }

@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>An order about nodes that was given.</summary>
 /// <param name="Nodes">As they were named, with the ids that were signed.</param>
 /// <param name="Spread">Who has the order, as the end of a sentence.</param>
-internal sealed record NodeOrderGiven(OrderJson Order, string Nodes, string Spread);
+public sealed record NodeOrderGiven(OrderJson Order, string Nodes, string Spread);

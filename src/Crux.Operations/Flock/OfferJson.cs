@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>One candidate. Rank and tier are null where it is not offered.</summary>
-internal sealed record OfferJson(int? Rank, int? Tier, bool Offered, string Proximity, string Rack, string Reason, ServiceJson Service);
+public sealed record OfferJson(int? Rank, int? Tier, bool Offered, string Proximity, string Rack, string Reason, ServiceJson Service);

@@ -1,12 +1,10 @@
-using Crux.Cli.Files;
-using Crux.Cli.Json;
-using Crux.Cli.Placement;
+using Crux.Operations.Services;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Changes the attributes that a node states of itself.</summary>
-internal static class OwnAttributes
+public static class OwnAttributes
 {
     public static async Task<Outcome<AttributesJson>> ChangeAsync(Session session, SetAttributesRequest request, CancellationToken cancellationToken)
     {

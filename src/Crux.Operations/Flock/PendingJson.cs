@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>A node that waits to be let in.</summary>
-internal sealed record PendingJson(string Id, string Name, string Address, double WaitsForSeconds);
+public sealed record PendingJson(string Id, string Name, string Address, double WaitsForSeconds);

@@ -1,13 +1,12 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 using Crux.Store;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Whether the voters and the keepers of group info keep their majorities without a node.</summary>
-internal static class QuorumCheck
+public static class QuorumCheck
 {
     public static async Task<Outcome<SafeToStopJson>> CheckAsync(Session session, string word, CancellationToken cancellationToken)
     {

@@ -1,10 +1,9 @@
-using Crux.Cli.Text;
 using Crux.Protos;
 
-namespace Crux.Cli;
+namespace Crux.Operations.Flock;
 
 /// <summary>Watches a new generation of keys come into use.</summary>
-internal static class Rotation
+public static class Rotation
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>The answer of <c>crux node safe-to-stop</c>.</summary>
 [AnswerOf("node safe-to-stop")]
-internal sealed record SafeToStopJson(string Node, bool Safe, IReadOnlyList<string> Reasons);
+public sealed record SafeToStopJson(string Node, bool Safe, IReadOnlyList<string> Reasons);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary><c>crux secret new --json</c>: where the files are; never what is in them.</summary>
 [AnswerOf("secret new")]
-internal sealed record SecretJson(string Name, string FlockFile, string OperatorKeyFile, string Fingerprint);
+public sealed record SecretJson(string Name, string FlockFile, string OperatorKeyFile, string Fingerprint);

@@ -1,4 +1,3 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
@@ -6,10 +5,10 @@ using Crux.Node.Security;
 using Crux.Protos;
 using Google.Protobuf;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Replaces a flock's secret, so that the old flock file admits no node.</summary>
-internal static class SecretReplacement
+public static class SecretReplacement
 {
     public static async Task<Outcome<SecretReplacedJson>> ReplaceAsync(Session session, NewFlockFile request, CancellationToken cancellationToken)
     {

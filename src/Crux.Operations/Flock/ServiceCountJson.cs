@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>Service points on this node, and in its cache.</summary>
-internal sealed record ServiceCountJson(uint Local, uint Known);
+public sealed record ServiceCountJson(uint Local, uint Known);

@@ -1,10 +1,9 @@
-using Crux.Cli.Text;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>One entry of the registry.</summary>
-internal sealed record ServiceJson(
+public sealed record ServiceJson(
     string InstanceId, string Group, string Api, string Instance, string NetId, string Address, string NodeId, uint Incarnation, string KeyHash,
     string Status, string StatusReason, string IssuedAt, double ValidForSeconds, SortedDictionary<string, string> Labels, string Artifact, TokenJson Token)
 {

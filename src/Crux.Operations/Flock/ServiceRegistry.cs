@@ -1,11 +1,9 @@
-using Crux.Cli.Text;
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Flock;
 
 /// <summary>Reads the flock's registry of service endpoints.</summary>
-internal static class ServiceRegistry
+public static class ServiceRegistry
 {
     /// <summary>By api, newest version first.</summary>
     public static async Task<Outcome<ListServicesReply>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>A node that is shut out: revoked, or else denied.</summary>
-internal sealed record ShutOutJson(string Id, string Name, string Address, ulong Order, bool Revoked);
+public sealed record ShutOutJson(string Id, string Name, string Address, ulong Order, bool Revoked);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>The flock's datagrams since the node started.</summary>
-internal sealed record TrafficJson(
+public sealed record TrafficJson(
     ulong DatagramsSent, ulong BytesSent, ulong DatagramsReceived, ulong BytesReceived, ulong DatagramsRejected, ulong DatagramsDropped);

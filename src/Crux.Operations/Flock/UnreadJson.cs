@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>From where datagrams came that could not be used.</summary>
-internal sealed record UnreadJson(string Address, ulong Count, string Why, double AgoSeconds);
+public sealed record UnreadJson(string Address, ulong Count, string Why, double AgoSeconds);

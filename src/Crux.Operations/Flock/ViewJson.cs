@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Flock;
 
 /// <summary>The flock's view in numbers.</summary>
-internal sealed record ViewJson(uint Alive, uint Unreachable, bool Settled);
+public sealed record ViewJson(uint Alive, uint Unreachable, bool Settled);

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of <c>crux node assign</c>.</summary>
 [AnswerOf("node assign")]
-internal sealed record AssignedJson(IReadOnlyList<AssignedJson.Node> Nodes)
+public sealed record AssignedJson(IReadOnlyList<AssignedJson.Node> Nodes)
 {
     internal sealed record Node(string Id, IReadOnlyDictionary<string, string> Attributes);
 }

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of <c>crux horde operator list</c>.</summary>
 [AnswerOf("horde operator list")]
-internal sealed record GrantsJson(IReadOnlyList<GrantsJson.Grant> Operators)
+public sealed record GrantsJson(IReadOnlyList<GrantsJson.Grant> Operators)
 {
     internal sealed record Grant(string Horde, string Name, string Role, string Key);
 }

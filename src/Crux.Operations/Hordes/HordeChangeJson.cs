@@ -1,4 +1,4 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of the commands that change a horde.</summary>
 [AnswerOf(
@@ -12,4 +12,4 @@ namespace Crux.Cli.Hordes;
     "horde peer set",
     "horde peer remove"
 )]
-internal sealed record HordeChangeJson(string Horde, string? File);
+public sealed record HordeChangeJson(string Horde, string? File);

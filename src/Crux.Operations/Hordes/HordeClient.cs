@@ -1,17 +1,15 @@
-using Crux.Machines.Registry;
-
 using System.Security.Cryptography;
-using Crux.Cli.Files;
 using Crux.Documents;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
+using Crux.Machines.Registry;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>Reads the hordes from a node, and signs changes.</summary>
-internal sealed class HordeClient(
+public sealed class HordeClient(
     Session session,
     NodeConnection node,
     string? keyPath,

@@ -1,11 +1,12 @@
 using System.Globalization;
 using Crux.Intent.Hordes;
 using Crux.Khan;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>Creates, changes and deletes hordes.</summary>
-internal static class HordeEditing
+public static class HordeEditing
 {
     private const decimal MaxCores = 100_000_000;
 

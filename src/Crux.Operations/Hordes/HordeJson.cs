@@ -1,10 +1,10 @@
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>A horde's settings.</summary>
-internal sealed record HordeJson(
+public sealed record HordeJson(
     string Name,
     string Set,
     bool Exclusive,

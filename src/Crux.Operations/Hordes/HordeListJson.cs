@@ -1,5 +1,5 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of <c>crux horde list</c>.</summary>
 [AnswerOf("horde list")]
-internal sealed record HordeListJson(IReadOnlyList<HordeJson> Hordes);
+public sealed record HordeListJson(IReadOnlyList<HordeJson> Hordes);

@@ -1,13 +1,12 @@
-using Crux.Cli.Commands;
-using Crux.Cli.Manifests;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations.Trust;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>Who may act in a horde.</summary>
-internal static class HordeOperators
+public static class HordeOperators
 {
     public static async Task<Outcome<HordeChangeJson>> AddAsync(Session session, NewGrant request, CancellationToken cancellationToken)
     {

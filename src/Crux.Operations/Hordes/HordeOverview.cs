@@ -1,12 +1,11 @@
-using Crux.Cli.Manifests;
-using Crux.Cli.Placement;
+using Crux.Operations.Lists;
 using Crux.Placement;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>Lists the hordes, and shows one with its headroom.</summary>
-internal static class HordeOverview
+public static class HordeOverview
 {
     public static async Task<Outcome<HordeListJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

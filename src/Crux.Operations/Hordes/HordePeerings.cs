@@ -1,16 +1,16 @@
 using System.Security.Cryptography;
-using Crux.Cli.Manifests;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
+using Crux.Operations.Files;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>Connects hordes, so that they can call each other's services.</summary>
-internal static class HordePeerings
+public static class HordePeerings
 {
     private static readonly TimeSpan LongestValidity = TimeSpan.FromDays(7);
 

@@ -1,5 +1,8 @@
-namespace Crux.Cli.Hordes;
+using Crux.Operations.Flock;
+using Crux.Operations.Lists;
+
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of <c>crux horde show</c>.</summary>
 [AnswerOf("horde show")]
-internal sealed record HordeShownJson(HordeJson Horde, IReadOnlyList<string> Nodes, VerdictJson? Admission);
+public sealed record HordeShownJson(HordeJson Horde, IReadOnlyList<string> Nodes, VerdictJson? Admission);

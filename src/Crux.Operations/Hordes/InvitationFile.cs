@@ -4,10 +4,10 @@ using Crux.Hordes;
 using Crux.Plumbing;
 using Google.Protobuf;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>An invitation as text. White space in it does not matter, so it survives being pasted.</summary>
-internal static class InvitationFile
+public static class InvitationFile
 {
     public const int MaxBytes = 16 << 10;
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Crux.Cli.Manifests;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
@@ -7,9 +6,9 @@ using Crux.Machines.Trust;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>An invitation that is to be written.</summary>
 /// <param name="Validity">Such as 1h.</param>
 /// <param name="Path">Null for NAME.invitation.</param>
-internal sealed record NewInvitation(PeerTerms Terms, string Validity, string? Path);
+public sealed record NewInvitation(PeerTerms Terms, string Validity, string? Path);

@@ -1,10 +1,10 @@
-using Crux.Cli.Placement;
 using Crux.Intent.Hordes;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The signed attributes that decide which hordes a node is in.</summary>
-internal static class NodeAssignments
+public static class NodeAssignments
 {
     /// <summary>It only lists what is assigned if the request names nothing.</summary>
     public static async Task<Outcome<AssignedJson>> AssignAsync(Session session, AttributeAssignment request, CancellationToken cancellationToken)

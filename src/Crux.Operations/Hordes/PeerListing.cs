@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Crux.Cli.Manifests;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
@@ -7,7 +6,7 @@ using Crux.Machines.Trust;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The peers of one horde.</summary>
-internal sealed record PeerListing(string Horde, PeersJson Peers);
+public sealed record PeerListing(string Horde, PeersJson Peers);

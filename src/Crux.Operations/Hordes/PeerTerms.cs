@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Crux.Cli.Manifests;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
@@ -7,7 +6,7 @@ using Crux.Machines.Trust;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>A peer, and the apis that a horde shares with it. Null leaves a list of apis as it is.</summary>
-internal sealed record PeerTerms(string Name, string[]? Exports, string[]? Failover);
+public sealed record PeerTerms(string Name, string[]? Exports, string[]? Failover);

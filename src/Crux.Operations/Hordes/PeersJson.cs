@@ -1,8 +1,8 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Hordes;
 
 /// <summary>The answer of <c>crux horde peer list</c>.</summary>
 [AnswerOf("horde peer list")]
-internal sealed record PeersJson(IReadOnlyList<PeersJson.Peer> Peers)
+public sealed record PeersJson(IReadOnlyList<PeersJson.Peer> Peers)
 {
     internal sealed record Peer(
         string Name,

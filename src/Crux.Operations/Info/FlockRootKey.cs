@@ -2,10 +2,10 @@ using Crux.Node.Security;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Reads the key of an operation that only the root key may do.</summary>
-internal static class FlockRootKey
+public static class FlockRootKey
 {
     /// <exception cref="Failure">The key is not the flock's root key.</exception>
     public static async Task<OperatorKey> ReadAsync(

@@ -1,10 +1,10 @@
 using Crux.Store.Wire;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>One line of <c>crux info watch</c>.</summary>
 [AnswerOf("info watch")]
-internal sealed record InfoChangeJson(long Revision, string Kind, string Key, string? Value, string? ValueBase64)
+public sealed record InfoChangeJson(long Revision, string Kind, string Key, string? Value, string? ValueBase64)
 {
     public static InfoChangeJson Of(long revision, Write write) =>
         write.HasValue

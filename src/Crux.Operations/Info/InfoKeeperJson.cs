@@ -1,7 +1,7 @@
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>One keeper in <c>crux info status</c>.</summary>
-internal sealed record InfoKeeperJson(
+public sealed record InfoKeeperJson(
     string Name,
     string Id,
     string Address,

@@ -1,13 +1,11 @@
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Store;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Chooses the keepers of group info, and checks their logs.</summary>
-internal static class InfoKeepers
+public static class InfoKeepers
 {
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200),
         ShortestWait = TimeSpan.FromMinutes(1);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>The answer of <c>crux info list</c>.</summary>
 [AnswerOf("info list")]
-internal sealed record InfoListJson(long Revision, IReadOnlyList<InfoEntryJson> Entries);
+public sealed record InfoListJson(long Revision, IReadOnlyList<InfoEntryJson> Entries);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>The answer of a write.</summary>
 [AnswerOf("info put", "info delete", "info txn", "manifest delete")]
-internal sealed record InfoOutcomeJson(bool Succeeded, long Revision);
+public sealed record InfoOutcomeJson(bool Succeeded, long Revision);

@@ -4,7 +4,7 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>A value to store: a text, or else the bytes of a file.</summary>
-internal sealed record InfoPut(InfoWriteTarget Target, string? Value, string? Path = null);
+public sealed record InfoPut(InfoWriteTarget Target, string? Value, string? Path = null);

@@ -1,9 +1,8 @@
-using Crux.Cli.Text;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>A key of group info to read.</summary>
 /// <param name="OutPath">A file that gets the value's exact bytes.</param>
-internal sealed record InfoQuery(string Key, string? OutPath = null);
+public sealed record InfoQuery(string Key, string? OutPath = null);

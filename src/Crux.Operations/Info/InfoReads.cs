@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Reads and watches group info.</summary>
-internal static class InfoReads
+public static class InfoReads
 {
     public static async Task<Outcome<Item>> GetAsync(Session session, InfoQuery query, CancellationToken cancellationToken)
     {

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>The answer of <c>crux info status</c>. The figures are null while no leader answers.</summary>
 [AnswerOf("info status", "info keepers")]
-internal sealed record InfoStatusJson(
+public sealed record InfoStatusJson(
     bool Available,
     string Store,
     string? Leader,

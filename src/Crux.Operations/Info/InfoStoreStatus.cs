@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Store;
 using Crux.Store.Wire;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Describes the store of group info and its keepers.</summary>
-internal static class InfoStoreStatus
+public static class InfoStoreStatus
 {
     public static async Task<Outcome<InfoStatusJson>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,11 +1,10 @@
 using System.Text.Unicode;
-using Crux.Cli.Text;
 using Google.Protobuf;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Decodes stored values, which can be any bytes.</summary>
-internal static class InfoValue
+public static class InfoValue
 {
     /// <summary>The value as text; null unless it is UTF-8.</summary>
     public static string? TextOf(ByteString value) => Utf8.IsValid(value.Span) ? value.ToStringUtf8() : null;

@@ -4,8 +4,8 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>The result of a write to group info.</summary>
 /// <param name="Unmet">Why nothing was changed, as a clause; null if it succeeded.</param>
-internal sealed record InfoWriteResult(long Revision, string? Unmet);
+public sealed record InfoWriteResult(long Revision, string? Unmet);

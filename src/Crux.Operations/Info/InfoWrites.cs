@@ -4,10 +4,10 @@ using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>Sets and deletes keys of group info.</summary>
-internal static class InfoWrites
+public static class InfoWrites
 {
     public static async Task<Outcome<InfoWriteResult>> PutAsync(Session session, InfoPut put, CancellationToken cancellationToken)
     {

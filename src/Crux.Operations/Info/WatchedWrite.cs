@@ -1,8 +1,7 @@
-using Crux.Cli.Text;
 using Crux.Store.Wire;
 using Grpc.Core;
 
-namespace Crux.Cli.Info;
+namespace Crux.Operations.Info;
 
 /// <summary>One change of group info.</summary>
-internal sealed record WatchedWrite(long Revision, Write Write);
+public sealed record WatchedWrite(long Revision, Write Write);

@@ -1,10 +1,10 @@
 using Crux.Ingress;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>One line of <c>crux logs --access</c>.</summary>
 [AnswerOf("logs", When = "with --access")]
-internal sealed record AccessJson(
+public sealed record AccessJson(
     string At,
     string Node,
     string Client,

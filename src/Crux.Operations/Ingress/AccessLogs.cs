@@ -1,13 +1,12 @@
 using System.Text.RegularExpressions;
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Ingress;
+using Crux.Operations.Services;
 using Crux.Placement;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary><c>crux logs --access</c>: the requests that the ingress nodes have served.</summary>
-internal static class AccessLogs
+public static class AccessLogs
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>The answer of <c>crux ingress ca</c>.</summary>
 [AnswerOf("ingress ca")]
-internal sealed record AuthorityJson(string Pem);
+public sealed record AuthorityJson(string Pem);

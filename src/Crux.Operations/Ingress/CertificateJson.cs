@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Ingress;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>A certificate, and the order of its successor.</summary>
 [AnswerOf("ingress cert put", "ingress cert rm", "ingress cert renew")]
-internal sealed record CertificateJson(
+public sealed record CertificateJson(
     List<string> Names,
     string Source,
     string? Expires,

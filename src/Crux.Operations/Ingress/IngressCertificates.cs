@@ -1,12 +1,11 @@
-using Crux.Cli.Manifests;
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Ingress;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>Stores, removes and renews certificates, and reads the flock's own authority.</summary>
-internal static class IngressCertificates
+public static class IngressCertificates
 {
     private const int MaxFileBytes = 128 << 10;
 

@@ -1,12 +1,11 @@
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Ingress;
+using Crux.Operations.Services;
 using Grpc.Core;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>Reads the routes, the nodes that serve them, and their troubles.</summary>
-internal static class IngressRoutes
+public static class IngressRoutes
 {
     public static IngressDesk.IngressDeskClient CallsOf(PlacementClient client) => new(client.Node.Invoker);
 

@@ -1,15 +1,14 @@
 using System.Diagnostics;
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Ingress;
 using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Operations.Services;
 using Grpc.Core;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>The part of <c>crux apply --wait</c> that waits for the nodes of an <c>ingress</c> statement.</summary>
-internal static class IngressWait
+public static class IngressWait
 {
     /// <summary>So long a problem may last, because a node may only be catching up.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);

@@ -1,10 +1,10 @@
 using Crux.Ingress;
 
-namespace Crux.Cli.Ingress;
+namespace Crux.Operations.Ingress;
 
 /// <summary>The answer of <c>crux ingress</c>.</summary>
 [AnswerOf("ingress")]
-internal sealed record RoutesJson(
+public sealed record RoutesJson(
     string On,
     List<RoutesJson.Node> Nodes,
     List<RoutesJson.Route> Routes,

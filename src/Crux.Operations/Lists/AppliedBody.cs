@@ -4,12 +4,13 @@ using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Operations.Services;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Reads the signed content of an applied list, in order to use parts of it again.</summary>
-internal static class AppliedBody
+public static class AppliedBody
 {
     /// <param name="keyPath">The key that will sign those parts; null for a preview, which checks no signature.</param>
     /// <exception cref="Failure">No present operator has signed it, so the node may have made it up.</exception>

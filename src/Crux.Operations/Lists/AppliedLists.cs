@@ -1,10 +1,10 @@
-using Crux.Cli.Text;
+using Crux.Operations.Services;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Reads the applied lists.</summary>
-internal static class AppliedLists
+public static class AppliedLists
 {
     private const string Extension = ".khan";
 

@@ -1,4 +1,3 @@
-using Crux.Cli.Compose;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
@@ -6,7 +5,7 @@ using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Which list or Compose project to apply.</summary>
-internal sealed record ApplyListRequest(ListOrProject Source, ApplyTerms Terms);
+public sealed record ApplyListRequest(ListOrProject Source, ApplyTerms Terms);

@@ -1,15 +1,15 @@
-using Crux.Cli.Compose;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>How a list is applied.</summary>
-internal sealed record ApplyTerms(ListOverrides Overrides, ListConditions Conditions, WaitChoice Wait)
+public sealed record ApplyTerms(ListOverrides Overrides, ListConditions Conditions, WaitChoice Wait)
 {
     /// <summary>No override, no condition, and no wait.</summary>
     public static ApplyTerms Plain { get; } = new(new(), new(), WaitChoice.None);

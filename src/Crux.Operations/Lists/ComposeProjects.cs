@@ -1,16 +1,16 @@
-using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Khan;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>Imports, plans and applies a Compose project: its list, and the images and secrets that this needs.</summary>
-internal static class ComposeProjects
+public static class ComposeProjects
 {
     /// <summary>Translates a project to a list. It needs no node.</summary>
     public static Task<Outcome<Translation>> ImportAsync(Session session, ListOrProject project, CancellationToken _)
@@ -159,7 +159,7 @@ internal static class ComposeProjects
             throw new Failure(ExitCode.No, refusal);
         if (preview.Stops.Count > 0 && !client.Session.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(preview.Stops));
-        if (Hordes.VerdictJson.Of(preview.Admission) is { Admitted: false })
+        if (VerdictJson.Of(preview.Admission) is { Admitted: false })
             throw new Failure(ExitCode.No, "The horde denies this list; nothing was changed. 'crux plan' says why.");
     }
 

@@ -2,13 +2,14 @@ using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Gives the services of a resolved list the closed network defaults: see <see cref="Confinement"/>.</summary>
-internal static class ConfinedServices
+public static class ConfinedServices
 {
     /// <returns>The errors that the list has only with those defaults.</returns>
     public static async Task<IReadOnlyList<KhanError>> MarkAsync(

@@ -1,13 +1,13 @@
-using Crux.Cli.Compose;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Which list to delete.</summary>
 /// <param name="IfRevision">The revision that it must have; null for any.</param>
-internal sealed record DeleteListRequest(ListOrProject Source, long? IfRevision, WaitChoice Wait);
+public sealed record DeleteListRequest(ListOrProject Source, long? IfRevision, WaitChoice Wait);

@@ -1,10 +1,11 @@
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>The answer of <c>crux why</c>.</summary>
 [AnswerOf("why")]
-internal sealed record ExplanationJson(
+public sealed record ExplanationJson(
     string Name,
     string List,
     string Instance,

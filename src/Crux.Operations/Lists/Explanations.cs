@@ -1,11 +1,12 @@
-using Crux.Cli.Text;
+using Crux.Operations.Ingress;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Finds how a service's nodes were chosen, and what keeps it from serving.</summary>
-internal static class Explanations
+public static class Explanations
 {
     private const int MaxOutOfPlaceShown = 5, MaxKernelActionsShown = 5;
 
@@ -24,7 +25,7 @@ internal static class Explanations
                 var routes = await IngressRoutes.FindAsync(client, service.Name, cancellationToken);
                 IngressRoutes.Warn(session, routes);
                 if (service.Ready < service.Wanted)
-                    await Backups.BackupText.WarnOfLostVolumesAsync(new(session, client.Node, cancellationToken), service.Name);
+                    await BackupText.WarnOfLostVolumesAsync(new(session, client.Node, cancellationToken), service.Name);
                 session.Warn(state.Holding);
                 PlacementText.WarnOfProctor(session, state);
                 foreach (

@@ -3,10 +3,10 @@ using Crux.Launcher.Launching;
 using Crux.Plumbing.Archives;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Reads the folder of a <c>files</c> line. It follows no link, and stops at the first limit, so a huge tree is refused quickly.</summary>
-internal sealed class FolderReader
+public sealed class FolderReader
 {
     private readonly FolderSpec _folder = new();
     private int _entriesLeft = FolderRules.MaxEntries,

@@ -1,7 +1,6 @@
-using Crux.Cli.Text;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>All applied lists, or the one that was named.</summary>
-internal sealed record FoundLists(ListsJson Answer, bool IsNamed);
+public sealed record FoundLists(ListsJson Answer, bool IsNamed);

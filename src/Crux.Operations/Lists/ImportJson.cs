@@ -1,6 +1,6 @@
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>A translated Compose project.</summary>
 /// <param name="List">Null if it was refused.</param>
 [AnswerOf("import")]
-internal sealed record ImportJson(string Name, string? List, List<ComposeMessageJson> Messages);
+public sealed record ImportJson(string Name, string? List, List<ComposeMessageJson> Messages);

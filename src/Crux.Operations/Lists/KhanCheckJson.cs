@@ -1,8 +1,8 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>The errors of one or more lists.</summary>
 [AnswerOf("khan check")]
-internal sealed record KhanCheckJson(List<KhanErrorJson> Errors)
+public sealed record KhanCheckJson(List<KhanErrorJson> Errors)
 {
     public static KhanCheckJson Of(List<ListFile> files) =>
         new([.. files.SelectMany(file => file.Errors.Select(error => KhanErrorJson.Of(file.Path, error)))]);

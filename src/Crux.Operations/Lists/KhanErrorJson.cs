@@ -1,9 +1,9 @@
 using Crux.Khan;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>One mistake in a list.</summary>
-internal sealed record KhanErrorJson(string File, int Line, int Column, string Message, string Suggestion)
+public sealed record KhanErrorJson(string File, int Line, int Column, string Message, string Suggestion)
 {
     public static KhanErrorJson Of(string file, KhanError error) =>
         new(error.Template?.Path ?? file, error.Line, error.Column, error.Message, error.Suggestion);

@@ -2,10 +2,10 @@ using System.Text;
 using Crux.Khan;
 using Crux.Plumbing;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Checks and formats the files of lists. Neither needs a node.</summary>
-internal static class KhanFiles
+public static class KhanFiles
 {
     public static Outcome<List<ListFile>> Check(string[] paths)
     {

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>The answer of <c>crux khan fmt</c>.</summary>
 [AnswerOf("khan fmt")]
-internal sealed record KhanFormatJson(List<string> Changed);
+public sealed record KhanFormatJson(List<string> Changed);

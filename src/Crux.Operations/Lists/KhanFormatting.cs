@@ -2,8 +2,8 @@ using System.Text;
 using Crux.Khan;
 using Crux.Plumbing;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>The lists that were to be formatted.</summary>
 /// <param name="Changed">The paths of those that were not in the standard form; null if a list has errors.</param>
-internal sealed record KhanFormatting(List<ListFile> Files, List<string>? Changed);
+public sealed record KhanFormatting(List<ListFile> Files, List<string>? Changed);

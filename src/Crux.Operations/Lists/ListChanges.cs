@@ -1,15 +1,16 @@
-using Crux.Cli.Compose;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Operations.Ingress;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Signs a list and makes it what should run, or deletes one.</summary>
-internal static class ListChanges
+public static class ListChanges
 {
     public static async Task<Outcome<ChangeResult>> ApplyAsync(Session session, ApplyListRequest request, CancellationToken cancellationToken)
     {

@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using Crux.Intent;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary><c>--if-revision</c> and <c>--if-plan</c>, with which an operation changes a list only if it is still what was looked at.</summary>
-internal sealed record ListConditions(long? Revision = null, string? PlanId = null)
+public sealed record ListConditions(long? Revision = null, string? PlanId = null)
 {
     
     private const int IdBytes = 12;

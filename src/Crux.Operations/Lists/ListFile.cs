@@ -1,18 +1,18 @@
-using Crux.Cli.Files;
-using Crux.Cli.Images;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
 using Crux.Khan;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Store;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>A list on the operator's machine.</summary>
 /// <param name="Path">What error messages call it.</param>
-internal sealed record ListFile(string Path, string Name, string Text)
+public sealed record ListFile(string Path, string Name, string Text)
 {
     /// <summary>Leaves room for the signature in a value of group info.</summary>
     private const int MaxBodyBytes = InfoLimits.MaxValueBytes - 1024;

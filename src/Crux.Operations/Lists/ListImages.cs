@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using Crux.Cli.Files;
-using Crux.Cli.Placement;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
@@ -8,13 +6,15 @@ using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 using Crux.Placement;
 
-namespace Crux.Cli.Images;
+namespace Crux.Operations.Lists;
 
 /// <summary>Resolves the <c>image</c> lines of one list, and puts into pastiche what the applied list does not have yet.</summary>
 /// <param name="keyPath">Null for a preview, which fetches no layer from a registry and sends none.</param>
-internal sealed class ListImages(PlacementClient client, ListFile file, string? keyPath, ListOverrides overrides)
+public sealed class ListImages(PlacementClient client, ListFile file, string? keyPath, ListOverrides overrides)
 {
     private readonly Dictionary<(string Image, string? Arch), ListArtifact> _resolved = [];
     private readonly ConcurrentDictionary<(string Image, string? Arch), Task<byte[]>> _configs = [];

@@ -1,7 +1,7 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>One applied list.</summary>
-internal sealed record ListJson(
+public sealed record ListJson(
     string Name,
     long Revision,
     string Signer,

@@ -1,11 +1,11 @@
 using Crux.Compose;
 using Crux.Khan;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>Names a list or a Compose project.</summary>
 /// <param name="Target">The path of a list or a Compose file, or the name of an applied list; null if <paramref name="Files"/> or the current folder has the project.</param>
-internal sealed record ListOrProject(string? Target, string[] Files, string? ProjectName, string[] Profiles, string[] EnvFiles)
+public sealed record ListOrProject(string? Target, string[] Files, string? ProjectName, string[] Profiles, string[] EnvFiles)
 {
     /// <summary>Whether it names a Compose project, and not a list.</summary>
     /// <param name="mustExist">The argument may also be the name of a list, so it counts only if there is such a file.</param>

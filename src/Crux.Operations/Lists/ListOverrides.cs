@@ -1,10 +1,10 @@
 using Crux.Intent.Snapshots;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Which kinds of <see cref="Objection"/> to a list the operator overrides.</summary>
-internal sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphans = false, bool Pull = false)
+public sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphans = false, bool Pull = false)
 {
     /// <summary>As the node and its objections name them.</summary>
     public IEnumerable<string> Flags

@@ -1,13 +1,12 @@
 using Crux.Intent;
-using Crux.Cli.Hordes;
-using Crux.Cli.Text;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>What proctor would do with a list, or without some nodes. Nothing is changed.</summary>
-internal static class ListPlans
+public static class ListPlans
 {
     public static async Task<Outcome<ListPlan>> PlanAsync(Session session, PlanListRequest request, CancellationToken cancellationToken)
     {

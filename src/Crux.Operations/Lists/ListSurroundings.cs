@@ -6,10 +6,10 @@ using Crux.Launcher.Launching;
 using Crux.Placement;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Reads and checks what a list names on the operator's machine: its templates, its folders and its time zones.</summary>
-internal sealed class ListSurroundings
+public sealed class ListSurroundings
 {
     private readonly List<KhanError> _errors = [];
     private readonly ListBody _applied;

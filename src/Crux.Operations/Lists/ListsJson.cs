@@ -1,5 +1,5 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>The answer of <c>crux lists</c>.</summary>
 [AnswerOf("lists")]
-internal sealed record ListsJson(List<ListJson> Lists);
+public sealed record ListsJson(List<ListJson> Lists);

@@ -1,11 +1,11 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>A reason why <c>crux apply</c> would refuse a list.</summary>
 /// <param name="Service">Null if it concerns the whole list.</param>
 /// <param name="Flag">The option that overrides it; null if none does.</param>
-internal sealed record ObjectionJson(string? Service, string Text, string? Flag)
+public sealed record ObjectionJson(string? Service, string Text, string? Flag)
 {
     public static ObjectionJson Of(ListObjection objection) =>
         new(

@@ -1,13 +1,16 @@
-namespace Crux.Cli.Placement;
+using Crux.Operations.Flock;
+using Crux.Operations.Services;
+
+namespace Crux.Operations.Lists;
 
 /// <summary>The answer of <c>crux plan</c>, <c>crux whatif</c> and <c>crux scale --dry-run</c>.</summary>
 /// <param name="PlanId">For <c>--if-plan</c>; null if the plan is not of a khan list.</param>
 [AnswerOf("plan", "whatif lose")]
 [AnswerOf("scale", When = "with --dry-run")]
-internal sealed record PlanJson(
+public sealed record PlanJson(
     List<string> LostNodes,
     List<ServiceChangeJson> Services,
-    Hordes.VerdictJson? Admission,
+    VerdictJson? Admission,
     bool NeedsAllowStop,
     List<ObjectionJson> Objections,
     string? PlanId

@@ -1,10 +1,11 @@
-using Crux.Cli.Files;
 using Crux.Khan;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Publishes a program, and applies a list with one statement for it.</summary>
-internal static class ProgramRuns
+public static class ProgramRuns
 {
     /// <summary>Marks the lists that this operation may replace.</summary>
     private const string Heading = "# Written by 'crux run'.\n";

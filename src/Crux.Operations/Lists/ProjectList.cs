@@ -1,13 +1,12 @@
-using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Khan;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>A Compose project as a list that has passed the checks of <c>crux khan check</c>.</summary>
-internal sealed class ProjectList
+public sealed class ProjectList
 {
     private readonly IProjectFiles _files;
     private readonly Dictionary<string, List<string>> _imageVolumes = [];

@@ -1,10 +1,10 @@
-using Crux.Cli.Placement;
 using Crux.Compose;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>Shows the messages about a Compose project, each with its file, its line and its service.</summary>
-internal static class ProjectReport
+public static class ProjectReport
 {
     public static ImportJson JsonOf(Translation translation) =>
         new(

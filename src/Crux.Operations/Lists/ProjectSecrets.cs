@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Text;
-using Crux.Cli.Manifests;
-using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Documents;
+using Crux.Operations.Manifests;
+using Crux.Operations.Services;
 using Crux.Store.Secrets;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>Stores a project's secrets in the manifests of its services, unless they are there already.</summary>
 /// <remarks>
@@ -14,7 +14,7 @@ namespace Crux.Cli.Compose;
 /// that operator can tell whether the value has changed, and a reader of the manifest can't test guesses.
 /// </remarks>
 /// <param name="keyPath">Null for a preview without a key, which takes each secret that is set for unchanged.</param>
-internal sealed class ProjectSecrets(PlacementClient client,  string? keyPath)
+public sealed class ProjectSecrets(PlacementClient client,  string? keyPath)
 {
     private const string DigestPrefix = "compose-digest-v1.";
 

@@ -1,16 +1,16 @@
-using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Contracts.Instances;
 using Crux.Intent.Snapshots;
 using Crux.Khan;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Compose;
+namespace Crux.Operations.Lists;
 
 /// <summary>What the flock has of a project.</summary>
 /// <param name="Source">The text of its applied list; empty if it has none.</param>
 /// <param name="Unavailable">Why its volumes are unknown; empty if they are known.</param>
-internal sealed record ProjectState(
+public sealed record ProjectState(
     StoredData Stored,
     string Source,
     IReadOnlyList<string> VolumeIds,

@@ -1,10 +1,10 @@
-using Crux.Cli.Files;
 using Crux.Khan;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>A program to publish and keep running.</summary>
-internal sealed record RunProgramRequest(string Path, InstanceName Instance, WaitChoice Wait)
+public sealed record RunProgramRequest(string Path, InstanceName Instance, WaitChoice Wait)
 {
     public int Count { get; init; } = 1;
 

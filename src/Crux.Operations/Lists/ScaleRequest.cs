@@ -1,4 +1,3 @@
-using Crux.Cli.Files;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
@@ -6,7 +5,7 @@ using Crux.Khan.Model;
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>How many instances a service is to have.</summary>
-internal sealed record ScaleRequest(string Service, int Count, bool IsDryRun, ApplyTerms Terms);
+public sealed record ScaleRequest(string Service, int Count, bool IsDryRun, ApplyTerms Terms);

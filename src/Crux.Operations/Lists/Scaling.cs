@@ -1,15 +1,16 @@
-using Crux.Cli.Files;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Lists;
 
 /// <summary>Signs the applied list again with another count for one service.</summary>
-internal static class Scaling
+public static class Scaling
 {
     public static async Task<Outcome<ListPlan>> PlanAsync(Session session, ScaleRequest request, CancellationToken cancellationToken)
     {

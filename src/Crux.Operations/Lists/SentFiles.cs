@@ -1,9 +1,9 @@
 using Crux.Compose;
 
-namespace Crux.Cli.Api;
+namespace Crux.Operations.Lists;
 
 /// <summary>The files of a Compose project that came in a request. All others of this machine are missing.</summary>
-internal sealed class SentFiles(ICaller caller) : IProjectFiles
+public sealed class SentFiles(ICaller caller) : IProjectFiles
 {
     private readonly DiskFiles _disk = new();
 

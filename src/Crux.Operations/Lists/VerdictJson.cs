@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Lists;
 
 /// <summary>What a horde says of its lists.</summary>
-internal sealed record VerdictJson(bool Admitted, IReadOnlyList<QuotaUse> Quotas, IReadOnlyList<Violation> Violations)
+public sealed record VerdictJson(bool Admitted, IReadOnlyList<QuotaUse> Quotas, IReadOnlyList<Violation> Violations)
 {
     public static VerdictJson? Of(AdmissionVerdict? verdict) =>
         verdict is null ? null : new(!verdict.Violations.Any(it => it.Denied), verdict.Quotas, verdict.Violations);

@@ -1,16 +1,13 @@
-using Crux.Cli.Files;
-using Crux.Cli.Hordes;
-using Crux.Cli.Info;
 using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Sets the secrets of applications, and who may read them.</summary>
-internal static class AppSecrets
+public static class AppSecrets
 {
     /// <summary>It connects the session after reading the secret, so that slow input does not count against the timeout.</summary>
     public static async Task<Outcome<ManifestChangeJson>> SetAsync(Session session, SecretEntry entry, CancellationToken cancellationToken)

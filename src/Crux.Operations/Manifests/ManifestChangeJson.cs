@@ -1,8 +1,8 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>The answer of a command that changes a manifest.</summary>
 [AnswerOf("manifest set", "manifest unset", "manifest import", "manifest revert", "secret set", "secret allow")]
-internal sealed record ManifestChangeJson(
+public sealed record ManifestChangeJson(
     string App,
     long Version,
     bool Changed,

@@ -1,18 +1,16 @@
 using System.Security.Cryptography;
-using Crux.Cli.Files;
-using Crux.Cli.Info;
-using Crux.Cli.Placement;
 using Crux.Documents;
 using Crux.Intent.Hordes;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Reads one application's manifest from a node, and signs its next version.</summary>
-internal sealed class ManifestClient(
+public sealed class ManifestClient(
     Session session,
     NodeConnection node,
     string app,

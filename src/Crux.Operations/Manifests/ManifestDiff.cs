@@ -1,12 +1,10 @@
-using Crux.Cli.Info;
-using Crux.Cli.Text;
 using Crux.Documents;
 using Google.Protobuf;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>What differs between two versions of a manifest.</summary>
-internal static class ManifestDiff
+public static class ManifestDiff
 {
     public static List<SettingChangeJson> Between(Manifest? before, Manifest after) =>
         [

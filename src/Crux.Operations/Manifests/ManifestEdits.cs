@@ -1,10 +1,10 @@
-using Crux.Cli.Manifests.Formats;
 using Crux.Documents;
+using Crux.Operations.Settings;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Changes the content of a manifest, whose keys match without case.</summary>
-internal static class ManifestEdits
+public static class ManifestEdits
 {
     /// <exception cref="Failure">One of the keys is a secret.</exception>
     public static void Set(this ManifestBody body, IEnumerable<Setting> settings)

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>The answer of <c>crux manifest history</c>.</summary>
 [AnswerOf("manifest history")]
-internal sealed record ManifestHistoryJson(string App, IReadOnlyList<ManifestVersionJson> Versions);
+public sealed record ManifestHistoryJson(string App, IReadOnlyList<ManifestVersionJson> Versions);

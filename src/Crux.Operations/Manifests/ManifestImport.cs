@@ -1,12 +1,10 @@
-using Crux.Cli.Info;
-using Crux.Cli.Manifests.Formats;
 using Crux.Documents;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>A file whose values go into a manifest.</summary>
 /// <param name="Path">A file, an <c>s3://</c> URL, or "-" for standard input.</param>
-internal sealed record ManifestImport(string App, string Path)
+public sealed record ManifestImport(string App, string Path)
 {
     /// <summary>Null to choose it by the file's name.</summary>
     public string? Format { get; init; }

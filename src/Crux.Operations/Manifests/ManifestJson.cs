@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Documents;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>A manifest, with only the names of its secrets.</summary>
 [AnswerOf("manifest get", "manifest export")]
-internal sealed record ManifestJson(
+public sealed record ManifestJson(
     string App,
     long Version,
     string ChangedAt,

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>The answer of <c>crux manifest list</c>.</summary>
 [AnswerOf("manifest list")]
-internal sealed record ManifestListJson(IReadOnlyList<ManifestJson> Manifests);
+public sealed record ManifestListJson(IReadOnlyList<ManifestJson> Manifests);

@@ -1,12 +1,9 @@
-using Crux.Cli.Info;
-using Crux.Cli.Manifests.Formats;
-using Crux.Cli.Text;
 using Crux.Documents;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Reads manifests and their history.</summary>
-internal static class ManifestReads
+public static class ManifestReads
 {
     public static async Task<Outcome<ManifestJson>> GetAsync(Session session, ManifestSelection selection, CancellationToken cancellationToken)
     {

@@ -1,8 +1,7 @@
-using Crux.Cli.Info;
-using Crux.Cli.Manifests.Formats;
 using Crux.Documents;
+using Crux.Operations.Settings;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Values to set in a manifest.</summary>
-internal sealed record ManifestValues(string App, IReadOnlyList<Setting> Settings);
+public sealed record ManifestValues(string App, IReadOnlyList<Setting> Settings);

@@ -1,7 +1,7 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>One version in <c>crux manifest history</c>.</summary>
-internal sealed record ManifestVersionJson(
+public sealed record ManifestVersionJson(
     long Version,
     string ChangedAt,
     string Operator,

@@ -1,11 +1,12 @@
-using Crux.Cli.Info;
-using Crux.Cli.Manifests.Formats;
 using Crux.Documents;
+using Crux.Operations.Files;
+using Crux.Operations.Info;
+using Crux.Operations.Settings;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Changes and deletes manifests.</summary>
-internal static class ManifestWrites
+public static class ManifestWrites
 {
     public static async Task<Outcome<ManifestChangeJson>> SetAsync(Session session, ManifestValues values, CancellationToken cancellationToken)
     {

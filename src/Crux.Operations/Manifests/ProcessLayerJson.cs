@@ -1,7 +1,7 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Where one process gets a value from. The version is null if it did not answer.</summary>
-internal sealed record ProcessLayerJson(
+public sealed record ProcessLayerJson(
     string Node,
     string Name,
     long? Version,

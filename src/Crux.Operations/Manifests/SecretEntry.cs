@@ -1,17 +1,15 @@
-using Crux.Cli.Files;
-using Crux.Cli.Hordes;
-using Crux.Cli.Info;
 using Crux.Documents;
 using Crux.Node.Security;
+using Crux.Operations.Files;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>A secret to set.</summary>
 /// <param name="Path">The file that holds it, or "-" for standard input.</param>
-internal sealed record SecretEntry(string App, string Key, string Path)
+public sealed record SecretEntry(string App, string Key, string Path)
 {
     /// <summary>The secret, if the caller has it already; the path is then not read.</summary>
     public string? Text { private get; init; }

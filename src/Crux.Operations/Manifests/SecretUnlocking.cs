@@ -1,16 +1,14 @@
-using Crux.Cli.Files;
-using Crux.Cli.Hordes;
-using Crux.Cli.Info;
 using Crux.Documents;
 using Crux.Node.Security;
+using Crux.Operations.Info;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Gives the voters the keys of all secrets again.</summary>
-internal static class SecretUnlocking
+public static class SecretUnlocking
 {
     public static async Task<Outcome<UnlockJson>> RunAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>One difference between two versions. Only a plain value has texts.</summary>
-internal sealed record SettingChangeJson(string Kind, string Key, string Change, string? Before, string? After);
+public sealed record SettingChangeJson(string Kind, string Key, string Change, string? Before, string? After);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>One value of a manifest.</summary>
 [AnswerOf("manifest get", When = "with KEY")]
-internal sealed record SettingJson(string App, long Version, string Key, string Value);
+public sealed record SettingJson(string App, long Version, string Key, string Value);

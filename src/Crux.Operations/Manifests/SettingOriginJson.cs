@@ -1,8 +1,8 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>The answer of <c>crux manifest explain</c>.</summary>
 [AnswerOf("manifest explain")]
-internal sealed record SettingOriginJson(
+public sealed record SettingOriginJson(
     string App,
     string Key,
     long Version,

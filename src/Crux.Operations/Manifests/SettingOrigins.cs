@@ -1,9 +1,7 @@
-using Crux.Cli.Text;
-
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>Asks the running processes which layer gives them a value.</summary>
-internal static class SettingOrigins
+public static class SettingOrigins
 {
     public static async Task<Outcome<SettingOriginJson>> ExplainAsync(Session session, SettingQuery query, CancellationToken cancellationToken)
     {

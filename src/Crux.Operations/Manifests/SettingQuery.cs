@@ -1,6 +1,4 @@
-using Crux.Cli.Text;
-
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>One key of an application's configuration.</summary>
-internal sealed record SettingQuery(string App, string Key);
+public sealed record SettingQuery(string App, string Key);

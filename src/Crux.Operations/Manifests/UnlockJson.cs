@@ -1,5 +1,5 @@
-namespace Crux.Cli.Manifests;
+namespace Crux.Operations.Manifests;
 
 /// <summary>How many secrets are stored, earlier versions included, and how many of their keys were recovered.</summary>
 [AnswerOf("secret unlock")]
-internal sealed record UnlockJson(int Stored, int Unlocked);
+public sealed record UnlockJson(int Stored, int Unlocked);

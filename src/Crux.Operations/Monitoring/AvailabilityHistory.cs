@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Reads who was up, when, and why not.</summary>
-internal static class AvailabilityHistory
+public static class AvailabilityHistory
 {
     public static async Task<Outcome<HealthHistoryPage>> ReadAsync(Session session, HealthQuery query, CancellationToken cancellationToken)
     {

@@ -4,10 +4,10 @@ using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Grpc.Core;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Measures what uses a node's disk, and removes what has ended.</summary>
-internal static class DiskMeasurement
+public static class DiskMeasurement
 {
     /// <summary>On top of <c>--timeout</c>, because the node counts all its files.</summary>
     private static readonly TimeSpan CountLimit = TimeSpan.FromMinutes(5);

@@ -4,9 +4,9 @@ using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Grpc.Core;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose disk is measured.</summary>
 /// <param name="Node">Null for the node that is asked.</param>
 /// <param name="Prunes">Whether to remove ended instances and unused programs first.</param>
-internal sealed record DiskQuery(string? Node, bool Prunes);
+public sealed record DiskQuery(string? Node, bool Prunes);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>What takes space on a node's disk.</summary>
 /// <param name="Bytes">With the logs and the volumes.</param>
-internal sealed record DiskUserJson(string Kind, string Name, long Bytes, long LogBytes, long VolumeBytes);
+public sealed record DiskUserJson(string Kind, string Name, long Bytes, long LogBytes, long VolumeBytes);

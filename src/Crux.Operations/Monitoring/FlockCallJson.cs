@@ -1,4 +1,4 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The calls of one kind.</summary>
-internal sealed record FlockCallJson(string From, string To, string Method, string Outcome, ulong Count, string LastAt);
+public sealed record FlockCallJson(string From, string To, string Method, string Outcome, ulong Count, string LastAt);

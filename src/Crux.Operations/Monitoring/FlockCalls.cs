@@ -1,9 +1,9 @@
 using Crux.Monitoring;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Counts who calls whom in the whole flock.</summary>
-internal static class FlockCalls
+public static class FlockCalls
 {
     public static async Task<Outcome<FlockCallsJson>> CountAsync(Session session, SurveyScope query, CancellationToken cancellationToken)
     {

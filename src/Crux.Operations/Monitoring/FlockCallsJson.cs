@@ -1,5 +1,5 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The answer of <c>crux calls</c>.</summary>
 [AnswerOf("calls")]
-internal sealed record FlockCallsJson(List<FlockCallJson> Calls, bool Truncated, int MissingNodes);
+public sealed record FlockCallsJson(List<FlockCallJson> Calls, bool Truncated, int MissingNodes);

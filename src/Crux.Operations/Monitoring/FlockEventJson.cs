@@ -1,5 +1,5 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>One event of the flock.</summary>
 [AnswerOf("events", When = "with --follow")]
-internal sealed record FlockEventJson(string At, string Kind, string Text, string Node, string Service, bool Trouble);
+public sealed record FlockEventJson(string At, string Kind, string Text, string Node, string Service, bool Trouble);

@@ -1,11 +1,10 @@
-using Crux.Cli.Files;
 using Crux.Monitoring;
 using Crux.Monitoring.Surveys;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>What happened in the whole flock, and why.</summary>
-internal static class FlockEvents
+public static class FlockEvents
 {
     /// <summary>A follower asks again for this much of the past, because clocks differ and nodes answer late.</summary>
     private const int OverlapMs = 60_000;

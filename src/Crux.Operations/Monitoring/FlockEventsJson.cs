@@ -1,5 +1,5 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The answer of <c>crux events</c>.</summary>
 [AnswerOf("events")]
-internal sealed record FlockEventsJson(List<FlockEventJson> Events, bool Truncated, int MissingNodes);
+public sealed record FlockEventsJson(List<FlockEventJson> Events, bool Truncated, int MissingNodes);

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>A log level, and how many nodes have it.</summary>
-internal sealed record GroupLevelJson(string Category, string Level, double ExpiresInSeconds, int Nodes);
+public sealed record GroupLevelJson(string Category, string Level, double ExpiresInSeconds, int Nodes);

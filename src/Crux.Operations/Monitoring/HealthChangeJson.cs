@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>One change in a history.</summary>
-internal sealed record HealthChangeJson(string At, string State, string Reason);
+public sealed record HealthChangeJson(string At, string State, string Reason);

@@ -1,8 +1,7 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The availability history of one period.</summary>
-internal sealed record HealthHistoryPage(HealthLevel Level, ShowHealthReply Window, List<HealthLine> Lines);
+public sealed record HealthHistoryPage(HealthLevel Level, ShowHealthReply Window, List<HealthLine> Lines);

@@ -1,11 +1,10 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Monitoring;
 
 /// <summary><c>crux health --json</c>.</summary>
 [AnswerOf("health")]
-internal sealed record HealthJson(string From, string Until, string RecordSince, string AnsweredBy, string Note, uint Omitted, IReadOnlyList<HealthLineJson> Lines)
+public sealed record HealthJson(string From, string Until, string RecordSince, string AnsweredBy, string Note, uint Omitted, IReadOnlyList<HealthLineJson> Lines)
 {
     public static HealthJson Of(HealthHistoryPage page)
     {

@@ -1,10 +1,9 @@
-using Crux.Cli.Text;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>One line of a health report.</summary>
-internal sealed record HealthLineJson(
+public sealed record HealthLineJson(
     string By, string Name, string Node, string State, string Reason, uint Up, uint Expected, double? Available,
     double UpSeconds, double DrainingSeconds, double DownSeconds, double UnknownSeconds, double LeftSeconds, uint ChangeCount, string Timeline, IReadOnlyList<HealthChangeJson> Changes)
 {

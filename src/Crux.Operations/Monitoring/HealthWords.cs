@@ -1,9 +1,9 @@
 using Crux.Protos;
 
-namespace Crux.Cli.Text;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The availability history in the words that tables and JSON share.</summary>
-internal static class HealthWords
+public static class HealthWords
 {
     /// <summary>What a line can be about, as <c>--by</c> takes it.</summary>
     public static IReadOnlyList<string> Levels { get; } = ["place", "instance", "service", "node", "group"];

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>A log level that is set for a while. An empty category means all.</summary>
-internal sealed record LogLevelJson(string Category, string Level, double ExpiresInSeconds);
+public sealed record LogLevelJson(string Category, string Level, double ExpiresInSeconds);

@@ -1,14 +1,13 @@
-using Crux.Cli.Files;
-using Crux.Cli.Placement;
 using Crux.Monitoring;
+using Crux.Operations.Settings;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose log levels are listed, and which one is set before.</summary>
 /// <param name="Setting">Null to list only.</param>
 /// <param name="Service">Null for the daemons.</param>
 /// <param name="Nodes">A set of nodes, or null.</param>
-internal sealed record LogLevelQuery(Protos.SetLogLevelRequest? Setting, string? Service, string? Nodes)
+public sealed record LogLevelQuery(Protos.SetLogLevelRequest? Setting, string? Service, string? Nodes)
 {
     public bool IsOfGroup => (Service ?? Nodes) is not null;
 }

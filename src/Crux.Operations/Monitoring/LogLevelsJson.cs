@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Monitoring;
 
 /// <summary><c>crux log list --json</c> and <c>crux log set --json</c>.</summary>
 [AnswerOf("log set", "log list")]
-internal sealed record LogLevelsJson(IReadOnlyList<LogLevelJson> Overrides);
+public sealed record LogLevelsJson(IReadOnlyList<LogLevelJson> Overrides);

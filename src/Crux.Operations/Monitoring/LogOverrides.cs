@@ -1,11 +1,9 @@
-using Crux.Cli.Files;
-using Crux.Cli.Placement;
 using Crux.Monitoring;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Sets and lists temporary log levels.</summary>
-internal static class LogOverrides
+public static class LogOverrides
 {
     /// <summary>Of the daemon that is asked.</summary>
     public static async Task<Outcome<LogLevelsJson>> AskNodeAsync(Session session, LogLevelQuery query, CancellationToken cancellationToken)

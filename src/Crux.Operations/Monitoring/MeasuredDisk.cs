@@ -4,7 +4,7 @@ using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Grpc.Core;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>What uses a node's disk.</summary>
-internal sealed record MeasuredDisk(DiskReply Reply, bool IsPruned);
+public sealed record MeasuredDisk(DiskReply Reply, bool IsPruned);

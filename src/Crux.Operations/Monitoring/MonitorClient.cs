@@ -1,13 +1,12 @@
-
-using Crux.Cli.Files;
-using Crux.Cli.Placement;
 using Crux.Monitoring;
 using Crux.Monitoring.Surveys;
+using Crux.Operations.Files;
+using Crux.Operations.Services;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Asks all nodes, or a set of them, through the node that a command talks to.</summary>
-internal sealed class MonitorClient(Session session, NodeConnection node)
+public sealed class MonitorClient(Session session, NodeConnection node)
 {
     /// <summary>The node of a large flock first fetches its members' names.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);

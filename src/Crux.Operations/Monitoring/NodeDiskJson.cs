@@ -1,16 +1,15 @@
-using Crux.Launcher.Disks;
-using Crux.Contracts.Instances;
-using Crux.Cli.Text;
-using Crux.Monitoring;
 using System.Text.Json;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
+using Crux.Monitoring;
 using Crux.Protos;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The answer of <c>crux node disk</c>.</summary>
 /// <param name="FreedBytes">Null without <c>--prune</c>.</param>
 [AnswerOf("node disk")]
-internal sealed record NodeDiskJson(
+public sealed record NodeDiskJson(
     string Node,
     string Folder,
     long TotalBytes,

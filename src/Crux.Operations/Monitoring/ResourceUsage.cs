@@ -1,10 +1,9 @@
-using Crux.Cli.Files;
 using Crux.Monitoring;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The CPU and memory of the busiest instances and nodes.</summary>
-internal static class ResourceUsage
+public static class ResourceUsage
 {
     private static readonly TimeSpan WatchPeriod = TimeSpan.FromSeconds(2);
 

@@ -1,7 +1,7 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>What one instance uses.</summary>
-internal sealed record TopInstanceJson(
+public sealed record TopInstanceJson(
     string Name,
     string Instance,
     int Index,

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>The answer of <c>crux top</c>.</summary>
 [AnswerOf("top")]
-internal sealed record TopJson(
+public sealed record TopJson(
     List<TopInstanceJson> Instances,
     List<TopNodeJson> Nodes,
     bool Truncated,

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>What one machine uses.</summary>
 /// <param name="DiskTotalBytes">Null if it is not known.</param>
-internal sealed record TopNodeJson(
+public sealed record TopNodeJson(
     string Name,
     double Cpu,
     int Cores,

@@ -1,7 +1,6 @@
-using Crux.Cli.Files;
 using Crux.Monitoring;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>One measurement of many, with its own warnings.</summary>
-internal sealed record TopSample(TopJson Top, List<string> Warnings);
+public sealed record TopSample(TopJson Top, List<string> Warnings);

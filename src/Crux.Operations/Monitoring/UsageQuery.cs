@@ -1,12 +1,11 @@
-using Crux.Cli.Files;
 using Crux.Monitoring;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose use of resources is wanted.</summary>
 /// <param name="ByMemory">Whether the busiest are those with the most memory, instead of CPU.</param>
 /// <param name="OfNodes">Whether the limit counts machines, instead of instances.</param>
-internal sealed record UsageQuery(SurveyScope Scope, bool ByMemory, bool OfNodes)
+public sealed record UsageQuery(SurveyScope Scope, bool ByMemory, bool OfNodes)
 {
     /// <exception cref="Failure">The values don't go together.</exception>
     public UsageQuery Check() =>

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary><c>crux update history fulcrum --json</c>.</summary>
 [AnswerOf("update history", When = "for fulcrum")]
-internal sealed record FulcrumHistoryJson(string Name, IReadOnlyList<FulcrumPastUpdateJson> Updates);
+public sealed record FulcrumHistoryJson(string Name, IReadOnlyList<FulcrumPastUpdateJson> Updates);

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>One node in an update of fulcrum.</summary>
-internal sealed record FulcrumNodeJson(string Id, string Name, string Version, string State, string Reason);
+public sealed record FulcrumNodeJson(string Id, string Name, string Version, string State, string Reason);

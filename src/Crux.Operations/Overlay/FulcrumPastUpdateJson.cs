@@ -1,9 +1,9 @@
 using Crux.Overlay;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>One update in the history of fulcrum.</summary>
-internal sealed record FulcrumPastUpdateJson(
+public sealed record FulcrumPastUpdateJson(
     DateTimeOffset OrderedAt,
     string To,
     string Checksum,

@@ -1,13 +1,12 @@
 using Crux.Machines.Registry;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
+using Crux.Operations.Services;
 using Crux.Overlay;
 using Grpc.Core;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>What the <c>crux update</c> commands do when the name is <c>fulcrum</c>.</summary>
-internal static class FulcrumUpdate
+public static class FulcrumUpdate
 {
     public const string Name = OverlayRules.Api;
 

@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Overlay;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary><c>crux update fulcrum --json</c>, and its status.</summary>
 [AnswerOf("update", "update status", "update pause", "update resume", "update revert", When = "for fulcrum")]
-internal sealed record FulcrumUpdateJson(
+public sealed record FulcrumUpdateJson(
     string Name,
     string To,
     string Previous,

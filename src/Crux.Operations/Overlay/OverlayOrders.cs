@@ -1,15 +1,15 @@
-using Crux.Cli.Files;
 using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations.Files;
 using Crux.Overlay;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>Chooses a build and signs the order for it. It signs nothing that only a node vouches for.</summary>
-internal sealed class OverlayOrders(NodeConnection node, string keyPath, string flockId, Id128 root)
+public sealed class OverlayOrders(NodeConnection node, string keyPath, string flockId, Id128 root)
 {
     // The first leaves time to go back before proctor moves the node's instances.
     private const int StartLimitMs = 15_000,

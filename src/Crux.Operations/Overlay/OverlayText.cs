@@ -1,12 +1,10 @@
 using System.Globalization;
-using Crux.Cli.Placement;
-using Crux.Cli.Text;
 using Crux.Overlay;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>Puts the state of an update of fulcrum into words.</summary>
-internal static class OverlayText
+public static class OverlayText
 {
     public const string NeverUpdated =
         "This flock has never updated fulcrum: each node runs its image's. See 'crux members'.";

@@ -1,13 +1,11 @@
 using System.Diagnostics;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Overlay;
 using Grpc.Core;
 
-namespace Crux.Cli.Overlay;
+namespace Crux.Operations.Overlay;
 
 /// <summary>Follows an update of fulcrum to its end, also through the restart of the node that is asked.</summary>
-internal static class OverlayWait
+public static class OverlayWait
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(300);
 

@@ -1,16 +1,16 @@
 using System.Security.Cryptography;
-using Crux.Cli.Files;
 using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
+using Crux.Operations.Files;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 using Google.Protobuf;
 
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>Makes and signs S3 keys on the operator's machine. Only the chosen endpoints can read their secrets.</summary>
-internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, CancellationToken cancellationToken)
+public sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, CancellationToken cancellationToken)
 {
     public const string NoEndpoint =
         "No reachable node has an S3 endpoint. Start one with 'fulcrum run --s3 ADDRESS:PORT'.";

@@ -1,11 +1,9 @@
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>An S3 key to make.</summary>
 /// <param name="Apis">Those that it may publish without approval.</param>
 /// <param name="Nodes">Those whose endpoints accept it; empty for the default.</param>
-internal sealed record NewS3Key(string Name, IReadOnlyList<string> Apis, bool IsReadOnly, IReadOnlyList<string> Nodes);
+public sealed record NewS3Key(string Name, IReadOnlyList<string> Apis, bool IsReadOnly, IReadOnlyList<string> Nodes);

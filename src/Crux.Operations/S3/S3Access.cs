@@ -1,13 +1,11 @@
-using Grpc.Core;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
+using Grpc.Core;
 
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>Lists the flock's S3 endpoints, and makes, lists and removes their keys.</summary>
-internal static class S3Access
+public static class S3Access
 {
     public static async Task<Outcome<S3EndpointsJson>> ListEndpointsAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,8 +1,8 @@
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>The answer of <c>crux s3 endpoints</c>.</summary>
 [AnswerOf("s3 endpoints")]
-internal sealed record S3EndpointsJson(IReadOnlyList<S3EndpointsJson.Endpoint> Endpoints)
+public sealed record S3EndpointsJson(IReadOnlyList<S3EndpointsJson.Endpoint> Endpoints)
 {
     public sealed record Endpoint(string Node, string Url);
 }

@@ -1,15 +1,14 @@
 using System.Text.Json.Serialization;
-using Crux.Cli.Text;
 using Crux.Intent.Muster;
 using Crux.Pastiche.S3;
 
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>An S3 key, as the commands of <c>crux s3 key</c> show it.</summary>
 /// <param name="Publishes">The apis that it may publish without approval.</param>
 /// <param name="Nodes">The endpoints that accept it.</param>
 [AnswerOf("s3 key new", "s3 key share")]
-internal sealed record S3KeyJson(
+public sealed record S3KeyJson(
     string Name,
     string AccessKey,
     bool ReadOnly,

@@ -1,9 +1,7 @@
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 
-namespace Crux.Cli.S3;
+namespace Crux.Operations.S3;
 
 /// <summary>An S3 key, and the nodes whose endpoints are to accept it too.</summary>
-internal sealed record S3KeySharing(string Name, IReadOnlyList<string> Nodes);
+public sealed record S3KeySharing(string Name, IReadOnlyList<string> Nodes);

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>An expected node that is not connected to proctor.</summary>
-internal sealed record AbsentNodeJson(string Name, string Id, bool Awaited);
+public sealed record AbsentNodeJson(string Name, string Id, bool Awaited);

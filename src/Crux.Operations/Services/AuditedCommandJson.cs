@@ -1,7 +1,7 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>A <c>crux exec</c> or <c>crux volume rm</c> in the answer of <c>crux audit</c>.</summary>
-internal sealed record AuditedCommandJson(
+public sealed record AuditedCommandJson(
     string TakenAt,
     string Node,
     string SignedBy,

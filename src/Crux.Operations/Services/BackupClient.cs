@@ -1,15 +1,14 @@
-using Crux.Machines.Registry;
 using Crux.Backups;
-using Crux.Cli.Files;
 using Crux.Documents;
+using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Services;
 
 /// <summary>The backup service of the node that a command asks. Work on the repository has no deadline.</summary>
-internal sealed class BackupClient(Session session, NodeConnection node, CancellationToken cancellationToken)
+public sealed class BackupClient(Session session, NodeConnection node, CancellationToken cancellationToken)
 {
     private readonly BackupDesk.BackupDeskClient _desk = new(node.Invoker);
     private string? _flockId;

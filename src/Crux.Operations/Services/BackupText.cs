@@ -1,14 +1,13 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
-using Crux.Cli.Text;
 using Crux.Launcher.Disks;
 using Grpc.Core;
 
-namespace Crux.Cli.Backups;
+namespace Crux.Operations.Services;
 
 /// <summary>Sentences about snapshots.</summary>
-internal static class BackupText
+public static class BackupText
 {
     private const int MaxLostShown = 5;
 

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The answer of a command that changes intent.</summary>
 [AnswerOf(
@@ -21,7 +21,7 @@ namespace Crux.Cli.Placement;
     "update revert"
 )]
 [AnswerOf("update status", When = "with --wait")]
-internal sealed record ChangeJson(bool Changed, long Revision, bool Done, List<InstanceJson> Instances)
+public sealed record ChangeJson(bool Changed, long Revision, bool Done, List<InstanceJson> Instances)
 {
     public List<UpdateJson> Updates { get; init; } = [];
 

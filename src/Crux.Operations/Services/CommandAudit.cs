@@ -1,6 +1,5 @@
 using Crux.Backups;
 using Crux.Backups.Volumes;
-using Crux.Cli.Text;
 using Crux.Documents;
 using Crux.Khan;
 using Crux.Machines.Flock.Authority;
@@ -8,10 +7,10 @@ using Crux.Placement;
 using Crux.Placement.Commands;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The part of <c>crux audit</c> that lists the signed commands to single nodes.</summary>
-internal static class CommandAudit
+public static class CommandAudit
 {
     /// <summary>The commands, and a warning if they can't be read. The orders must be shown even while the keepers are down.</summary>
     public static async Task<(List<AuditedCommandJson> Commands, string Warning)> ReadAsync(

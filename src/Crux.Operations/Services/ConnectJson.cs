@@ -1,5 +1,5 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The line that <c>crux connect --json</c> writes once it listens.</summary>
 [AnswerOf("connect")]
-internal sealed record ConnectJson(string Name, string Address);
+public sealed record ConnectJson(string Name, string Address);

@@ -1,8 +1,8 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>A command to run inside an instance.</summary>
 /// <param name="Instance">One instance, or a service for its first.</param>
-internal sealed record ExecOrder(string Instance, IReadOnlyList<string> Command)
+public sealed record ExecOrder(string Instance, IReadOnlyList<string> Command)
 {
     /// <summary>Empty for any.</summary>
     public string Node { get; init; } = "";

@@ -1,14 +1,12 @@
 using System.Diagnostics;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Shows and ends proctor's hold, and forgets the nodes that it waits for.</summary>
-internal static class Holds
+public static class Holds
 {
     /// <summary>A new proctor gives the nodes 10 to 30 seconds to report. After this time the command gives up.</summary>
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(40);

@@ -1,9 +1,9 @@
 using Crux.Contracts.Instances;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Where the keys and the size of a command's terminal come from.</summary>
-internal interface IExecTerminal
+public interface IExecTerminal
 {
     /// <summary>Called when the node has answered. Returns what the command starts with.</summary>
     TerminalSpec Begin();

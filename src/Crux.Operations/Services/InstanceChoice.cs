@@ -1,12 +1,10 @@
 using System.Text;
-using Crux.Cli.Monitoring;
-using Crux.Cli.Text;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Reads a name that means a service, or one of its instances.</summary>
-internal static class InstanceChoice
+public static class InstanceChoice
 {
     // 'web1_2.0' is a version, so only a name that has no version can carry an index.
     public static (string Service, int? Index) Split(string name) =>

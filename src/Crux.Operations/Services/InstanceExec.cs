@@ -4,10 +4,10 @@ using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Runs a command inside an instance.</summary>
-internal static class InstanceExec
+public static class InstanceExec
 {
     /// <summary>Returns the command's exit code.</summary>
     public static async Task<int> RunAsync(Session session, ExecOrder order, IExecTerminal? terminal, Action<ExecOutput> show, CancellationToken cancellationToken)

@@ -1,9 +1,9 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>One instance that Crux runs.</summary>
-internal sealed record InstanceJson(
+public sealed record InstanceJson(
     string Name,
     string Instance,
     string Node,

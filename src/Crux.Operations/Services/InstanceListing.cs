@@ -1,9 +1,9 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Lists the instances that Crux runs.</summary>
-internal static class InstanceListing
+public static class InstanceListing
 {
     /// <summary>Passes the instances on in order while they arrive, and returns the rest of the answer.</summary>
     public static async Task<PsJson> ReadAllAsync(Session session, InstanceQuery query, Action<IEnumerable<InstanceJson>> take, CancellationToken cancellationToken)

@@ -1,9 +1,9 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Which instances to list.</summary>
 /// <param name="Service">A service or one instance; empty for all.</param>
 /// <param name="Node">Empty for all.</param>
-internal sealed record InstanceQuery(string Service, string Node)
+public sealed record InstanceQuery(string Service, string Node)
 {
     public bool IncludesStopped { get; init; }
 

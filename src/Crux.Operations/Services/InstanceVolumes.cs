@@ -1,15 +1,14 @@
 using System.Diagnostics;
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Launcher.Disks;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Lists and deletes the volumes of instances.</summary>
-internal static class InstanceVolumes
+public static class InstanceVolumes
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100),
         ReportLimit = TimeSpan.FromSeconds(30);

@@ -1,12 +1,11 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Lists the jobs with their runs, and starts a run.</summary>
-internal static class JobRuns
+public static class JobRuns
 {
     /// <summary>The job of this name, or all if the name is empty.</summary>
     public static async Task<Outcome<JobsJson>> ListAsync(Session session, string wanted, CancellationToken cancellationToken)

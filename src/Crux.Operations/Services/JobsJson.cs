@@ -1,12 +1,11 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The answer of <c>crux jobs</c>.</summary>
 [AnswerOf("jobs")]
-internal sealed record JobsJson(IReadOnlyList<JobsJson.Job> Jobs)
+public sealed record JobsJson(IReadOnlyList<JobsJson.Job> Jobs)
 {
     public static Job Of(ServiceState job) =>
         new(

@@ -1,13 +1,12 @@
 using System.Net.Sockets;
-using Crux.Cli.Text;
 using Crux.Gateway;
 using Crux.Picket.Proxy;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>A port on this machine that leads to a service.</summary>
-internal static class LocalPort
+public static class LocalPort
 {
     /// <summary>A further connection is reset.</summary>
     private const int MaxConnections = 256;

@@ -1,10 +1,10 @@
 using System.Text.Json.Serialization;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Services;
 
 /// <summary>One line of an instance's output.</summary>
 /// <param name="UnixMs">By its node's clock; 0 if unknown.</param>
-internal sealed record LogLine(long UnixMs, string Id, int Index, string Node, string Text)
+public sealed record LogLine(long UnixMs, string Id, int Index, string Node, string Text)
 {
     /// <summary>The line as it was written, if it is not UTF-8 and <see cref="Text"/> therefore differs; otherwise null.</summary>
     [JsonIgnore]

@@ -1,9 +1,9 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>One line of an instance's output.</summary>
 /// <param name="Base64">The bytes of a line that is not UTF-8; otherwise null.</param>
 [AnswerOf("logs")]
-internal sealed record LogLineJson(
+public sealed record LogLineJson(
     string Name,
     int Index,
     string Id,

@@ -1,9 +1,9 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>How often a command that waits looks at proctor's state.</summary>
-internal static class LookPace
+public static class LookPace
 {
     public static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(150);
 

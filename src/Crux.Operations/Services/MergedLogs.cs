@@ -4,10 +4,10 @@ using System.Text.Unicode;
 using Crux.Placement;
 using Grpc.Core;
 
-namespace Crux.Cli.Monitoring;
+namespace Crux.Operations.Services;
 
 /// <summary>Reads the output of a service's instances, and orders the lines by time.</summary>
-internal static class MergedLogs
+public static class MergedLogs
 {
     /// <summary>More lines, or more bytes of them, are ordered in several batches.</summary>
     private const int MaxLines = 1_000_000,

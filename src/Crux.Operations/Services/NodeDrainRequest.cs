@@ -2,7 +2,7 @@ using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Which node to drain.</summary>
-internal sealed record NodeDrainRequest(string Node, bool MovesVolumes, WaitChoice Wait);
+public sealed record NodeDrainRequest(string Node, bool MovesVolumes, WaitChoice Wait);

@@ -2,10 +2,10 @@ using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Moves the instances off a node, and lets it take instances again.</summary>
-internal static class NodeDrains
+public static class NodeDrains
 {
     public static async Task<Outcome<ChangeResult>> DrainAsync(Session session, NodeDrainRequest drain, CancellationToken cancellationToken)
     {

@@ -1,32 +1,14 @@
 using System.Runtime.CompilerServices;
-using Crux.Cli.Files;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The placement service of the node that a command asks. Each call has its own deadline, since commands may wait for minutes.</summary>
-internal sealed class PlacementClient(Session session)
+public sealed class PlacementClient(Session session)
 {
-    // TRANSITION begins
-    public PlacementClient(CommandRun run, NodeConnection node) : this(run.Session) { }
-
-    public CommandRun Run => session;
-    /// <summary>The action of a command that asks the placement service.</summary>
-    public static Func<System.CommandLine.ParseResult, CancellationToken, Task<int>> Action(
-        Terminal terminal,
-        GlobalOptions options,
-        Func<PlacementClient, CancellationToken, Task<int>> command
-    ) =>
-        (parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => command(new PlacementClient(run, node), stop), token);
-        };
-
-    // TRANSITION ends
 
     public Session Session => session;
 

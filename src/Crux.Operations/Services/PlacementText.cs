@@ -1,11 +1,10 @@
-using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The pieces of text that several placement commands show.</summary>
-internal static class PlacementText
+public static class PlacementText
 {
     private const int MaxNamed = 20;
 

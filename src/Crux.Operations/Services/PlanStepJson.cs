@@ -1,4 +1,4 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>One start, replacement, move or stop.</summary>
-internal sealed record PlanStepJson(string Action, int Index, string From, string To);
+public sealed record PlanStepJson(string Action, int Index, string From, string To);

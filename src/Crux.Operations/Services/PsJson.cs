@@ -1,5 +1,5 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The answer of <c>crux ps</c>. The instances must come first, because they are written while they arrive.</summary>
 [AnswerOf("ps")]
-internal sealed record PsJson(List<InstanceJson> Instances, bool Complete, List<string> Warnings);
+public sealed record PsJson(List<InstanceJson> Instances, bool Complete, List<string> Warnings);

@@ -1,10 +1,10 @@
 using Crux.Intent;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Collects the warnings of <c>crux ps</c> from the parts of an answer, without keeping their instances.</summary>
-internal sealed class PsWarnings
+public sealed class PsWarnings
 {
     /// <summary>Further warnings about services are only counted, unless all are asked for.</summary>
     private const int MaxOfServices = 20;

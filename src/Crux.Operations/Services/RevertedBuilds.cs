@@ -1,9 +1,9 @@
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Keeps a build that was reverted from coming back only because it is still the newest that is published.</summary>
-internal static class RevertedBuilds
+public static class RevertedBuilds
 {
     /// <summary>The instance that stays in place of <paramref name="newest"/>; null if that was not reverted.</summary>
     public static string? FindSubstitute(ListState list, string newest) =>

@@ -1,11 +1,10 @@
-using Crux.Cli.Overlay;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>What to do with a service's rollout.</summary>
 /// <param name="Action">"pause", "resume", "promote" or "revert".</param>
-internal sealed record RolloutControlRequest(string Service, string Action, WaitChoice Wait);
+public sealed record RolloutControlRequest(string Service, string Action, WaitChoice Wait);

@@ -1,11 +1,10 @@
-using Crux.Cli.Overlay;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The services that have a rollout.</summary>
 /// <param name="LastOutput">Of the failing instance, if one service was asked for.</param>
-internal sealed record RolloutOverview(List<ServiceState> Services, string LastOutput);
+public sealed record RolloutOverview(List<ServiceState> Services, string LastOutput);

@@ -1,15 +1,14 @@
 using System.Text;
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Puts rollouts into words.</summary>
-internal static class RolloutText
+public static class RolloutText
 {
     private const int BarWidth = 24,
         OutputLines = 20;

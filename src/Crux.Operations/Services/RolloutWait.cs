@@ -2,11 +2,11 @@ using Crux.Intent;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Judges the rollouts that one command waits for. It remembers them, so that a later one is not taken for the command's own.</summary>
 /// <param name="wanted">The instance that the command asked for, if it named one.</param>
-internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
+public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
 {
     private readonly Dictionary<string, long> _numbers = [];
 

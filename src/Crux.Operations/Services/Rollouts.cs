@@ -1,14 +1,13 @@
-using Crux.Overlay;
-using Crux.Cli.Overlay;
 using Crux.Intent;
+using Crux.Overlay;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Shows and steers the rollouts of services.</summary>
-internal static class Rollouts
+public static class Rollouts
 {
     /// <summary>The rollout of this service, or of all if the name is empty.</summary>
     public static async Task<Outcome<RolloutOverview>> ShowAsync(Session session, string name, CancellationToken cancellationToken)

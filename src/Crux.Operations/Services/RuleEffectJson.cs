@@ -1,9 +1,9 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>A placement rule, and how many nodes it removed.</summary>
-internal sealed record RuleEffectJson(string Rule, int Removed)
+public sealed record RuleEffectJson(string Rule, int Removed)
 {
     public static List<RuleEffectJson> Of(IEnumerable<RuleEffect> rules) =>
         [.. rules.Select(rule => new RuleEffectJson(rule.Rule, rule.Removed))];

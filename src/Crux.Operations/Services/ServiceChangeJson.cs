@@ -1,9 +1,9 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>What would happen to one service.</summary>
-internal sealed record ServiceChangeJson(
+public sealed record ServiceChangeJson(
     string Name,
     List<string> Before,
     List<string> After,

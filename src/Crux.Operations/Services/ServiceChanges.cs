@@ -2,10 +2,10 @@ using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Replaces or moves instances without a change to their lists.</summary>
-internal static class ServiceChanges
+public static class ServiceChanges
 {
     public static async Task<Outcome<ChangeResult>> RestartAsync(Session session, ServiceRequest request, CancellationToken cancellationToken)
     {

@@ -1,12 +1,10 @@
 using System.Text;
-using Crux.Cli.Monitoring;
-using Crux.Cli.Text;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>A line of output, with the name of its service.</summary>
-internal sealed record ServiceLine(string Name, LogLine Line)
+public sealed record ServiceLine(string Name, LogLine Line)
 {
     /// <summary>When it was written; null if that is unknown.</summary>
     public string? At => Line.UnixMs == 0 ? null : Words.At(Line.UnixMs);

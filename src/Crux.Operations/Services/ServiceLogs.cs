@@ -1,12 +1,10 @@
 using System.Text;
-using Crux.Cli.Monitoring;
-using Crux.Cli.Text;
 using Crux.Placement;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The output of a service's instances, wherever they run.</summary>
-internal static class ServiceLogs
+public static class ServiceLogs
 {
     public static async Task<int> ReadAsync(Session session, LogRequest request, Action<ServiceLine> tell, CancellationToken cancellationToken)
     {

@@ -1,18 +1,17 @@
-using Crux.Cli.Files;
-using Crux.Cli.Overlay;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
+using Crux.Operations.Files;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Signs the update of a service to a published instance.</summary>
-internal static class ServiceUpdates
+public static class ServiceUpdates
 {
     public static async Task<Outcome<ChangeResult>> StartAsync(Session session, UpdateServiceRequest request, CancellationToken cancellationToken)
     {

@@ -5,10 +5,10 @@ using Crux.Placement.Commands;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Signs a command and its input for one node, and reads the answers.</summary>
-internal static class SignedCall
+public static class SignedCall
 {
     private const int ChunkBytes = 64 << 10;
 

@@ -1,17 +1,16 @@
 using System.Diagnostics;
-using Crux.Cli.Files;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>
 /// Asks proctor what a change of a manifest, a node or a horde would stop without a replacement, and refuses it without <c>--allow-stop</c>.
 /// If proctor can't be asked, the change is made: the instances then stay, and are shown as out of place.
 /// </summary>
-internal sealed class StopGuard(Session session)
+public sealed class StopGuard(Session session)
 {
     /// <summary>A dean reads its node's attributes every two seconds.</summary>
     private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10),

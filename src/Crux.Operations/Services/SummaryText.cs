@@ -1,10 +1,9 @@
-using Crux.Cli.Text;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Says when there are too many instances to show each.</summary>
-internal static class SummaryText
+public static class SummaryText
 {
     /// <summary>More instances than this are summarized.</summary>
     public const int MaxInstances = 200;

@@ -1,10 +1,10 @@
 using Crux.Scheduling;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>What <c>crux status</c> says of the flock's services and disks.</summary>
-internal static class TroubleWarnings
+public static class TroubleWarnings
 {
     /// <summary>Further ones are only named, unless the output is JSON.</summary>
     private const int MaxExplained = 20;

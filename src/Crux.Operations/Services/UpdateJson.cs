@@ -1,12 +1,11 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>One rollout of a service.</summary>
-internal sealed record UpdateJson(
+public sealed record UpdateJson(
     string Name,
     long Number,
     string State,

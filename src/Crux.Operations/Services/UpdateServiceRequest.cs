@@ -1,5 +1,3 @@
-using Crux.Cli.Files;
-using Crux.Cli.Overlay;
 using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
@@ -9,8 +7,8 @@ using Crux.Placement.Muster;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Which service to update, and to what.</summary>
 /// <param name="To">Null for the newest published instance.</param>
-internal sealed record UpdateServiceRequest(string Name, string? To, WaitChoice Wait);
+public sealed record UpdateServiceRequest(string Name, string? To, WaitChoice Wait);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The answer of <c>crux update status</c> and <c>crux update history</c>.</summary>
 [AnswerOf("update status", "update history")]
-internal sealed record UpdatesJson(List<UpdateJson> Updates);
+public sealed record UpdatesJson(List<UpdateJson> Updates);

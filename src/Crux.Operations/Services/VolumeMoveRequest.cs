@@ -1,8 +1,8 @@
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Which volume to move, and where.</summary>
 /// <param name="To">Null for the node that the planner chooses.</param>
-internal sealed record VolumeMoveRequest(string Volume, string? To, bool Cancels, WaitChoice Wait);
+public sealed record VolumeMoveRequest(string Volume, string? To, bool Cancels, WaitChoice Wait);

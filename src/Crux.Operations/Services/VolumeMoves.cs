@@ -4,10 +4,10 @@ using Crux.Launcher.Disks;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Describes moves of volumes, and judges them for <c>--wait</c>.</summary>
-internal static class VolumeMoves
+public static class VolumeMoves
 {
     /// <summary>A volume's last move; null if it has none.</summary>
     public static MoveState? Find(PlacementState state, string id) =>

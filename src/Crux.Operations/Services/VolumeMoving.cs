@@ -1,10 +1,10 @@
 using Crux.Placement;
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Starts or undoes the move of a volume.</summary>
-internal static class VolumeMoving
+public static class VolumeMoving
 {
     public static async Task<Outcome<ChangeResult>> MoveAsync(Session session, VolumeMoveRequest move, CancellationToken cancellationToken)
     {

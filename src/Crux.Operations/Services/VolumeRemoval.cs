@@ -1,10 +1,10 @@
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The arguments of <c>crux volume rm</c>, and which volume they mean.</summary>
-internal sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost = false, bool UsesOrphan = false)
+public sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost = false, bool UsesOrphan = false)
 {
     /// <exception cref="Failure">They don't name one volume that may be removed.</exception>
     public VolumeState Choose(IEnumerable<VolumeState> volumes)

@@ -1,13 +1,12 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The answer of <c>crux volume ls</c>, and of <c>crux volume rm</c> with the volume that it removed.</summary>
 [AnswerOf("volume ls", "volume rm")]
-internal sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
+public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
 {
     public const string Moving = "moving",
         Moved = "moved";

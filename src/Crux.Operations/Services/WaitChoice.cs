@@ -1,16 +1,14 @@
 using System.Diagnostics;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
 using Crux.Placement;
 using Crux.Scheduling;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>Whether and how long an operation waits for its change to take effect.</summary>
 /// <param name="GivenLimit">The operator's limit without progress; null if there is none.</param>
 /// <param name="IsForced">Whether proctor goes on without the approval of envoys.</param>
-internal sealed record WaitChoice(bool IsAsked, TimeSpan? GivenLimit = null, bool IsForced = false)
+public sealed record WaitChoice(bool IsAsked, TimeSpan? GivenLimit = null, bool IsForced = false)
 {
     private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2);
 

@@ -1,11 +1,11 @@
 using Crux.Scheduling;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>How far proctor's state is from what a command waits for.</summary>
 /// <remarks>A large state lacks the instances that serve and stay: see <see cref="StateRequest.KeepUnsettled"/>.</remarks>
 /// <param name="Progress">One line about it. The wait's time limit starts again whenever this is a line that was not seen before.</param>
-internal sealed record WaitVerdict(bool IsDone, string Progress)
+public sealed record WaitVerdict(bool IsDone, string Progress)
 {
     /// <summary>Why it will not get there without the operator; null while it may.</summary>
     public string? Problem { get; init; }

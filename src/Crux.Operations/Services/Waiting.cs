@@ -1,15 +1,13 @@
-using Crux.Machines.Registry;
 using System.Diagnostics;
-using Crux.Cli.Files;
-using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Placement;
 using Crux.Scheduling;
 using Grpc.Core;
 
-namespace Crux.Cli.Placement;
+namespace Crux.Operations.Services;
 
 /// <summary>The end of each operation that changes intent: it waits for the change to take effect.</summary>
-internal static class Waiting
+public static class Waiting
 {
     private const string NodeIsGone = "The node that was asked does not answer any more.";
 

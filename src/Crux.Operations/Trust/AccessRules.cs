@@ -1,11 +1,9 @@
-using Crux.Cli.Text;
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Lists and changes the rules of who may call whom.</summary>
-internal static class AccessRules
+public static class AccessRules
 {
     public static async Task<Outcome<RuleListing>> ListAsync(Session session, bool all, CancellationToken cancellationToken)
     {

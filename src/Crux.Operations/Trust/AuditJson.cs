@@ -1,5 +1,7 @@
-namespace Crux.Cli.Json;
+using Crux.Operations.Services;
+
+namespace Crux.Operations.Trust;
 
 /// <summary><c>crux audit --json</c>.</summary>
 [AnswerOf("audit")]
-internal sealed record AuditJson(IReadOnlyList<AuditOrderJson> Orders, string Problem, IReadOnlyList<Placement.AuditedCommandJson> Commands, IReadOnlyList<Hordes.HordeActionJson> Hordes);
+public sealed record AuditJson(IReadOnlyList<AuditOrderJson> Orders, string Problem, IReadOnlyList<AuditedCommandJson> Commands, IReadOnlyList<HordeActionJson> Hordes);

@@ -1,12 +1,9 @@
-using Crux.Cli.Hordes;
-using Crux.Cli.Json;
-using Crux.Cli.Placement;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>What operators ordered.</summary>
 /// <param name="IsOfHorde">Whether it is limited to the changes in one horde.</param>
-internal sealed record AuditListing(AuditJson Entries, bool IsOfHorde);
+public sealed record AuditListing(AuditJson Entries, bool IsOfHorde);

@@ -1,15 +1,14 @@
-using Grpc.Core;
-using Crux.Machines.Flock.Authority;
-using Crux.Intent.Hordes;
 using Crux.Hordes;
-using Crux.Cli.Json;
+using Crux.Intent.Hordes;
+using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
 using Crux.Protos;
+using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Says whether the rules allow a call, and why.</summary>
-internal static class CallExplanation
+public static class CallExplanation
 {
     public static async Task<Outcome<CallRuling>> ExplainAsync(Session session, SupposedCall call, CancellationToken cancellationToken)
     {

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>Calls of one kind that no rule allowed.</summary>
-internal sealed record CallJson(string From, string To, string Path, bool Denied, bool Passed, ulong Count, string FirstAt, string LastAt);
+public sealed record CallJson(string From, string To, string Path, bool Denied, bool Passed, ulong Count, string FirstAt, string LastAt);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary><c>crux trust log --json</c>.</summary>
 [AnswerOf("trust log")]
-internal sealed record CallsJson(IReadOnlyList<CallJson> Calls);
+public sealed record CallsJson(IReadOnlyList<CallJson> Calls);

@@ -1,8 +1,7 @@
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>A change of the rules that the flock has taken.</summary>
 /// <param name="Spread">Who has the order, as the end of a sentence.</param>
-internal sealed record ChangedRules(ulong Sequence, uint Revision, IReadOnlyList<RuleChange> Changes, string Spread);
+public sealed record ChangedRules(ulong Sequence, uint Revision, IReadOnlyList<RuleChange> Changes, string Spread);

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Trust;
 
 /// <summary>A change in a horde, in the answer of <c>crux audit</c>.</summary>
-internal sealed record HordeActionJson(string TakenAt, string Horde, string Node, string Operator, string What);
+public sealed record HordeActionJson(string TakenAt, string Horde, string Node, string Operator, string What);

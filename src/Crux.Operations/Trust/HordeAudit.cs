@@ -1,12 +1,10 @@
-using Crux.Cli.Files;
-using Crux.Cli.Json;
 using Crux.Hordes;
 using Grpc.Core;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Operations.Trust;
 
 /// <summary>Reads the changes in hordes that a node has recorded.</summary>
-internal static class HordeAudit
+public static class HordeAudit
 {
     public static async Task<List<HordeActionJson>> ReadAsync(NodeConnection node, CancellationToken cancellationToken)
     {

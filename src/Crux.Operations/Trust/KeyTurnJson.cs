@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>What <c>crux trust rotate --json</c> says.</summary>
 /// <param name="Service">Whose keys are replaced; empty for all of the node.</param>
@@ -6,4 +6,4 @@ namespace Crux.Cli.Json;
 /// <param name="Oldest">Older ones count no more.</param>
 /// <param name="Known">Whether a process of the node asked for keys under the name since the node started.</param>
 [AnswerOf("trust rotate")]
-internal sealed record KeyTurnJson(string Service, ulong Generation, ulong Oldest, bool Known);
+public sealed record KeyTurnJson(string Service, ulong Generation, ulong Oldest, bool Known);

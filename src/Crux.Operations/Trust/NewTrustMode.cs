@@ -1,8 +1,7 @@
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>What is to happen to calls that match no rule.</summary>
 /// <param name="Target">The api or instance that is called; null for the whole flock.</param>
-internal sealed record NewTrustMode(TrustMode Mode, string? Target);
+public sealed record NewTrustMode(TrustMode Mode, string? Target);

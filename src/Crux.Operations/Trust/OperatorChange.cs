@@ -1,14 +1,11 @@
-using Crux.Protos;
-using Crux.Cli.Commands;
-using Crux.Cli.Json;
-using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
+using Crux.Protos;
 
-namespace Crux.Cli;
+namespace Crux.Operations.Trust;
 
 /// <summary>Lists who may give orders, and changes that with the root key.</summary>
-internal static class OperatorChange
+public static class OperatorChange
 {
     public static async Task<Outcome<OperatorsJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>Somebody who may give orders.</summary>
-internal sealed record OperatorJson(string Name, string Role, string Key);
+public sealed record OperatorJson(string Name, string Role, string Key);

@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>Answer of <c>crux operator key</c>.</summary>
 [AnswerOf("operator key")]
-internal sealed record OperatorKeyJson(string Name, string KeyFile, string PublicFile, string Key);
+public sealed record OperatorKeyJson(string Name, string KeyFile, string PublicFile, string Key);

@@ -1,11 +1,11 @@
-using Crux.Cli.Json;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
+using Crux.Operations.Flock;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Creates operators' keys. It needs no node.</summary>
-internal static class OperatorKeys
+public static class OperatorKeys
 {
     public static Task<Outcome<OperatorKeyJson>> CreateAsync(Session session, NewKeyFiles files, CancellationToken cancellationToken) =>
         Task.FromResult<Outcome<OperatorKeyJson>>(MakePair(files.Name, files.Folder));

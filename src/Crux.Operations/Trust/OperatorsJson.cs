@@ -1,5 +1,5 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>Answer of <c>crux operator list</c>.</summary>
 [AnswerOf("operator list")]
-internal sealed record OperatorsJson(string RootKey, IReadOnlyList<OperatorJson> Operators);
+public sealed record OperatorsJson(string RootKey, IReadOnlyList<OperatorJson> Operators);

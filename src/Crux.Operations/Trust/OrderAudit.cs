@@ -1,14 +1,12 @@
-using Crux.Cli.Hordes;
-using Crux.Cli.Json;
-using Crux.Cli.Placement;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
+using Crux.Operations.Services;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Lists what operators ordered, as one node has it, and verifies it.</summary>
-internal static class OrderAudit
+public static class OrderAudit
 {
     public static async Task<Outcome<AuditListing>> ReadAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

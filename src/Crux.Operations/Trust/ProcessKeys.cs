@@ -1,10 +1,9 @@
-using Crux.Cli.Json;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Rotates the keys of a node's processes.</summary>
-internal static class ProcessKeys
+public static class ProcessKeys
 {
     public static async Task<Outcome<KeyTurnJson>> RotateAsync(Session session, TurnKeysRequest request, CancellationToken cancellationToken)
     {

@@ -1,11 +1,10 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary><c>crux trust learn --json</c>.</summary>
 [AnswerOf("trust learn")]
-internal sealed record ProposalsJson(IReadOnlyList<RuleJson> Proposals, bool Accepted)
+public sealed record ProposalsJson(IReadOnlyList<RuleJson> Proposals, bool Accepted)
 {
     public static ProposalsJson Of(ProposedRules proposed) => new([.. proposed.Rules.Select(rule => RuleJson.Of(rule))], false);
 

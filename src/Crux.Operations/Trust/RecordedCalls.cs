@@ -1,11 +1,10 @@
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>The calls to a node's services that no rule allowed, and the rules that would allow them.</summary>
-internal static class RecordedCalls
+public static class RecordedCalls
 {
     public static async Task<Outcome<CallsJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
     {

@@ -1,14 +1,14 @@
-using Crux.Protos;
 using Crux.Machines.Flock.Authority;
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
+using Crux.Operations.Flock;
+using Crux.Protos;
 using Google.Protobuf;
 using KeyBan = Crux.Machines.Trust.KeyBan;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Revokes nodes, or the keys of one service on them.</summary>
-internal static class Revocation
+public static class Revocation
 {
     /// <summary>Gives the order, and says what else is needed.</summary>
     public static async Task<Outcome<NodeOrderGiven>> RevokeNodesAsync(Session session, string[] nodes, CancellationToken cancellationToken)

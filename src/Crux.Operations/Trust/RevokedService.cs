@@ -1,14 +1,14 @@
 using Crux.Machines.Trust;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Whose keys are taken back, as it was written.</summary>
 /// <param name="Nodes">Where.</param>
 /// <param name="Service">An instance or a client's name.</param>
 /// <param name="To">Whom the keys call; empty for everybody.</param>
 /// <param name="ForGood">Whether new keys are void too.</param>
-internal sealed record RevokedService(string[] Nodes, string Service, string To, bool ForGood)
+public sealed record RevokedService(string[] Nodes, string Service, string To, bool ForGood)
 {
     /// <exception cref="Failure">A name is not valid.</exception>
     public RevokedService Check() =>

@@ -1,12 +1,11 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>A change of the rules that was given.</summary>
 [AnswerOf("trust allow", "trust deny", "trust drop", "trust mode", "trust restore")]
 [AnswerOf("trust revoke", When = "with --service")]
-internal sealed record RuleChangesJson(ulong Sequence, uint Revision, IReadOnlyList<string> Changes)
+public sealed record RuleChangesJson(ulong Sequence, uint Revision, IReadOnlyList<string> Changes)
 {
     public static RuleChangesJson Of(ChangedRules changed) =>
         new(changed.Sequence, changed.Revision, [.. changed.Changes.Select(change => change.ToString())]);

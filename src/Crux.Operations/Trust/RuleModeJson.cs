@@ -1,4 +1,4 @@
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary>The mode of a service.</summary>
-internal sealed record RuleModeJson(string Target, string Mode);
+public sealed record RuleModeJson(string Target, string Mode);

@@ -5,10 +5,10 @@ using Crux.Machines.Trust;
 using Crux.Protos;
 using Google.Protobuf;
 
-namespace Crux.Cli;
+namespace Crux.Operations.Trust;
 
 /// <summary>The rules as the local node has them.</summary>
-internal sealed class RuleSheet
+public sealed class RuleSheet
 {
     private RuleSheet(GetRulesReply reply, SignedRules? source) => (Reply, Source) = (reply, source);
 

@@ -1,11 +1,10 @@
-using Crux.Cli.Commands;
 using Crux.Protos;
 
-namespace Crux.Cli.Json;
+namespace Crux.Operations.Trust;
 
 /// <summary><c>crux trust rules --json</c>.</summary>
 [AnswerOf("trust rules")]
-internal sealed record RulesJson(
+public sealed record RulesJson(
     string Group, uint Revision, ulong? Order, string Mode, bool Missing, string NotKept, IReadOnlyList<RuleJson> Rules, IReadOnlyList<RuleModeJson> Modes,
     IReadOnlyList<KeyBanJson> Revoked)
 {

@@ -1,9 +1,8 @@
-using Crux.Cli.Json;
 using Crux.Machines.Trust;
 using Crux.Protos;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>A call that is asked about, with its parties as they were written.</summary>
 /// <param name="Method">Null for any method that no rule names.</param>
-internal sealed record SupposedCall(string From, string To, string? Method);
+public sealed record SupposedCall(string From, string To, string? Method);

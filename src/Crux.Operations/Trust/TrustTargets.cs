@@ -2,10 +2,10 @@ using Crux.Machines.Trust;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Cli.Commands;
+namespace Crux.Operations.Trust;
 
 /// <summary>Whose calls a change of the rules is about, and what there is to say of them.</summary>
-internal static class TrustTargets
+public static class TrustTargets
 {
     /// <summary>Those that rules or modes of these changes begin to speak of.</summary>
     public static IEnumerable<TrustParty> Named(IReadOnlyList<RuleChange> changes) => RulesOf(changes, RuleChangeKind.Add)

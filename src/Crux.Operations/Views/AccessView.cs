@@ -1,15 +1,15 @@
-using Crux.Cli.Api;
 using Crux.Hordes;
+using Crux.Operations.Actions;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Crux.Cli.Dashboard;
+namespace Crux.Operations.Views;
 
 /// <summary>Who this server acts as, and why it may change nothing, if so. It only explains: the node decides at each call.</summary>
 /// <param name="Refusal">Empty if changes are allowed.</param>
 /// <param name="MaySteer">Whether rollouts may be steered, which needs what every change needs.</param>
 /// <param name="Audits">Always true.</param>
-internal sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
+public sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
 {
     public static async Task<AccessView> ReadAsync(Session session, ViewFilter filter, CancellationToken cancellationToken)
     {

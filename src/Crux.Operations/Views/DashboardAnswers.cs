@@ -1,9 +1,11 @@
 using Crux.Intent.Muster;
+using Crux.Operations.Files;
+using Crux.Operations.Ingress;
 
-namespace Crux.Cli.Dashboard;
+namespace Crux.Operations.Views;
 
 /// <summary>The answers to the page that are not a node's messages.</summary>
-internal static class DashboardAnswers
+public static class DashboardAnswers
 {
     internal sealed record SignedIn(string Session);
 
@@ -22,5 +24,5 @@ internal static class DashboardAnswers
 
     internal sealed record MusterRow(MusterRecord Record, string Publisher, string Problem);
 
-    internal sealed record IngressPage(Ingress.RoutesJson Overview, List<string> Troubles);
+    internal sealed record IngressPage(RoutesJson Overview, List<string> Troubles);
 }

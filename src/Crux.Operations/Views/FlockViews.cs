@@ -1,20 +1,19 @@
-using Crux.Cli.Api;
-using Crux.Cli.Files;
-using Crux.Cli.Json;
-using Crux.Cli.Monitoring;
-using Crux.Cli.Placement;
 using Crux.Hordes;
 using Crux.Monitoring;
+using Crux.Operations.Files;
+using Crux.Operations.Ingress;
+using Crux.Operations.Monitoring;
+using Crux.Operations.Services;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Protos;
 using Grpc.Core;
-using static Crux.Cli.Dashboard.DashboardAnswers;
+using static Crux.Operations.Views.DashboardAnswers;
 
-namespace Crux.Cli.Dashboard;
+namespace Crux.Operations.Views;
 
 /// <summary>The questions that the dashboard asks. None changes anything. The node checks the operator's role, as for any operation.</summary>
-internal static class FlockViews
+public static class FlockViews
 {
     private const int TimelinePieces = 48, MaxRows = 500;
 
@@ -35,9 +34,9 @@ return new(session.Node.Horde, [.. listing.Hordes.Select(it => it.Name)]); }
 var reply = await session.Node.Operator.ListMembersAsync(new(), Within(session, cancellationToken));
 return [.. reply.Members.Select(it => new MemberRow(it.Name, it.Rack, it.Address, it.Version, it.Unreachable))]; }
 
-    public static async Task<List<LostNode>> ListLostAsync(Session session, ViewFilter filter, CancellationToken cancellationToken) => [.. (await new MonitorClient(session).Calls.ListLostAsync(new(), Within(session, cancellationToken))).Nodes];
+    public static async Task<List<LostNode>> ListLostAsync(Session session, ViewFilter filter, CancellationToken cancellationToken) => [.. (await new MonitorClient(session, session.Node).Calls.ListLostAsync(new(), Within(session, cancellationToken))).Nodes];
 
-    public static async Task<Overview> ReadOverviewAsync(Session session, ViewFilter filter, CancellationToken cancellationToken) => await new MonitorClient(session).Calls.GetOverviewAsync(new() { Service = filter.Service, Node = filter.Node }, Within(session, cancellationToken));
+    public static async Task<Overview> ReadOverviewAsync(Session session, ViewFilter filter, CancellationToken cancellationToken) => await new MonitorClient(session, session.Node).Calls.GetOverviewAsync(new() { Service = filter.Service, Node = filter.Node }, Within(session, cancellationToken));
 
     public static Task<SurveyReply> ReadUsageAsync(Session session, ViewFilter filter, CancellationToken cancellationToken) => SurveyAsync(session, filter, Topic.Usage, cancellationToken);
 
@@ -73,7 +72,7 @@ return new(RoutesJson.Of(overview), [.. troubles]); }
 
     private static async Task<SurveyReply> SurveyAsync(Session session, ViewFilter filter, Topic topic, CancellationToken cancellationToken)
     {
-        var client = new MonitorClient(session);
+        var client = new MonitorClient(session, session.Node);
         if (filter.Node.Length > 0)
             client = await client.OnMemberAsync(filter.Node, cancellationToken);
         return await client.AskAsync(new() { Topic = topic, Service = filter.Service, Limit = filter.Limit ?? MaxRows }, cancellationToken);

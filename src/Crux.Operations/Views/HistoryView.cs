@@ -1,13 +1,13 @@
-using Crux.Cli.Monitoring;
 using Crux.Monitoring;
 using Crux.Monitoring.History;
 using Crux.Monitoring.Surveys;
+using Crux.Operations.Monitoring;
 
-namespace Crux.Cli.Dashboard;
+namespace Crux.Operations.Views;
 
 /// <summary>The last hour of one service, from the nodes that answer now.</summary>
 /// <param name="Points">The oldest first. A step without a reading is left out.</param>
-internal sealed record HistoryView(
+public sealed record HistoryView(
     long UntilUnixMs,
     long StepMs,
     List<HistoryView.Point> Points,
@@ -21,7 +21,7 @@ internal sealed record HistoryView(
     public static async Task<HistoryView> ReadAsync(
         Session session, ViewFilter filter, CancellationToken cancellationToken)
     {
-        var monitor = new MonitorClient(session);
+        var monitor = new MonitorClient(session, session.Node);
         var service = filter.Service;
         if (service.Length == 0)
             throw new Failure(ExitCode.Usage, "Name a service in the query: ?service=web1");

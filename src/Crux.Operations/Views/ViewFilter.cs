@@ -1,4 +1,4 @@
-namespace Crux.Cli.Dashboard;
+namespace Crux.Operations.Views;
 
 /// <summary>What a view is limited to. An empty text means all.</summary>
-internal sealed record ViewFilter(string Service, string Node, string List, int? Limit);
+public sealed record ViewFilter(string Service, string Node, string List, int? Limit);

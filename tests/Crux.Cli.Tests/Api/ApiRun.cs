@@ -1,6 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Crux.Cli.Api;
+using Crux.Cli.Dashboard;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests.Api;

@@ -1,11 +1,13 @@
 using System.Net;
 using Crux.Cli.Api;
+using Crux.Cli.Dashboard;
 using Crux.Cli.Tests.Hordes;
 using Crux.Documents;
 using Crux.Hordes;
 using Crux.Hordes.Actions;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Operations;
 using Crux.Placement;
 using Google.Protobuf;
 using Grpc.Core;

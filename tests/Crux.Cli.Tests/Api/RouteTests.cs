@@ -2,6 +2,10 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Cli.Api;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.System.Tests.Lab;
 using Microsoft.AspNetCore.Http;
 
@@ -143,7 +147,7 @@ public sealed class RouteTests
                 var isKept =
                     parsed.GetValue(options.Socket) == "own"
                     && parsed.GetValue(options.Host) is null
-                    && CruxCommand.PathOf(parsed) == route.Verb;
+                    && CommandPath.Of(parsed) == route.Verb;
                 Assert.True(isKept, $"{route.Verb} {body}");
                 accepted++;
             }

@@ -3,6 +3,7 @@ using System.Text;
 using Crux.Contracts.Info;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 
 namespace Crux.Cli.Tests.Begat;

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
-using Crux.Cli.Files;
+using Crux.Cli.Text;
 using Crux.Contracts.Files;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Tests.Files;

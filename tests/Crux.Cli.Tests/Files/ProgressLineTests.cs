@@ -1,4 +1,4 @@
-using Crux.Cli.Files;
+using Crux.Cli.Text;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Cli.Tests.Files;

@@ -1,10 +1,12 @@
-using Crux.Cli.Files;
+using Crux.Cli.Running;
 using Crux.Contracts.Info;
 using Crux.Daemon;
 using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
+using Crux.Operations.Files;
 using Crux.Placement.Muster;
 using Crux.Store;
 using Crux.System.Tests.Lab;

@@ -1,8 +1,9 @@
-using Crux.Cli.Hordes;
 using Crux.Cli.Tests.Manifests;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
+using Crux.Operations;
+using Crux.Operations.Hordes;
 using Crux.Protos.Apps;
 using Grpc.Core;
 

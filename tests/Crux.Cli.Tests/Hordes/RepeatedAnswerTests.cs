@@ -1,4 +1,7 @@
 using System.Text.Json;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests.Hordes;

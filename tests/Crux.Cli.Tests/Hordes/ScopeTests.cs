@@ -5,6 +5,7 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
+using Crux.Operations;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Placement.Muster;

@@ -2,6 +2,7 @@ using Crux.Cli.Tests.Manifests;
 using Crux.Client;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 using Crux.Store.Tests.Conformance;
 using Crux.System.Tests.Lab;

@@ -1,6 +1,9 @@
 using System.Text.Json;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 using Crux.System.Tests.Lab;
 

@@ -1,5 +1,6 @@
 using Crux.Cli.Tests.Manifests;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 using Crux.System.Tests.Lab;
 

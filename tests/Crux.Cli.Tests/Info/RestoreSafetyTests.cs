@@ -1,6 +1,7 @@
 using Crux.Cli.Tests.Manifests;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests.Info;
 

@@ -2,6 +2,7 @@ using Crux.Client;
 using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Crux.System.Tests.Lab;

@@ -1,6 +1,10 @@
 using System.Text;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
 using Crux.Store;
 using Crux.Store.Manifests;
 

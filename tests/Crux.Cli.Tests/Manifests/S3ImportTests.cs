@@ -1,7 +1,8 @@
 using System.Text;
-using Crux.Cli.Manifests;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
+using Crux.Operations;
+using Crux.Operations.Files;
 
 namespace Crux.Cli.Tests.Manifests;
 

@@ -1,7 +1,8 @@
 using System.Text;
-using Crux.Cli.Manifests;
-using Crux.Cli.Manifests.Formats;
 using Crux.Documents;
+using Crux.Operations;
+using Crux.Operations.Files;
+using Crux.Operations.Settings;
 
 namespace Crux.Cli.Tests.Manifests;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
 
 namespace Crux.Cli.Tests.Manual;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Crux.Cli.Running;
+using Crux.Cli.Startup;
 using Crux.Khan;
 using Crux.System.Tests.Lab;
 

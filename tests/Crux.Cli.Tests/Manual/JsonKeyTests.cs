@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Crux.Operations;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests.Manual;

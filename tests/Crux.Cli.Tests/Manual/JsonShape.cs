@@ -2,6 +2,8 @@ using System.Collections;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Crux.Cli.Startup;
+using Crux.Operations;
 
 namespace Crux.Cli.Tests.Manual;
 

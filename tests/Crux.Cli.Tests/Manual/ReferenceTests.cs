@@ -1,3 +1,4 @@
+using Crux.Cli.Startup;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests.Manual;

@@ -1,5 +1,5 @@
-using Crux.Cli.Placement;
 using Crux.Monitoring;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 

@@ -1,5 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Crux.Cli.Startup;
+using Crux.Cli.Text;
+using Crux.Operations;
 using Crux.Scheduling;
 using Grpc.Core;
 

@@ -1,5 +1,6 @@
-using Crux.Cli.Placement;
 using Crux.Khan;
+using Crux.Operations;
+using Crux.Operations.Lists;
 
 namespace Crux.Cli.Tests.Placement;
 

@@ -1,5 +1,6 @@
-using Crux.Cli.Placement;
 using Crux.Intent;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Tests.Placement;

@@ -1,4 +1,5 @@
-using Crux.Cli.Placement;
+using Crux.Operations;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 

@@ -1,4 +1,4 @@
-using Crux.Cli.Placement;
+using Crux.Operations.Services;
 using Crux.Scheduling;
 using Google.Protobuf;
 

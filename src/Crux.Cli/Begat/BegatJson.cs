@@ -1,7 +1,0 @@
-using System.Text.Json.Serialization;
-
-namespace Crux.Cli.Begat;
-
-/// <summary>The JSON answers of the commands in this folder.</summary>
-[JsonSerializable(typeof(BuildJson))]
-internal sealed partial class BegatJson : JsonSerializerContext;

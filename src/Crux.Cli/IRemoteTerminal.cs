@@ -1,7 +1,0 @@
-namespace Crux.Cli;
-
-/// <summary>The terminal of a caller on another machine.</summary>
-internal interface IRemoteTerminal : IExecTerminal
-{
-    void Show(ReadOnlyMemory<byte> output);
-}

@@ -1,5 +1,0 @@
-namespace Crux.Cli.Monitoring;
-
-/// <summary>The answer of <c>crux bundle</c>.</summary>
-[AnswerOf("bundle")]
-internal sealed record BundleJson(string Path, long SizeBytes, List<string> Files);

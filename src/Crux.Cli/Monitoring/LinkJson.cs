@@ -1,5 +1,0 @@
-namespace Crux.Cli.Monitoring;
-
-/// <summary>A link that <c>crux dashboard</c> or <c>crux api</c> prints.</summary>
-[AnswerOf("dashboard", "api")]
-internal sealed record LinkJson(string Url);

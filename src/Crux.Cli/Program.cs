@@ -1,3 +1,0 @@
-using Crux.Cli;
-
-return await CruxCommand.RunAsync(args, Terminal.OfProcess());

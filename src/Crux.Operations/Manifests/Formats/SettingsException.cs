@@ -1,8 +1,0 @@
-namespace Crux.Cli.Manifests.Formats;
-
-/// <summary>A file of settings can't be read.</summary>
-/// <param name="problem">A clause without a full stop.</param>
-internal sealed class SettingsException(long line, string problem) : Exception($"line {line}: {problem.TrimEnd('.')}")
-{
-    public SettingsException WithHint(string hint) => new(line, $"{problem.TrimEnd('.')}. {hint}");
-}
