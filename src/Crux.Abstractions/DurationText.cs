@@ -30,45 +30,44 @@ public static class DurationText
         return problem is null;
     }
 
-    private static bool TryParseUnits(string text, out TimeSpan duration)
+    /// <summary>Adds up numbers with units, such as <c>1h30m</c>; null if the text is not of that form.</summary>
+    /// <param name="millisecondsOf">The length of a unit; null for one that is not known.</param>
+    public static double? SumMilliseconds(string text, Func<string, double?> millisecondsOf)
     {
-        duration = TimeSpan.Zero;
-        var rest = text.AsSpan();
-        while (!rest.IsEmpty)
+        double? sum = null;
+        for (var rest = text.AsSpan(); !rest.IsEmpty; )
         {
             var digits = rest.IndexOfAnyExcept(Digits);
-            if (
-                digits <= 0
-                || !double.TryParse(
-                    rest[..digits],
-                    NumberStyles.AllowDecimalPoint,
-                    CultureInfo.InvariantCulture,
-                    out var number
-                )
-            )
-                return false;
+            if (digits <= 0 || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+                return null;
             rest = rest[digits..];
-            var next = rest.IndexOfAnyInRange('0', '9');
+
+            var next = rest.IndexOfAny(Digits);
             var unit = next < 0 ? rest : rest[..next];
-            if (
-                LengthOf(unit.Trim().ToString()) is not { } length
-                || duration.TotalDays + (number * length.TotalDays) > MaxDays
-            )
-                return false;
-            duration += number * length;
+            if (millisecondsOf(unit.ToString()) is not { } length)
+                return null;
+            sum = (sum ?? 0) + (number * length);
             rest = rest[unit.Length..];
         }
-        return text.Length > 0;
+        return sum;
     }
 
-    private static TimeSpan? LengthOf(string unit) =>
-        unit.ToLowerInvariant() switch
+    private static bool TryParseUnits(string text, out TimeSpan duration)
+    {
+        var sum = SumMilliseconds(text, MillisecondsOf);
+        var isValid = sum <= MaxDays * TimeSpan.MillisecondsPerDay;
+        duration = isValid ? TimeSpan.FromTicks((long)Math.Round(sum!.Value * TimeSpan.TicksPerMillisecond)) : TimeSpan.Zero;
+        return isValid;
+    }
+
+    private static double? MillisecondsOf(string unit) =>
+        unit.Trim().ToLowerInvariant() switch
         {
-            "ms" => TimeSpan.FromMilliseconds(1),
-            "s" => TimeSpan.FromSeconds(1),
-            "m" => TimeSpan.FromMinutes(1),
-            "h" => TimeSpan.FromHours(1),
-            "d" => TimeSpan.FromDays(1),
+            "ms" => 1,
+            "s" => TimeSpan.MillisecondsPerSecond,
+            "m" => TimeSpan.MillisecondsPerMinute,
+            "h" => TimeSpan.MillisecondsPerHour,
+            "d" => TimeSpan.MillisecondsPerDay,
             _ => null,
         };
 }

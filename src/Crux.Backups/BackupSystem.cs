@@ -1,3 +1,8 @@
+using Crux.Hordes.Scopes;
+using Crux.Pastiche.Hosting;
+using Crux.Store;
+using Crux.Placement.Proctor;
+using Crux.Picket.Hosting;
 using Crux.Backups.Leader;
 using Crux.Backups.Operations;
 using Crux.Backups.Volumes;
@@ -28,16 +33,15 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     private readonly BackupMetrics _metrics;
 
     /// <summary>Makes the system, after proctor.</summary>
-    public BackupSystem(NodeContext node)
+    public BackupSystem(NodeContext node, IGroupInfo info, PicketSystem picket, PasticheSystem pastiche, ManifestSystem manifests, ProctorSystem proctor, ScopeTable scopes)
     {
         _node = node;
-        _targets = new(node);
-        _local = new(node, _targets);
-        _driver = new(node, _targets);
+        _targets = new(node, info, manifests);
+        _local = new(node, info, picket, _targets);
+        _driver = new(node, info, pastiche, proctor, _targets);
         _metrics = new(() => _driver.FindState(new()));
-        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(BackupScopes.AddTo);
+        scopes.Include(BackupScopes.AddTo);
 
-        var manifests = node.Get<ManifestSystem>();
         var runs = manifests.RunsApplication;
         // Only the leader serves secrets, so the bucket's keys never leave it.
         manifests.RunsApplication = (host, app) => app == BackupKeys.App ? host == node.Facts.Id : runs(host, app);

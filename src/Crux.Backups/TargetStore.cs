@@ -1,3 +1,4 @@
+using Crux.Store.Manifests;
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Backups.Repository;
@@ -14,12 +15,11 @@ namespace Crux.Backups;
 
 /// <summary>The target in group info. It counts only with the root key's signature, so no member can send the data elsewhere.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class TargetStore(NodeContext node)
+internal sealed class TargetStore(NodeContext node, IGroupInfo info, ManifestSystem manifests)
 {
     public const string NoTarget = "No backup target is set. Run 'crux backup target set URL'.";
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
-    private readonly SystemSecrets _secrets = new(node, BackupKeys.App);
+    private readonly SystemSecrets _secrets = new(node, manifests, BackupKeys.App);
 
     /// <summary>Null if it is of another version, or damaged.</summary>
     public static TargetRecord? Read(InfoEntry? entry) =>
@@ -63,7 +63,7 @@ internal sealed class TargetStore(NodeContext node)
     /// <summary>Lets this flock write to the target.</summary>
     public async Task ClaimAsync(CancellationToken cancellationToken)
     {
-        var before = await _info.GetAsync(BackupKeys.Target, cancellationToken);
+        var before = await info.GetAsync(BackupKeys.Target, cancellationToken);
         var record = Read(before) ?? throw new BackupException(NoTarget);
         record.Writer = await GetFlockAsync(cancellationToken);
         await CommitAsync(before, [new(BackupKeys.Target, record.ToByteArray())], cancellationToken);
@@ -83,7 +83,7 @@ internal sealed class TargetStore(NodeContext node)
     /// <param name="writer">See <see cref="TargetRecord.Writer"/>.</param>
     public async Task ReplaceAsync(NewTarget? wanted, string doubt, string writer, CancellationToken cancellationToken)
     {
-        var before = await _info.GetAsync(BackupKeys.Target, cancellationToken);
+        var before = await info.GetAsync(BackupKeys.Target, cancellationToken);
         List<InfoWrite> writes = Read(before) is { } old ? [_secrets.Delete(old.SecretsReference)] : [];
         TargetRecord? record = null;
         if (wanted is not null)
@@ -104,7 +104,7 @@ internal sealed class TargetStore(NodeContext node)
     }
 
     private async Task<TargetRecord> ReadAsync(CancellationToken cancellationToken) =>
-        Read(await _info.GetAsync(BackupKeys.Target, cancellationToken)) ?? throw new BackupException(NoTarget);
+        Read(await info.GetAsync(BackupKeys.Target, cancellationToken)) ?? throw new BackupException(NoTarget);
 
     private async Task<Restic> OpenAsync(TargetRecord record, CancellationToken cancellationToken)
     {
@@ -116,7 +116,7 @@ internal sealed class TargetStore(NodeContext node)
     {
         if (
             !(
-                await _info.CommitAsync(new([new(BackupKeys.Target, before?.Revision ?? 0)], writes), cancellationToken)
+                await info.CommitAsync(new([new(BackupKeys.Target, before?.Revision ?? 0)], writes), cancellationToken)
             ).Succeeded
         )
             throw new BackupException("The target has just been changed, so nothing was written. Try again.");

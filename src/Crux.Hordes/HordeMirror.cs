@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
 using Crux.Plumbing;
@@ -11,7 +12,7 @@ namespace Crux.Hordes;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class HordeMirror
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500),
+    private static readonly TimeSpan 
         WaitLimit = TimeSpan.FromSeconds(3),
         SyncLimit = TimeSpan.FromSeconds(20);
 
@@ -24,9 +25,9 @@ internal sealed class HordeMirror
     private readonly Latest<HordeAuthority> _current;
     private long _revision = -1;
 
-    public HordeMirror(NodeContext node)
+    public HordeMirror(NodeContext node, IGroupInfo info)
     {
-        (_node, _info, _path) = (node, node.Get<IGroupInfo>(), Path.Join(node.FlockDirectory, "hordes-v1"));
+        (_node, _info, _path) = (node, info, Path.Join(node.FlockDirectory, "hordes-v1"));
         _current = new(new(HordeBook.Empty, node.Facts.FlockId, node.Operators.RoleOf));
         node.Operators.Changed += () => Show(book: null);
         if (!File.Exists(_path))
@@ -63,10 +64,17 @@ internal sealed class HordeMirror
         limit.CancelAfter(isBrief ? WaitLimit : SyncLimit);
         try
         {
-            var newest = (await _info.GetAsync(HordeKeys.Lock, limit.Token))?.Revision ?? 0;
             Start();
-            await WatchAsync(limit.Token).AnyAsync(_ => Volatile.Read(ref _revision) >= newest, limit.Token);
-            return Current;
+            while (true)
+            {
+                var seen = Volatile.Read(ref _revision);
+                var newest = (await _info.GetAsync(HordeKeys.Lock, limit.Token))?.Revision ?? 0;
+
+                // A restore brings back earlier revisions, so a copy with a later one may be the outdated one.
+                if (seen >= 0 && Current is var copy && copy.Book.RevisionOf(HordeKeys.Lock) == newest)
+                    return copy;
+                await WatchAsync(limit.Token).AnyAsync(_ => Volatile.Read(ref _revision) != seen, limit.Token);
+            }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -84,33 +92,13 @@ internal sealed class HordeMirror
         await Loops.UntilFirstEndsAsync(stopping, FollowAsync, StoreAsync);
     }
 
-    private async Task FollowAsync(CancellationToken stopping)
-    {
-        for (; ; await Task.Delay(RetryPause, _node.Clock.Time, stopping))
-        {
-            try
-            {
-                var listing = await _info.ListAsync(HordeKeys.Prefix, stopping);
-                Take(
-                    listing.Entries.Aggregate(HordeBook.Empty, (book, entry) =>
-                        book.With(entry.Key, entry.Value.ToArray(), entry.Revision)
-                    ),
-                    listing.Revision
-                );
-                await foreach (var batch in _info.WatchAsync(HordeKeys.Prefix, listing.Revision, stopping))
-                    Take(
-                        batch.Writes.Aggregate(Book, (book, write) =>
-                            book.With(write.Key, write.Value, batch.Revision)
-                        ),
-                        batch.Revision
-                    );
-            }
-            catch (GroupInfoException)
-            {
-                // The copy stays while the store is away.
-            }
-        }
-    }
+    private Task FollowAsync(CancellationToken stopping) => InfoMirror.Of(_info, HordeKeys.Prefix, _node.Clock.Time, Replace, Change).RunAsync(revision: null, stopping);
+
+    private void Replace(InfoListing listing) =>
+        Take(listing.Entries.Aggregate(HordeBook.Empty, (book, entry) => book.With(entry.Key, entry.Value.ToArray(), entry.Revision)), listing.Revision);
+
+    private void Change(InfoBatch batch) =>
+        Take(batch.Writes.Aggregate(Book, (book, write) => book.With(write.Key, write.Value, batch.Revision)), batch.Revision);
 
     private async Task StoreAsync(CancellationToken stopping)
     {

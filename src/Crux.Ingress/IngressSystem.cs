@@ -1,3 +1,5 @@
+using Crux.Hordes.Scopes;
+using Crux.Store;
 using Crux.Hordes.Hosting;
 using Crux.Ingress.Operations;
 using Crux.Ingress.Tables;
@@ -23,6 +25,10 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     /// <summary><c>crux status</c> gives a system 2.5 seconds.</summary>
     private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(2);
 
+    private readonly GatewayDriver _gateway;
+    private readonly IGroupInfo _info;
+    private readonly ManifestSystem _manifests;
+    private readonly ProctorSystem _proctor;
     private readonly NodeContext _node;
     private readonly TableDriver _tables;
     private readonly NodeOverview _own;
@@ -30,15 +36,19 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     private readonly IngressMetrics _metrics;
 
     /// <summary>Makes the system, after proctor.</summary>
-    public IngressSystem(NodeContext node)
+    public IngressSystem(NodeContext node, IGroupInfo info, ManifestSystem manifests, GatewayDriver gateway, ProctorSystem proctor, IngressLink ingress, ScopeTable scopes)
     {
+        _gateway = gateway;
+        _info = info;
+        _manifests = manifests;
+        _proctor = proctor;
         var totals = new Totals();
         _node = node;
-        _tables = new(node);
-        _own = new(node, _tables, totals);
+        _tables = new(node, info, manifests, gateway, ingress);
+        _own = new(node, gateway, _tables, totals);
         _flock = new(node, () => _tables.Table is not null);
         _metrics = new(_tables, totals, node.Clock.Time);
-        node.Get<ProxySystem>().Gateway.Links.IngressReported += bytes =>
+        gateway.Links.IngressReported += bytes =>
         {
             var report = IngressReport.Parser.ParseFrom(bytes);
             totals.Add(report, _tables.Table, node.Clock.Now());
@@ -49,11 +59,11 @@ public sealed class IngressSystem : INodeSystem, IDisposable
                     route.Statuses[^1]
                 );
         };
-        node.Get<DeanSystem>().Ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
-        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(IngressScopes.AddTo);
+        ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
+        scopes.Include(IngressScopes.AddTo);
 
         // The leader gives the private keys only to the nodes that proctor has chosen.
-        var (manifests, proctor) = (node.Get<ManifestSystem>(), node.Get<ProctorSystem>());
+        
         var runs = manifests.RunsApplication;
         manifests.RunsApplication = (host, app) =>
             app == IngressKeys.App
@@ -80,8 +90,8 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) =>
         services
-            .AddSingleton(_ => new IngressDeskService(_node, _flock))
-            .AddSingleton(_ => new IngressPeersService(_node, _own));
+            .AddSingleton(_ => new IngressDeskService(_node, _info, _manifests, _flock))
+            .AddSingleton(_ => new IngressPeersService(_node, _gateway, _proctor, _own));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<IngressDeskService>();

@@ -1,3 +1,9 @@
+using Crux.Hordes.Scopes;
+using Crux.Pastiche.Hosting;
+using Crux.Placement.Dean;
+using Crux.Store;
+using Crux.Placement.Proctor;
+using Crux.Picket.Hosting;
 using Crux.Hordes.Hosting;
 using Crux.Monitoring.Events;
 using Crux.Monitoring.History;
@@ -18,6 +24,7 @@ namespace Crux.Monitoring;
 /// <summary>Records a node's events, answers surveys, and exports telemetry. It comes after all other systems.</summary>
 public sealed class MonitorSystem : INodeSystem, IDisposable
 {
+    private readonly NodeDisks _disks;
     private readonly EventDriver _events;
     private readonly HistoryDriver _history;
     private readonly ServiceLevels _levels;
@@ -26,22 +33,27 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     private readonly RecentLog _log;
     private readonly TelemetryDriver? _telemetry;
 
-    private MonitorSystem(
-        NodeContext node,
+    public MonitorSystem(
+        NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, DiskWatch disk, PlacementView placement, ScopeTable scopes,
         LogLevelOverrides daemonLevels,
         RecentLog log,
         Func<string, string?> variable
     )
     {
-        (_events, _levels, _overviews, _log) = (new(node), new(node.Clock), new(node), log);
-        _history = new(node);
+        
+        _events = new(node, picket);
+        _levels = new(node.Clock);
+        _overviews = new(node, placement);
+        _log = log;
+        _history = new(node, picket);
         _surveys = new(
-            node,
-            new NodeAnswers(node, new UsageSampler(node), _events, _history.Book, _levels, daemonLevels)
+            node, placement,
+            new NodeAnswers(node, disk, new UsageSampler(node, picket), _events, _history.Book, _levels, daemonLevels)
         );
-        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(MonitorScopes.AddTo);
+        _disks = new(node, picket, _surveys);
+        scopes.Include(MonitorScopes.AddTo);
         if (TelemetryOptions.Read(node.Options.Metrics, variable) is { IsOn: true } options)
-            _telemetry = new(node, options, _overviews);
+            _telemetry = new(node, info, picket, pastiche, placement, options, _overviews);
     }
 
     /// <inheritdoc/>
@@ -49,12 +61,6 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.LogLevels.Descriptor];
-
-    /// <summary>Its entry in a node's list of systems.</summary>
-    /// <param name="daemonLevels">The levels that the node's own logging obeys.</param>
-    /// <param name="variable">Reads the <c>OTEL_*</c> variables.</param>
-    public static SystemEntry Entry(LogLevelOverrides daemonLevels, RecentLog log, Func<string, string?> variable) =>
-        new("monitor", node => new MonitorSystem(node, daemonLevels, log, variable));
 
     /// <summary>Throws the <see cref="NodeStartException"/> that a start with these settings would. It opens the port for a moment.</summary>
     /// <param name="variable">Reads the <c>OTEL_*</c> variables.</param>
@@ -73,7 +79,7 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
             .AddSingleton(_surveys)
             .AddSingleton(_log)
             .AddSingleton(_events.Lost);
-        services.AddSingleton<NodeDisks>();
+        services.AddSingleton(_disks);
         services.AddSingleton(new IntentEvents(_events)).AddGrpc(grpc => grpc.Interceptors.Add<IntentEvents>());
         if (_telemetry is not null)
             services.AddSingleton<CallTelemetry>().AddGrpc(grpc => grpc.Interceptors.Add<CallTelemetry>());

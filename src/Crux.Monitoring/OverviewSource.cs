@@ -7,7 +7,7 @@ namespace Crux.Monitoring;
 
 /// <summary>Gets overviews from the leader, so that the full list of instances stays there.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class OverviewSource(NodeContext node)
+internal sealed class OverviewSource(NodeContext node, PlacementView placement)
 {
     /// <summary>An overview is reused for so many times its cost, so that one question takes at most 5% of proctor's time.</summary>
     private const int ReuseFactor = 20;
@@ -18,7 +18,6 @@ internal sealed class OverviewSource(NodeContext node)
     private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(4),
         LongestReuse = TimeSpan.FromSeconds(10);
 
-    private readonly PlacementView _placement = new(node);
     private readonly Dictionary<StateRequest, (Overview Overview, Instant Until)> _cache = [];
 
     /// <summary>Null unless proctor runs on this node.</summary>
@@ -29,7 +28,7 @@ internal sealed class OverviewSource(NodeContext node)
             var began = node.Clock.Now();
             if (_cache.TryGetValue(request, out var cached) && began < cached.Until)
                 return cached.Overview;
-            if (_placement.FindState(Overviews.RequestFor(request)) is not { } state)
+            if (placement.FindState(Overviews.RequestFor(request)) is not { } state)
                 return null;
             if (_cache.Count >= MaxCached)
                 _cache.Clear();
@@ -63,11 +62,11 @@ internal sealed class OverviewSource(NodeContext node)
                 new()
                 {
                     Unavailable = "The leader did not answer. See 'crux leader'.",
-                    Instances = { _placement.ListOwn(request) },
+                    Instances = { placement.ListOwn(request) },
                 },
                 request
             );
         }
-        return Overviews.Of(await _placement.GetStateAsync(Overviews.RequestFor(request), cancellationToken), request);
+        return Overviews.Of(await placement.GetStateAsync(Overviews.RequestFor(request), cancellationToken), request);
     }
 }

@@ -96,7 +96,7 @@ public sealed class CruxNode : IAsyncDisposable
         _parts is { } parts && !parts.Flock.Completion.IsCompleted && _clock.Now() < parts.Flock.DueAt + patience;
 
     /// <summary>The running system of type <typeparamref name="T"/>. Not before the node has started.</summary>
-    public T GetSystem<T>() => Parts.Systems.Context.Get<T>();
+    public T GetSystem<T>() => Parts.Systems.All.Get<T>();
 
     private NodeParts Parts => _parts ?? throw new InvalidOperationException("The node has not started.");
 

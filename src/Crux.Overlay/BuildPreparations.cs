@@ -9,7 +9,7 @@ namespace Crux.Overlay;
 internal sealed class BuildPreparations(
     OverlayStore store,
     Func<OverlayState> state,
-    NodeContext node,
+    NodeContext node, IPastiche pastiche,
     CancellationToken stopping
 )
 {
@@ -64,7 +64,7 @@ internal sealed class BuildPreparations(
             if (!store.Has(order))
                 store.Unpack(
                     order,
-                    await node.Get<IPastiche>().FetchAsync(Checksum.Parse(order.Checksum), limit.Token)
+                    await pastiche.FetchAsync(Checksum.Parse(order.Checksum), limit.Token)
                 );
             return await BuildCheck.FindProblemAsync(store.ProgramOf(order), order, node.Facts.Version, stopping);
         }

@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Node.Systems;
 using Crux.Plumbing;
 using Grpc.Core;
@@ -5,7 +6,7 @@ using Grpc.Core;
 namespace Crux.Overlay;
 
 /// <summary>Runs <see cref="CoordinatorMachine"/> whenever this node is the coordinator.</summary>
-internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore rollouts, OverlayReporter reporter)
+internal sealed class CoordinatorDriver(NodeContext node, IGroupInfo info, OverlayRolloutStore rollouts, OverlayReporter reporter)
 {
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(250),
         BlockedPeriod = TimeSpan.FromSeconds(1),
@@ -93,7 +94,7 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
         var step = Decide([]);
         // The quorums are probed only when a restart depends on them.
         if (step.Restart is not null)
-            step = Decide(await QuorumProbe.RunAsync(node, cancellationToken));
+            step = Decide(await QuorumProbe.RunAsync(node, info, cancellationToken));
         _obstacle = step.Obstacle;
         if (step.Write is { } next)
         {

@@ -1,3 +1,4 @@
+using Crux.Pastiche;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Grpc.Core;
@@ -13,6 +14,7 @@ internal sealed class NodeOverlayDriver
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
+    private readonly IPicket _picket;
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _contacted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NodeContext _node;
@@ -25,17 +27,18 @@ internal sealed class NodeOverlayDriver
     private readonly OverlayOrder? _trial;
 
     public NodeOverlayDriver(
-        NodeContext node,
+        NodeContext node, IPicket picket, IPastiche pastiche,
         OverlayHost host,
         OverlayRolloutStore rollouts,
         OverlayReporter reporter,
         CancellationToken stopping
     )
     {
+        _picket = picket;
         (_node, _host, _rollouts, _reporter) = (node, host, rollouts, reporter);
         _store = new OverlayStore(node.FlockDirectory);
         _overlay = new NodeOverlay(_store.Read(out var problem), host.Build, _store.Write);
-        _builds = new BuildPreparations(_store, () => _overlay.State, node, stopping);
+        _builds = new BuildPreparations(_store, () => _overlay.State, node, pastiche, stopping);
         _trial = _overlay.State.Trial;
         if (problem is not null)
             reporter.StateUnreadable(problem);
@@ -64,7 +67,7 @@ internal sealed class NodeOverlayDriver
     {
         if (_trial is null)
             return;
-        await _node.Get<IPicket>().WatchAsync(cancellationToken).FirstAsync(cancellationToken);
+        await _picket.WatchAsync(cancellationToken).FirstAsync(cancellationToken);
         for (var since = _node.Clock.Now(); ; await Task.Delay(LookPeriod, _node.Clock.Time, cancellationToken))
         {
             if (!_host.IsHealthy())

@@ -1,3 +1,5 @@
+using Crux.Pastiche;
+using Crux.Picket;
 using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
@@ -15,6 +17,9 @@ public sealed class OverlaySystem : INodeSystem
     /// <summary>Its name in the list of systems.</summary>
     public const string Name = "overlay";
 
+    private readonly IGroupInfo _info;
+    private readonly IPastiche _pastiche;
+    private readonly IPicket _picket;
     private readonly TaskCompletionSource<NodeOverlayDriver?> _local = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -23,13 +28,16 @@ public sealed class OverlaySystem : INodeSystem
     private readonly OverlayReporter _reporter;
 
     /// <summary>Without a <paramref name="host"/>, the node refuses every update.</summary>
-    public OverlaySystem(NodeContext node, OverlayHost? host = null)
+    public OverlaySystem(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, MusterSystem muster, ProctorSystem proctor, OverlayHost? host = null)
     {
+        _info = info;
+        _pastiche = pastiche;
+        _picket = picket;
         (_node, _host, _reporter) = (node, host, new OverlayReporter(node.Loggers));
-        Rollouts = new OverlayRolloutStore(node.Get<IGroupInfo>());
-        Coordinator = new CoordinatorDriver(node, Rollouts, _reporter);
-        node.Get<ProctorSystem>().FindRestarting = () => Coordinator.Restarting;
-        node.Get<MusterSystem>()
+        Rollouts = new OverlayRolloutStore(info);
+        Coordinator = new CoordinatorDriver(node, info, Rollouts, _reporter);
+        proctor.FindRestarting = () => Coordinator.Restarting;
+        muster
             .KeepInstances(async token =>
             {
                 var (rollout, _) = await Rollouts.ReadAsync(token);
@@ -70,9 +78,9 @@ public sealed class OverlaySystem : INodeSystem
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
     {
-        var local = _host is null ? null : new NodeOverlayDriver(_node, _host, Rollouts, _reporter, stopping);
+        var local = _host is null ? null : new NodeOverlayDriver(_node, _picket, _pastiche, _host, Rollouts, _reporter, stopping);
         _local.SetResult(local);
-        await _node.Get<IGroupInfo>().WhenCreatedAsync(stopping);
+        await _info.WhenCreatedAsync(stopping);
         await Loops.UntilFirstEndsAsync(stopping, Coordinator.RunAsync, async token =>
         {
             await (local?.ConfirmAsync(token) ?? Task.CompletedTask);

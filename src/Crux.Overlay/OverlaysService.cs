@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Node.Systems;
 using Crux.Plumbing;
 using Google.Protobuf;
@@ -6,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Overlay;
 
 /// <summary>Serves <c>crux update fulcrum</c> on any node.</summary>
-internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : Overlays.OverlaysBase
+internal sealed class OverlaysService(OverlaySystem system, NodeContext node, IGroupInfo info) : Overlays.OverlaysBase
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(200),
         ForwardLimit = TimeSpan.FromSeconds(5);
@@ -23,7 +24,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
         DemandOlder((await system.Rollouts.ReadAsync(token)).Rollout);
         var members = node.View.Current.Members;
         await CheckAsync(request.Order, responseStream, token);
-        if ((await Store.KeeperQuery.ListAsync(node, token)).Count == 1)
+        if ((await Store.KeeperQuery.ListAsync(info, token)).Count == 1)
             await responseStream.WriteAsync(
                 new CheckProgress
                 {

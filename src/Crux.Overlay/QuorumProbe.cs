@@ -8,9 +8,9 @@ namespace Crux.Overlay;
 /// <summary>Finds out which voters and keepers answer now. The view alone lists a dead machine for some seconds.</summary>
 internal static class QuorumProbe
 {
-    public static async Task<IReadOnlyList<Quorum>> RunAsync(NodeContext node, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Quorum>> RunAsync(NodeContext node, IGroupInfo info, CancellationToken cancellationToken)
     {
-        var keepers = (await KeeperQuery.ListAsync(node, cancellationToken)).Where(it => !it.Keeper.Learner).ToList();
+        var keepers = (await KeeperQuery.ListAsync(info, cancellationToken)).Where(it => !it.Keeper.Learner).ToList();
         var view = node.View.Current;
         if (view.Voters.IsEmpty)
             throw CallFault.Refused("The flock's voters are not known. See 'crux leader'.");

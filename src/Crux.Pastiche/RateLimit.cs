@@ -1,3 +1,5 @@
+using Crux.Listening;
+
 namespace Crux.Pastiche;
 
 /// <summary>Delays its callers, in order, so that together they stay below a rate.</summary>
@@ -10,7 +12,7 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly long _started = time.GetTimestamp();
-    private TimeSpan _busyUntil;
+    private Allowance? _bytes;
 
     public bool IsLimited => bytesPerSecond is not null;
 
@@ -26,9 +28,13 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
             return TimeSpan.Zero;
         lock (_gate)
         {
-            _busyUntil =
-                (_busyUntil > now - Burst ? _busyUntil : now - Burst) + TimeSpan.FromSeconds((double)bytes / rate);
-            return _busyUntil - now;
+            if (_bytes is null)
+            {
+                // Nothing is saved up at the start.
+                _bytes = new(Burst.TotalSeconds * rate, rate, TimeSpan.Zero);
+                _bytes.Take(Burst.TotalSeconds * rate, TimeSpan.Zero);
+            }
+            return TimeSpan.FromSeconds(-_bytes.Take(bytes, now) / rate);
         }
     }
 }

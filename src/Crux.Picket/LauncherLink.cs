@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
 using Crux.Launcher.Protocol;
@@ -137,8 +138,18 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
     /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>
     public async Task<LauncherCall> OpenAsync(Request request, CancellationToken cancellationToken)
     {
-        await WhenAsync(1, cancellationToken);
-        return (await LauncherCall.OpenAsync(Folder, request, cancellationToken)).EndWith(_hung.Current.Token);
+        for (var since = time.GetTimestamp(); ; await Task.Delay(FirstPause, time, cancellationToken))
+        {
+            await WhenAsync(1, cancellationToken);
+            try
+            {
+                return (await LauncherCall.OpenAsync(Folder, request, cancellationToken)).EndWith(_hung.Current.Token);
+            }
+            catch (InstanceRefusedException problem) when (IsNotListening(problem) && time.GetElapsedTime(since) < Patience)
+            {
+                // The launcher has exited, and the watch has yet to notice. Nothing was sent, so the call can be repeated.
+            }
+        }
     }
 
     /// <summary>A call with one reply.</summary>
@@ -164,6 +175,8 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
 
     /// <summary>Makes all calls fail, because the node has stopped.</summary>
     public void Close() => _state.Publish(new(0, "The node is stopping."));
+
+    private static bool IsNotListening(InstanceRefusedException problem) => problem.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
     // Every release answers for the log of an instance that does not exist.
     private async Task AskNothingAsync(CancellationToken cancellationToken)

@@ -13,10 +13,10 @@ public static class KeeperQuery
     /// <summary>The keepers, as their leader sees them now.</summary>
     /// <exception cref="GroupInfoException">They have no leader.</exception>
     public static async Task<IReadOnlyList<KeeperStatus>> ListAsync(
-        NodeContext node,
+        IGroupInfo info,
         CancellationToken cancellationToken
     ) =>
-        node.Get<IGroupInfo>() is GroupInfoSystem system
+        info is GroupInfoSystem system
             ? (await system.AskAsync(new Request { Status = new StatusRequest() }, cancellationToken)).Status.Keepers
             : [];
 }

@@ -79,7 +79,7 @@ public sealed class TranslationTests
             translation.Secrets.Select(it => (it.Api, it.Key, it.Value))
         );
         Assert.Equal(translation.Text, KhanFormatter.Format(translation.Text));
-        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[7]);
+        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[8]);
     }
 
     [Theory]

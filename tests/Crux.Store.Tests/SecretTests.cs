@@ -68,7 +68,7 @@ public sealed class SecretTests
         HashSet<(NodeId, string)> placed = [];
         await using var flock = new SystemsFlock(
             InfoFlock.Entry(InfoFlock.Patient with { CompactAfterBytes = 4096 }),
-            new("manifests", context => new ManifestSystem(context)
+            new("manifests", (context, earlier) => new ManifestSystem(context, earlier.Get<IGroupInfo>())
             {
                 RunsApplication = (node, app) => placed.Contains((node, app)),
             })

@@ -1,3 +1,5 @@
+using Crux.Store;
+using Crux.Pastiche.Hosting;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Intent.Snapshots;
@@ -8,7 +10,7 @@ namespace Crux.Backups.Leader;
 
 /// <summary>On the leader: starts the backups that are due and the jobs of operators, and knows their state.</summary>
 /// <remarks>Thread-safe. All jobs end when this node stops leading.</remarks>
-internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDisposable
+internal sealed class BackupDriver(NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor, TargetStore targets) : IDisposable
 {
     /// <summary>Further scheduled snapshots wait. Those on one node always wait for each other.</summary>
     private const int MaxScheduled = 4;
@@ -17,8 +19,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    private readonly ProctorSystem _proctor = node.Get<ProctorSystem>();
-    private readonly PartStore _parts = new(node, targets);
+    private readonly PartStore _parts = new(node, info, targets);
     private readonly JobGate _gate = new();
     private readonly StaleLocks _locks = new(node);
     private readonly Dictionary<string, (NodeId Node, long UnixMs)> _started = [];
@@ -31,7 +32,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
 
     private long NowMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private Catalog? Catalog => _proctor.FindDriver()?.Deans.Snapshot.Situation.Catalog;
+    private Catalog? Catalog => proctor.FindDriver()?.Deans.Snapshot.Situation.Catalog;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -63,7 +64,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
     {
         if (query.AtOnce && Catalog is null)
             return new();
-        await _proctor.GetDriverAsync(cancellationToken);
+        await proctor.GetDriverAsync(cancellationToken);
         await ReadRecordsAsync(cancellationToken);
         return FindState(query) ?? throw new BackupException("The leader has just changed. Try again.");
     }
@@ -147,9 +148,9 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         CancellationToken cancellationToken
     )
     {
-        await _proctor.GetDriverAsync(cancellationToken);
+        await proctor.GetDriverAsync(cancellationToken);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _term.Token);
-        var (token, repository) = (end.Token, new RepositoryJobs(node, targets, _parts, _locks, Nodes, tell));
+        var (token, repository) = (end.Token, new RepositoryJobs(node, info, targets, _parts, _locks, Nodes, tell));
         var owner = Volumes.RestoreOrders.Read(job.Restore.Memory)?.Owner ?? "";
         var name =
             job.HasSnapshot ? job.Snapshot
@@ -163,14 +164,14 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
                 job.KindCase switch
                 {
                     BackupJob.KindOneofCase.Snapshot => new SnapshotJob(
-                        node,
+                        node, info, pastiche, proctor,
                         targets,
                         _parts,
                         _locks,
                         Nodes,
                         tell
                     ).RunAsync(job.Snapshot, cause, token),
-                    BackupJob.KindOneofCase.Restore => new RestoreJob(node, targets, _parts, Nodes, tell).RunAsync(
+                    BackupJob.KindOneofCase.Restore => new RestoreJob(node, info, targets, _parts, Nodes, tell).RunAsync(
                         job,
                         token
                     ),
@@ -211,7 +212,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (
             targets.Check(record.Document) is not { } target
             || catalog.Intent.StoreHold is not null
-            || _proctor.FindDriver()?.Deans.Snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting
+            || proctor.FindDriver()?.Deans.Snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting
         )
             return;
 
@@ -235,7 +236,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         var known = subjects.FindAll(subject => parts.ContainsKey(subject.Name));
         var digest = parts.GetValueOrDefault(BackupKeys.Site)?.AccessDigest ?? 0;
         if (digest != 0 && ++_steps % StepsPerDigest == 0)
-            digest = await AccessDigest.ReadAsync(node, stopping);
+            digest = await AccessDigest.ReadAsync(node, info, stopping);
         if (!TryStartCleanup(known, parts))
             StartDue(known, parts, running, digest);
     }
@@ -259,7 +260,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (!_gate.IsIdle || isWaiting || isDamaged || !subjects.Exists(subject => parts[subject.Name].NeedsCleanup))
             return false;
         var token = _term.Token;
-        var jobs = new RepositoryJobs(node, targets, _parts, _locks, Nodes, _ => { });
+        var jobs = new RepositoryJobs(node, info, targets, _parts, _locks, Nodes, _ => { });
         Begin(_gate.RunAsync(JobGate.Everything, _ => { }, () => jobs.CleanUpAsync(subjects, token), token));
         return true;
     }

@@ -8,18 +8,17 @@ namespace Crux.Backups.Leader;
 
 /// <summary>The results of backups in group info. What exists is for the repository to say; these records only spare a look there.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class PartStore(NodeContext node, TargetStore targets)
+internal sealed class PartStore(NodeContext node, IGroupInfo info, TargetStore targets)
 {
     private const int MaxAttempts = 16;
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     /// <summary>The target's record, and the parts by name.</summary>
     public async Task<(TargetRecord? Target, Dictionary<string, PartRecord> Parts)> ReadAsync(
         CancellationToken cancellationToken
     )
     {
-        var entries = (await _info.ListAsync(BackupKeys.Prefix, cancellationToken)).Entries;
+        var entries = (await info.ListAsync(BackupKeys.Prefix, cancellationToken)).Entries;
         var parts = entries
             .Where(entry => entry.Key.StartsWith(BackupKeys.Parts, StringComparison.Ordinal))
             .ToDictionary(entry => entry.Key[BackupKeys.Parts.Length..], Read);
@@ -31,7 +30,7 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
     {
         for (var (attempt, key) = (0, BackupKeys.Parts + part); attempt < MaxAttempts; attempt++)
         {
-            var entry = await _info.GetAsync(key, cancellationToken);
+            var entry = await info.GetAsync(key, cancellationToken);
             var record = Read(entry);
             change(record);
             var bytes = record.ToByteArray();
@@ -39,7 +38,7 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
                 return;
             if (
                 (
-                    await _info.CommitAsync(new([new(key, entry?.Revision ?? 0)], [new(key, bytes)]), cancellationToken)
+                    await info.CommitAsync(new([new(key, entry?.Revision ?? 0)], [new(key, bytes)]), cancellationToken)
                 ).Succeeded
             )
                 return;
@@ -48,7 +47,7 @@ internal sealed class PartStore(NodeContext node, TargetStore targets)
     }
 
     public Task RemoveAsync(string part, CancellationToken cancellationToken) =>
-        _info.CommitAsync(new([], [new(BackupKeys.Parts + part, null)]), cancellationToken);
+        info.CommitAsync(new([], [new(BackupKeys.Parts + part, null)]), cancellationToken);
 
     /// <summary>Makes the records of these subjects agree with the repository. No snapshot may be under way.</summary>
     public async Task MatchAsync(

@@ -1,3 +1,4 @@
+using Crux.Store;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Backups.Repository;
@@ -10,7 +11,7 @@ namespace Crux.Backups.Leader;
 
 /// <summary>The leader's work on the repository as a whole.</summary>
 internal sealed class RepositoryJobs(
-    NodeContext node,
+    NodeContext node, IGroupInfo info,
     TargetStore targets,
     PartStore parts,
     StaleLocks locks,
@@ -175,7 +176,7 @@ internal sealed class RepositoryJobs(
     private async Task MatchAsync(SnapshotList inventory, CancellationToken cancellationToken)
     {
         var owners = SiteSubjects
-            .AllBindingsOf(await new IntentReader(node).ReadAsync(cancellationToken))
+            .AllBindingsOf(await new IntentReader(node, info).ReadAsync(cancellationToken))
             .Select(it => it.Id.Owner);
         await parts.MatchAsync(owners.Distinct().Append(BackupKeys.Site), inventory, cancellationToken);
     }

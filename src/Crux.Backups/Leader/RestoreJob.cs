@@ -16,7 +16,7 @@ namespace Crux.Backups.Leader;
 
 /// <summary>Has a node restore a snapshot, and then binds the volumes to it.</summary>
 internal sealed class RestoreJob(
-    NodeContext node,
+    NodeContext node, IGroupInfo info,
     TargetStore targets,
     PartStore parts,
     NodeJobs nodes,
@@ -27,7 +27,7 @@ internal sealed class RestoreJob(
 
     private static readonly TimeSpan InspectLimit = TimeSpan.FromSeconds(20);
 
-    private readonly IntentReader _reader = new(node);
+    private readonly IntentReader _reader = new(node, info);
 
     public async Task<JobNews> RunAsync(BackupJob job, CancellationToken cancellationToken)
     {
@@ -183,7 +183,7 @@ internal sealed class RestoreJob(
             var unchanged = writes.ConvertAll(write => new InfoCondition(write.Key, intent.RevisionOf(write.Key)));
             // So that a write which proctor has prepared from the old bindings fails.
             writes.Add(new(IntentKeys.RolloutsLock, []));
-            if (!(await node.Get<IGroupInfo>().CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
+            if (!(await info.CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
                 continue;
             result.Warnings.AddRange(warnings);
             if (

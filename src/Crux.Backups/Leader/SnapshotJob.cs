@@ -1,3 +1,6 @@
+using Crux.Store;
+using Crux.Pastiche.Hosting;
+using Crux.Placement.Proctor;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
@@ -10,7 +13,7 @@ namespace Crux.Backups.Leader;
 
 /// <summary>Has one snapshot taken, and records the result.</summary>
 internal sealed class SnapshotJob(
-    NodeContext node,
+    NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor,
     TargetStore targets,
     PartStore parts,
     StaleLocks locks,
@@ -25,7 +28,7 @@ internal sealed class SnapshotJob(
 
     public async Task<JobNews> RunAsync(string subject, SnapshotCause cause, CancellationToken cancellationToken)
     {
-        var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
+        var catalog = await new IntentReader(node, info).ReadCatalogAsync(cancellationToken);
         var saved = MountRules.SavedOf(catalog, subject);
         var mounts = MountRules.BindingsOf(catalog.Intent, subject).Where(it => saved.ContainsKey(it.Id.Name));
         var bindings = SiteSubjects.BindingsOf(catalog.Intent, subject).Concat(mounts).ToList();
@@ -51,12 +54,12 @@ internal sealed class SnapshotJob(
         {
             var restic = await targets.OpenForWritingAsync(cancellationToken);
             // Before the snapshot, so that a change during it leads to another.
-            var digest = subject == BackupKeys.Site ? await AccessDigest.ReadAsync(node, cancellationToken) : 0;
+            var digest = subject == BackupKeys.Site ? await AccessDigest.ReadAsync(node, info, cancellationToken) : 0;
             var result = await DespiteStaleLocksAsync(
                 restic,
                 () =>
                     subject == BackupKeys.Site
-                        ? new SiteWriter(node, restic, tell).WriteAsync(labels, cancellationToken)
+                        ? new SiteWriter(node, info, pastiche, proctor, restic, tell).WriteAsync(labels, cancellationToken)
                         : AskNodeAsync(restic, labels, bindings[0].Binding, cancellationToken),
                 cancellationToken
             );

@@ -31,17 +31,17 @@ internal static class AccessDigest
     ];
 
     /// <summary>Never 0.</summary>
-    public static async Task<ulong> ReadAsync(NodeContext node, CancellationToken cancellationToken)
+    public static async Task<ulong> ReadAsync(NodeContext node, IGroupInfo info, CancellationToken cancellationToken)
     {
         var orders = (await node.Orders.GetAuthorityAsync(cancellationToken)).Orders;
         List<string> facts = [$"{orders.LastOrDefault(order => Kinds.Contains(order.Kind))?.Sequence}"];
         foreach (var prefix in Prefixes)
             facts.AddRange(
-                (await node.Get<IGroupInfo>().ListAsync(prefix, cancellationToken)).Entries.Select(it =>
+                (await info.ListAsync(prefix, cancellationToken)).Entries.Select(it =>
                     $"{it.Key} {it.Revision}"
                 )
             );
-        var manifests = (await node.Get<IGroupInfo>().ListAsync(ManifestKeys.Current, cancellationToken)).Entries;
+        var manifests = (await info.ListAsync(ManifestKeys.Current, cancellationToken)).Entries;
         facts.AddRange(manifests.SelectMany(PermissionsIn));
         return BinaryPrimitives.ReadUInt64LittleEndian(
                 SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', facts)))

@@ -17,7 +17,7 @@ using Google.Protobuf;
 namespace Crux.Backups.Sites;
 
 /// <summary>Takes one snapshot of the site: group info, orders, trust rules, the nodes' attributes, and the files that count.</summary>
-internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews> tell)
+internal sealed class SiteWriter(NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor, Restic restic, Action<JobNews> tell)
 {
     private const int MaxNamed = 100;
 
@@ -36,7 +36,6 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     ];
 
     private readonly string _folder = Path.Combine(node.FlockDirectory, "backup", "site");
-    private readonly PasticheSystem _pastiche = node.Get<PasticheSystem>();
 
     /// <param name="labels">Its subject, its flock, and why it is taken.</param>
     public async Task<JobNews> WriteAsync(Snapshot labels, CancellationToken cancellationToken)
@@ -118,9 +117,9 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
         if (rules.IsMissing)
             throw new BackupException($"{node.Facts.Name} lacks the newest trust rules. See 'crux trust rules'.");
         // Before and after, because a record may be replaced in between.
-        var before = await _pastiche.Retention.ReadOwnersAsync(cancellationToken);
+        var before = await pastiche.Retention.ReadOwnersAsync(cancellationToken);
         var info = await ReadInfoAsync(cancellationToken);
-        var after = await _pastiche.Retention.ReadOwnersAsync(cancellationToken);
+        var after = await pastiche.Retention.ReadOwnersAsync(cancellationToken);
         var orders = new GetAuthorityReply
         {
             Bloc = authority.Bloc,
@@ -162,7 +161,7 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     // After an election, proctor first has to get the nodes' reports.
     private async Task<IEnumerable<SiteNode>> ListNodesAsync(CancellationToken cancellationToken)
     {
-        var deans = (await node.Get<ProctorSystem>().GetDriverAsync(cancellationToken)).Deans;
+        var deans = (await proctor.GetDriverAsync(cancellationToken)).Deans;
         for (
             var end = node.Clock.Now() + ReportLimit;
             deans.Snapshot.Situation.Restraint == Restraint.Starting && node.Clock.Now() < end;
@@ -185,16 +184,16 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     // No record names these. The listing is exact in a small flock, and the leader's table is complete in a large one.
     private async Task<ILookup<Checksum, string>> ListStandaloneAsync(CancellationToken cancellationToken)
     {
-        var listed = (await _pastiche.ListAsync([], cancellationToken))
+        var listed = (await pastiche.ListAsync([], cancellationToken))
             .Files.Where(file => file.Marks != 0)
             .Select(file => file.Checksum);
-        return listed.Union(_pastiche.ListMarked()).ToLookup(Checksum.Parse, sum => $"'crux files put' with {sum}");
+        return listed.Union(pastiche.ListMarked()).ToLookup(Checksum.Parse, sum => $"'crux files put' with {sum}");
     }
 
     private async Task<Backup> ReadInfoAsync(CancellationToken cancellationToken)
     {
-        var listing = await node.Get<IGroupInfo>().ListAsync("", cancellationToken);
-        var info = new Backup
+        var listing = await info.ListAsync("", cancellationToken);
+        var backup = new Backup
         {
             FlockId = node.Facts.FlockId,
             RootKey = BytesOf(node.Operators.RootKey.Span),
@@ -210,8 +209,8 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
                 }),
             },
         };
-        return BackupCodec.Fits(info)
-            ? info
+        return BackupCodec.Fits(backup)
+            ? backup
             : throw new BackupException(
                 $"Group info holds more than {InfoLimits.MaxStoreBytes >> 20} MiB, and could not be restored. Delete keys."
             );
@@ -220,7 +219,7 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     // A second name keeps the content even if the cache evicts its copy.
     private async Task LinkAsync(Checksum sum, CancellationToken cancellationToken)
     {
-        var cached = await _pastiche.FetchAsync(sum, cancellationToken);
+        var cached = await pastiche.FetchAsync(sum, cancellationToken);
         var path = Path.Combine(_folder, SiteBackup.FilesFolder, Path.GetFileName(cached));
         if (Libc.Link(cached, path) != 0)
             File.Copy(cached, path);

@@ -1,3 +1,4 @@
+using Crux.Store;
 using System.Collections.Concurrent;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
@@ -17,28 +18,26 @@ namespace Crux.Backups.Volumes;
 
 /// <summary>The snapshots and restores that the leader asks of this node.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class LocalJobs(NodeContext node, TargetStore targets)
+internal sealed class LocalJobs(NodeContext node, IGroupInfo info, PicketSystem picket, TargetStore targets)
 {
     /// <summary>An order that was signed longer ago is refused, so that no node can keep one for later.</summary>
     private static readonly TimeSpan OrderLimit = TimeSpan.FromMinutes(15);
 
     private readonly ConcurrentDictionary<string, bool> _busy = [];
-    private readonly IncomingCopies? _copies = node.Get<IPicket>() is PicketSystem picket ? new(node, picket) : null;
+    private readonly IncomingCopies _copies = new(node, picket);
 
     /// <summary>Whether a confined restic may be running.</summary>
     public bool IsBusy => !_busy.IsEmpty;
 
-    private PicketSystem Picket =>
-        node.Get<IPicket>() as PicketSystem ?? throw new BackupException($"{node.Facts.Name} has no volumes.");
 
     public async Task<LocalVolumes> InspectAsync(StorageUse storage, CancellationToken cancellationToken)
     {
-        Picket.Link.Demand();
-        await Picket.Link.WhenAsync(1, cancellationToken);
+        picket.Link.Demand();
+        await picket.Link.WhenAsync(1, cancellationToken);
         return new()
         {
             Names = { VolumesOf(storage.Owner).Select(it => it.Name) },
-            InUse = new SnapshotAccess(Picket).IsInUse(storage),
+            InUse = new SnapshotAccess(picket).IsInUse(storage),
         };
     }
 
@@ -77,7 +76,7 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
     {
         var names = (await InspectAsync(new(owner, []), cancellationToken)).Names;
         // From the signed list, and not from the leader: it may name a command.
-        var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
+        var catalog = await new IntentReader(node, info).ReadCatalogAsync(cancellationToken);
         var bound = SiteSubjects
             .BindingsOf(catalog.Intent, owner)
             .Where(it => it.Binding.Created)
@@ -99,7 +98,7 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
                 Mounts = { mounts },
             }
         );
-        var taker = new SnapshotTaker(Picket, _copies!, restic, volumes, tell);
+        var taker = new SnapshotTaker(picket, _copies!, restic, volumes, tell);
         return await taker.TakeAsync(settings, await targets.GetFlockAsync(cancellationToken), cancellationToken);
     }
 
@@ -124,7 +123,7 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
         return await AloneAsync(order.Owner, async () =>
         {
             var mounts = MountRules.DestinationsOf(
-                await new IntentReader(node).ReadCatalogAsync(cancellationToken),
+                await new IntentReader(node, info).ReadCatalogAsync(cancellationToken),
                 order,
                 snapshot.Volumes
             );
@@ -135,7 +134,7 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
             };
             var restore = new LocalRestore(order, volumes, mounts, InspectAsync);
             await restore.DemandAllowedAsync(cancellationToken);
-            await RestoreOrders.AuditAsync(node, job.Restore.Memory, signer, cancellationToken);
+            await RestoreOrders.AuditAsync(node, info, job.Restore.Memory, signer, cancellationToken);
 
             tell(new() { Step = $"{BackupKeys.RestoringStep} {DiskText.Size(snapshot.Bytes)} on {node.Facts.Name}" });
             var writesHoles = await ConfinedRestic.WritesHolesAsync(node.Facts.Name, cancellationToken);
@@ -143,11 +142,11 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
         });
     }
 
-    private ConfinedShell ShellOn(VolumeRun volumes) => new(new(Picket), volumes, node.Clock.Time, node.Facts.Name);
+    private ConfinedShell ShellOn(VolumeRun volumes) => new(new(picket), volumes, node.Clock.Time, node.Facts.Name);
 
     private void DemandMountSupport(Dictionary<string, string> mounts)
     {
-        if (mounts.Count > 0 && new SnapshotAccess(Picket).MountRefusal is { } refusal)
+        if (mounts.Count > 0 && new SnapshotAccess(picket).MountRefusal is { } refusal)
             throw new BackupException($"{node.Facts.Name} can't save or restore mounts. {refusal}");
     }
 
@@ -159,7 +158,7 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
 
     private IEnumerable<(string Name, bool IsSealed)> VolumesOf(string owner)
     {
-        foreach (var volume in Picket.Last.Volumes)
+        foreach (var volume in picket.Last.Volumes)
         {
             if (VolumeId.TryParse(volume.Id, out var id) && id.Owner == owner)
                 yield return (id.Name, volume.Seal != 0);

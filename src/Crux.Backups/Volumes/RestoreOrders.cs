@@ -44,7 +44,7 @@ public static class RestoreOrders
 
     /// <summary>Records a checked order for <c>crux audit</c>. What a horde's operators do is in that horde's trail.</summary>
     internal static async Task AuditAsync(
-        NodeContext node,
+        NodeContext node, IGroupInfo info,
         ReadOnlyMemory<byte> document,
         string signer,
         CancellationToken cancellationToken
@@ -63,7 +63,7 @@ public static class RestoreOrders
             Document = ByteString.CopyFrom(document.Span),
             IsRestore = true,
         };
-        await new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, cancellationToken);
+        await new CommandAuditStore(info).AddAsync(entry, cancellationToken);
     }
 
     /// <summary>The command that gives an order.</summary>

@@ -1,3 +1,5 @@
+using Crux.Listening;
+
 namespace Crux.Client.Attempts;
 
 /// <summary>
@@ -15,8 +17,8 @@ internal sealed class RetryBudget(TimeProvider time)
     private const double RetriesPerSuccess = 0.1;
 
     private readonly Lock _lock = new();
-    private double _left = MaxRetries;
-    private long _countedAt = time.GetTimestamp();
+    private readonly Allowance _retries = new(MaxRetries, RetriesPerSecond, TimeSpan.Zero);
+    private readonly long _started = time.GetTimestamp();
 
     public bool AllowsRetry => Take(0) >= 1;
 
@@ -28,14 +30,6 @@ internal sealed class RetryBudget(TimeProvider time)
     private double Take(double retries)
     {
         lock (_lock)
-        {
-            var now = time.GetTimestamp();
-            var grown = Math.Min(
-                MaxRetries,
-                _left + (time.GetElapsedTime(_countedAt, now).TotalSeconds * RetriesPerSecond)
-            );
-            (_left, _countedAt) = (Math.Clamp(grown - retries, 0, MaxRetries), now);
-            return _left;
-        }
+            return _retries.Take(retries, time.GetElapsedTime(_started), least: 0);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Crux.Compose.Reading;
 
 namespace Crux.Compose.Translating;
@@ -7,13 +6,7 @@ namespace Crux.Compose.Translating;
 /// <summary>Reads the numbers, durations and sizes of Compose, and writes those of khan.</summary>
 internal static class Units
 {
-    private static readonly Regex Time = new(
-        @"^(?:([0-9]{1,9}(?:\.[0-9]{0,9})?|\.[0-9]{1,9})(ns|us|µs|ms|s|m|h|d|w)){1,9}\z"
-    );
-    private static readonly Regex Size = new(
-        @"^([0-9]{1,15}(?:\.[0-9]{0,9})?) ?(?:([kmgt])i?)?b?\z",
-        RegexOptions.IgnoreCase
-    );
+    private const double MaxMilliseconds = 1e18;
 
     public static int Whole(Node value, string key) =>
         int.TryParse(value.AsText(key), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -28,45 +21,16 @@ internal static class Units
 
     public static long Milliseconds(Node value, string key)
     {
-        if (value.AsText(key) == "0")
+        var text = value.AsText(key);
+        if (text == "0")
             return 0;
-        var match = Time.Match(value.Text!) is { Success: true } found
-            ? found
+        return Crux.DurationText.SumMilliseconds(text, MillisecondsOf) is < MaxMilliseconds and var sum
+            ? (long)Math.Ceiling(Math.Round(sum, 6))
             : throw value.Wrong(key, "a duration, such as 30s or 1m30s");
-        var parts = match
-            .Groups[1]
-            .Captures.Zip(match.Groups[2].Captures, (number, unit) => double.Parse(
-                    number.Value,
-                    CultureInfo.InvariantCulture
-                )
-                * unit.Value switch
-                {
-                    "ns" => 1e-6,
-                    "us" or "µs" => 1e-3,
-                    "ms" => 1,
-                    "s" => 1e3,
-                    "m" => 60e3,
-                    "h" => 3_600e3,
-                    "d" => 86_400e3,
-                    _ => 604_800e3,
-                });
-        return (long)Math.Ceiling(Math.Round(parts.Sum(), 6));
     }
 
-    public static long Bytes(Node value, string key)
-    {
-        var match = Size.Match(value.AsText(key)) is { Success: true } found
-            ? found
-            : throw value.Wrong(key, "a size, such as 512m or 2g");
-        var power = match.Groups[2].Success
-            ? "kmgt".IndexOf(match.Groups[2].Value, StringComparison.OrdinalIgnoreCase) + 1
-            : 0;
-        return (long)
-            Math.Min(
-                double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) * Math.Pow(1024, power),
-                1L << 60
-            );
-    }
+    public static long Bytes(Node value, string key) =>
+        Crux.SizeText.ParseBytes(value.AsText(key), isBinary: true) ?? throw value.Wrong(key, "a size, such as 512m or 2g");
 
     public static string DurationText(long milliseconds) =>
         milliseconds % 1_000 != 0 ? $"{milliseconds}ms"
@@ -78,4 +42,19 @@ internal static class Units
         bytes % (1 << 30) == 0 ? $"{bytes >> 30}GiB"
         : bytes % (1 << 20) == 0 ? $"{bytes >> 20}MiB"
         : $"{(bytes + 1023) >> 10}KiB";
+
+    // Compose has Go's units, and days and weeks.
+    private static double? MillisecondsOf(string unit) =>
+        unit switch
+        {
+            "ns" => 1e-6,
+            "us" or "µs" => 1e-3,
+            "ms" => 1,
+            "s" => 1e3,
+            "m" => 60e3,
+            "h" => 3_600e3,
+            "d" => 86_400e3,
+            "w" => 604_800e3,
+            _ => null,
+        };
 }

@@ -66,8 +66,8 @@ internal static class RunCommand
             var handOver = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             CruxNode? node = null;
             var host = new OverlayHost(link?.Build ?? "", () => node!.Boot.IsBooted && node.IsAlive(LoopLagLimit), () => handOver.TrySetResult());
-            SystemEntry[] systems = [.. BuiltInSystems.List.Where(entry => entry.Name != OverlaySystem.Name), new(OverlaySystem.Name, context => new OverlaySystem(context, host))];
-            await using (node = new CruxNode(configuration.Options, [.. systems, MonitorSystem.Entry(levels, recent, Environment.GetEnvironmentVariable)], loggers, levels: levels))
+            SystemEntry[] systems = [.. BuiltInSystems.List.Where(entry => entry.Name != OverlaySystem.Name), BuiltInSystems.OverlayWith(host)];
+            await using (node = new CruxNode(configuration.Options, [.. systems, BuiltInSystems.Monitor(levels, recent, Environment.GetEnvironmentVariable)], loggers, levels: levels))
                 return await RunAsync(node, reporter, handOver.Task, link?.StopAsked, asked);
         }
         catch (NodeStartException refused)

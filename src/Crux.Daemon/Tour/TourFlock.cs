@@ -109,7 +109,7 @@ internal sealed class TourFlock : IAsyncDisposable
             Socket = socket,
         };
         var levels = new LogLevelOverrides(TimeProvider.System);
-        return new TourNode(name, address, socket, home, new CruxNode(options, [.. BuiltInSystems.List, MonitorSystem.Entry(levels, new(), _ => null)], logs, levels: levels));
+        return new TourNode(name, address, socket, home, new CruxNode(options, [.. BuiltInSystems.List, BuiltInSystems.Monitor(levels, new(), _ => null)], logs, levels: levels));
     }
 
     /// <summary>Everything at once and with no goodbye: there is nobody left to say it to.</summary>

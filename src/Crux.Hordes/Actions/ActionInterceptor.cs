@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Hordes.Scopes;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
@@ -14,7 +15,7 @@ namespace Crux.Hordes.Actions;
 
 /// <summary>Checks the signature and the signer's role of a call that has a <see cref="SignedAction"/>, and audits it.</summary>
 /// <remarks>A signature only adds a condition: the connection needs its own role as before. It must run before a scope rewrites the request.</remarks>
-internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, ScopeTable scopes) : Interceptor
+internal sealed class ActionInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable scopes) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request,
@@ -120,7 +121,7 @@ internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, Sc
         if (signed.FindProblem(ActionFormat.Kind, node.Facts.FlockId, roles) is { } problem)
             throw Denied(problem, horde);
         if (scope is null)
-            return new HordeAuditStore(node).ActionOf("", signed.Signer, action.What);
+            return new HordeAuditStore(node, info).ActionOf("", signed.Signer, action.What);
         // Only the user of a socket gets the signer's name. A guest's rights depend on the key of its connection.
         if (caller is { Key: null, IsGuest: false, IsInstance: false })
             context.GetHttpContext().Features.Set(new CallerHorde(horde) { Key = signed.Signer });
@@ -134,7 +135,7 @@ internal sealed class ActionInterceptor(NodeContext node, HordeMirror mirror, Sc
             return;
         try
         {
-            await new HordeAuditStore(node).AddAsync(entry, AuditTrail.Work, CancellationToken.None);
+            await new HordeAuditStore(node, info).AddAsync(entry, AuditTrail.Work, CancellationToken.None);
         }
         catch (RpcException)
         {

@@ -11,7 +11,7 @@ using Grpc.Core;
 namespace Crux.Hordes.Hosting;
 
 /// <summary>Serves <c>crux horde</c>.</summary>
-internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : HordeDesk.HordeDeskBase
+internal sealed class HordeDeskService(NodeContext node, IGroupInfo info, HordeMirror mirror) : HordeDesk.HordeDeskBase
 {
     public static IEnumerable<string> WarningsOf(HordeAuthority hordes, string horde, GroupSnapshot view)
     {
@@ -66,7 +66,7 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
     }
 
     public override Task<HordeOutcome> Change(HordeChange request, ServerCallContext context) =>
-        new HordeWriter(node, mirror, new Invitations(node, mirror)).ChangeAsync(request, context.CancellationToken);
+        new HordeWriter(node, info, mirror, new Invitations(node, info, mirror)).ChangeAsync(request, context.CancellationToken);
 
     public override async Task<PeerStates> ListPeers(ListPeersRequest request, ServerCallContext context) =>
         new()
@@ -77,7 +77,7 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
                     mirror
                         .Book.Peers[CallerHorde.Of(context)]
                         .Where(peer => !peer.Peering.Removed)
-                        .Select(peer => new PeerDriver(node, mirror).ProbeAsync(peer, context.CancellationToken))
+                        .Select(peer => new PeerDriver(node, info, mirror).ProbeAsync(peer, context.CancellationToken))
                 ),
             },
         };
@@ -92,7 +92,7 @@ internal sealed class HordeDeskService(NodeContext node, HordeMirror mirror) : H
             return;
         var key = CallerHorde.Find(context)?.Key;
         foreach (
-            var action in await new HordeAuditStore(node).ListAsync(CallerHorde.Of(context), context.CancellationToken)
+            var action in await new HordeAuditStore(node, info).ListAsync(CallerHorde.Of(context), context.CancellationToken)
         )
         {
             var mayDeploy = key is { } id && mirror.Current.RightsOf(id, action.Horde).HasFlag(HordeRights.Deploy);

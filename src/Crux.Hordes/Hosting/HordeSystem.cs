@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Hordes.Peers;
 using Crux.Hordes.Scopes;
 using Crux.Intent.Hordes;
@@ -15,13 +16,15 @@ namespace Crux.Hordes.Hosting;
 /// <summary>Hordes on one node. It does nothing until the node has to do with one.</summary>
 public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
 {
+    private readonly IGroupInfo _info;
     private readonly NodeContext _node;
     private readonly PeerOffers _offers;
 
     /// <summary>Makes the system, after group info.</summary>
-    public HordeSystem(NodeContext node)
+    public HordeSystem(NodeContext node, IGroupInfo info)
     {
-        (_node, Mirror) = (node, new HordeMirror(node));
+        _info = info;
+        (_node, Mirror) = (node, new HordeMirror(node, info));
         _offers = new PeerOffers(node, Mirror);
         node.Operators.Hordes = this;
     }
@@ -42,10 +45,10 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) =>
         services
-            .AddSingleton(Mirror)
+            .AddSingleton(Mirror).AddSingleton(_info)
             .AddSingleton<IHordeLookup>(new HordeLookup(_node, Mirror, _offers))
-            .AddSingleton(new ScopeInterceptor(_node, Mirror, Scopes))
-            .AddSingleton(new Actions.ActionInterceptor(_node, Mirror, Scopes))
+            .AddSingleton(new ScopeInterceptor(_node, _info, Mirror, Scopes))
+            .AddSingleton(new Actions.ActionInterceptor(_node, _info, Mirror, Scopes))
             .AddGrpc(grpc =>
             {
                 grpc.Interceptors.Add<Actions.ActionInterceptor>();
@@ -61,7 +64,7 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
 
     /// <inheritdoc/>
     public Task RunAsync(CancellationToken stopping) =>
-        Loops.UntilFirstEndsAsync(stopping, Mirror.RunAsync, _offers.RunAsync, new PeerDriver(_node, Mirror).RunAsync);
+        Loops.UntilFirstEndsAsync(stopping, Mirror.RunAsync, _offers.RunAsync, new PeerDriver(_node, _info, Mirror).RunAsync);
 
     /// <inheritdoc/>
     public Task LoadAsync(CancellationToken cancellationToken) => Mirror.LoadAsync(cancellationToken);

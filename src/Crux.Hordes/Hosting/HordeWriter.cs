@@ -16,7 +16,7 @@ using Google.Protobuf;
 namespace Crux.Hordes.Hosting;
 
 /// <summary>Checks a signed change of the hordes, and writes it to group info together with its audit entry.</summary>
-internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitations invitations)
+internal sealed class HordeWriter(NodeContext node, IGroupInfo info, HordeMirror mirror, Invitations invitations)
 {
     /// <summary>A further one is refused. The second limit counts a horde's operators, and its present and former peers.</summary>
     private const int MaxHordes = 4_096,
@@ -26,8 +26,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
         MaxWrites = 100,
         MaxNamed = 20;
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
-    private readonly HordeAuditStore _audit = new(node);
+    private readonly HordeAuditStore _audit = new(node, info);
 
     public async Task<HordeOutcome> ChangeAsync(HordeChange change, CancellationToken cancellationToken)
     {
@@ -38,7 +37,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
         {
             var (hordes, lists) = (
                 await mirror.SyncAsync(cancellationToken),
-                await _info.GetAsync(IntentKeys.ListsLock, cancellationToken)
+                await info.GetAsync(IntentKeys.ListsLock, cancellationToken)
             );
             if (
                 (FindProblem(hordes, document) ?? await FindObstacleAsync(hordes, record, cancellationToken)) is
@@ -72,7 +71,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
                 new(IntentKeys.ListsLock, lists?.Revision ?? 0),
                 .. audit.Conditions,
             ];
-            if ((await _info.CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
+            if ((await info.CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
                 return await FinishAsync(record, cancellationToken);
         }
         throw CallFault.Refused("Hordes or lists kept changing, so nothing was written. Try again.");
@@ -87,7 +86,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
                     : []
             ).Chunk(MaxWrites)
         )
-            await _info.CommitAsync(
+            await info.CommitAsync(
                 new([new(HordeKeys.Of(record), 0)], [.. deletes, new(HordeKeys.Lock, [])]),
                 cancellationToken
             );
@@ -165,10 +164,10 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
         if (!exists && left.Count == 0)
             return hordes.FindProblem(horde);
         var lists = IntentSnapshot
-            .Of(await _info.ListAsync(IntentKeys.Lists + HordeNames.Qualify(horde, ""), cancellationToken))
+            .Of(await info.ListAsync(IntentKeys.Lists + HordeNames.Qualify(horde, ""), cancellationToken))
             .Lists.Values;
         var volumes = IntentSnapshot
-            .Of(await _info.ListAsync(IntentKeys.Volumes + HordeNames.Qualify(horde, ""), cancellationToken))
+            .Of(await info.ListAsync(IntentKeys.Volumes + HordeNames.Qualify(horde, ""), cancellationToken))
             .Volumes.Keys;
         string[] held =
         [
@@ -200,7 +199,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
             $"apps/{names}",
             IntentKeys.Mounts + names,
         ];
-        var entries = (await Task.WhenAll(prefixes.Select(prefix => _info.ListAsync(prefix, cancellationToken))))
+        var entries = (await Task.WhenAll(prefixes.Select(prefix => info.ListAsync(prefix, cancellationToken))))
             .SelectMany(listing => listing.Entries)
             .ToList();
         var files = entries

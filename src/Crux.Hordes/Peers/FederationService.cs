@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
@@ -10,7 +11,7 @@ using Grpc.Core;
 namespace Crux.Hordes.Peers;
 
 /// <summary>All that another flock can ask of this node. Each method checks the caller's key itself.</summary>
-internal sealed class FederationService(NodeContext node, HordeMirror mirror, StatementSigner signer)
+internal sealed class FederationService(NodeContext node, IGroupInfo info, HordeMirror mirror, StatementSigner signer)
     : Federation.FederationBase
 {
     public static bool Has(string path) => path.StartsWith("/crux.hordes.v1.Federation/", StringComparison.Ordinal);
@@ -19,12 +20,12 @@ internal sealed class FederationService(NodeContext node, HordeMirror mirror, St
         PeerContactRules.IsValid(request.Sender)
         && request.Sender.Nodes.Count > 0
         && request.Sender.Id == KeyOf(context)
-            ? new Invitations(node, mirror).RedeemAsync(request, context.CancellationToken)
+            ? new Invitations(node, info, mirror).RedeemAsync(request, context.CancellationToken)
             : throw Denied("This needs an invitation.");
 
     public override async Task<PeerGreeting> Exchange(PeerGreeting request, ServerCallContext context)
     {
-        var (peer, driver) = (Identify(request, context), new PeerDriver(node, mirror));
+        var (peer, driver) = (Identify(request, context), new PeerDriver(node, info, mirror));
         var isActive = mirror.Current.IsActive(peer);
         if (isActive || request.Sender.Ended)
             await driver.LearnAsync(peer, request.Sender, request.Sender.Ended, context.CancellationToken);

@@ -12,7 +12,7 @@ using Grpc.Core;
 namespace Crux.Hordes.Peers;
 
 /// <summary>Both sides of an invitation.</summary>
-internal sealed class Invitations(NodeContext node, HordeMirror mirror)
+internal sealed class Invitations(NodeContext node, IGroupInfo info, HordeMirror mirror)
 {
     private const int MaxNodes = 16;
     private const string Expired = "The invitation has expired. Ask for a new one.",
@@ -91,7 +91,7 @@ internal sealed class Invitations(NodeContext node, HordeMirror mirror)
             ) ?? throw Denied("The invitation was withdrawn. Ask for a new one.");
         if (peer.Contacts is not null || NowUnixMs >= peer.Peering.ExpiresUnixMs)
             throw Denied(peer.Contacts is null ? Expired : Used);
-        var (audit, key) = (new HordeAuditStore(node), HordeKeys.ContactsOf(peer.Document.Record));
+        var (audit, key) = (new HordeAuditStore(node, info), HordeKeys.ContactsOf(peer.Document.Record));
         var action = audit.ActionOf(
             peer.Horde,
             peer.Document.Signer,
@@ -105,7 +105,7 @@ internal sealed class Invitations(NodeContext node, HordeMirror mirror)
             .. entry.Conditions,
         ];
         return (
-            await node.Get<IGroupInfo>()
+            await info
                 .CommitAsync(
                     new(unchanged, [new(key, greeting.Sender.ToByteArray()), new(HordeKeys.Lock, []), .. entry.Writes]),
                     cancellationToken

@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace Crux.Hordes.Peers;
 
 /// <summary>Keeps each side's list of the other's nodes current, and tells a peer that it was removed.</summary>
-internal sealed class PeerDriver(NodeContext node, HordeMirror mirror)
+internal sealed class PeerDriver(NodeContext node, IGroupInfo info, HordeMirror mirror)
 {
     private const int MaxAtOnce = 16;
 
@@ -57,7 +57,7 @@ internal sealed class PeerDriver(NodeContext node, HordeMirror mirror)
             !old.Ended
             && !next.Equals(old)
             && !(
-                await node.Get<IGroupInfo>()
+                await info
                     .CommitAsync(
                         new([new(key, peer.StoredContacts!.Revision)], [new(key, next.ToByteArray())]),
                         cancellationToken

@@ -1,3 +1,4 @@
+using Crux.Store;
 using System.Collections;
 using Crux.Intent.Lists;
 using Crux.Node.Systems;
@@ -14,15 +15,16 @@ public sealed class HordeCall
     /// <summary>Fields with users' text, and with ids and paths that must stay as the node has them.</summary>
     private static readonly HashSet<string> Verbatim = ["id", "failed_id", "source", "path", "last_output"];
 
-    internal HordeCall(NodeContext node, HordeMirror mirror, CallerHorde caller, CancellationToken cancellationToken) =>
-        (Node, Mirror, Caller, Horde, Actor, Cancellation) = (
-            node,
-            mirror,
-            caller,
-            caller.Name,
-            caller.Key,
-            cancellationToken
-        );
+    internal HordeCall(NodeContext node, IGroupInfo info, HordeMirror mirror, CallerHorde caller, CancellationToken cancellationToken)
+    {
+        Node = node;
+        Info = info;
+        Mirror = mirror;
+        Caller = caller;
+        Horde = caller.Name;
+        Actor = caller.Key;
+        Cancellation = cancellationToken;
+    }
 
     /// <summary>Its name.</summary>
     public string Horde { get; }
@@ -41,6 +43,8 @@ public sealed class HordeCall
     internal string Trail { get; set; } = AuditTrail.Work;
 
     internal NodeContext Node { get; }
+
+    internal IGroupInfo Info { get; }
 
     internal HordeMirror Mirror { get; }
 

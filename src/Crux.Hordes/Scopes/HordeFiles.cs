@@ -31,7 +31,7 @@ internal sealed class HordeFiles
     {
         if (!call.IsGuest)
             return;
-        var info = call.Node.Get<IGroupInfo>();
+        var info = call.Info;
         var published = (await info.ListAsync($"{StoredRecord.Prefix}{call.Horde}/", call.Cancellation))
             .Entries.Select(StoredRecord.Read)
             .OfType<StoredRecord>();

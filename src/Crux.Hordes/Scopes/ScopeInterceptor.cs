@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Hordes.Peers;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
@@ -10,7 +11,7 @@ using Grpc.Core.Interceptors;
 namespace Crux.Hordes.Scopes;
 
 /// <summary>Checks the rights of a horde's operator, and applies the <see cref="ScopeTable"/> to every call that names a horde.</summary>
-internal sealed class ScopeInterceptor(NodeContext node, HordeMirror mirror, ScopeTable table) : Interceptor
+internal sealed class ScopeInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable table) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request,
@@ -77,7 +78,7 @@ internal sealed class ScopeInterceptor(NodeContext node, HordeMirror mirror, Sco
             return null;
         mirror.Start();
         return table.Find(context.Method) is { } scope
-                ? new(scope, new(node, mirror, caller, context.CancellationToken))
+                ? new(scope, new(node, info, mirror, caller, context.CancellationToken))
             : caller.IsGuest
                 ? throw new InvalidOperationException("The gate has let a guest through to a method without a scope.")
             : null;
@@ -113,7 +114,7 @@ internal sealed class ScopeInterceptor(NodeContext node, HordeMirror mirror, Sco
 
     private async Task RecordAsync(HordeCall call, string what)
     {
-        var audit = new HordeAuditStore(node);
+        var audit = new HordeAuditStore(node, info);
         var action = audit.ActionOf(call.Horde, call.Actor, what);
         try
         {

@@ -12,7 +12,7 @@ namespace Crux.Ingress.Certificates;
 /// <summary>Orders and renews certificates, one at a time. Every ingress node runs one, and a write to group info decides which of them orders.</summary>
 /// <param name="look">What the node knows now.</param>
 internal sealed class OrderDriver(
-    NodeContext node,
+    NodeContext node, IGroupInfo info,
     SystemSecrets secrets,
     Lego lego,
     Func<(IngressIntent? Intent, IngressTable? Table)> look
@@ -24,7 +24,7 @@ internal sealed class OrderDriver(
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2),
         ProbePeriod = TimeSpan.FromSeconds(10);
 
-    private readonly CertificateWriter _writer = new(node.Get<IGroupInfo>(), secrets);
+    private readonly CertificateWriter _writer = new(info, secrets);
     private readonly IngressReporter _reporter = new(node.Loggers);
     private readonly string _self = node.Facts.Id.ToString();
 

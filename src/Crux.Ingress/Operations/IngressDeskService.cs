@@ -1,3 +1,4 @@
+using Crux.Store.Manifests;
 using Crux.Ingress.Certificates;
 using Crux.Khan;
 using Crux.Node.Systems;
@@ -9,12 +10,12 @@ using Grpc.Core;
 namespace Crux.Ingress.Operations;
 
 /// <summary>What <c>crux ingress</c> calls on any node. No method returns a private key.</summary>
-internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) : IngressDesk.IngressDeskBase
+internal sealed class IngressDeskService(NodeContext node, IGroupInfo info, ManifestSystem manifests, FlockOverview flock) : IngressDesk.IngressDeskBase
 {
     /// <summary><c>crux</c> waits five seconds.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
 
-    private readonly CertificateWriter _writer = new(node.Get<IGroupInfo>(), new SystemSecrets(node, IngressKeys.App));
+    private readonly CertificateWriter _writer = new(info, new SystemSecrets(node, manifests, IngressKeys.App));
 
     public override Task<IngressOverview> GetState(IngressRequest request, ServerCallContext context) =>
         flock.GetAsync(request, Limit, context.CancellationToken);

@@ -8,11 +8,11 @@ using Grpc.Core;
 namespace Crux.Ingress.Operations;
 
 /// <summary>What other nodes ask the leader and the ingress nodes.</summary>
-internal sealed class IngressPeersService(NodeContext node, NodeOverview overview) : IngressPeers.IngressPeersBase
+internal sealed class IngressPeersService(NodeContext node, GatewayDriver gateway, ProctorSystem proctor, NodeOverview overview) : IngressPeers.IngressPeersBase
 {
     public override async Task<IngressMembers> ListNodes(IngressRequest request, ServerCallContext context)
     {
-        var snapshot = (await node.Get<ProctorSystem>().GetDriverAsync(context.CancellationToken)).Deans.Snapshot;
+        var snapshot = (await proctor.GetDriverAsync(context.CancellationToken)).Deans.Snapshot;
         var catalog = snapshot.Situation.Catalog;
         var statement = catalog.Intent.IngressList?.Ingress;
         if (statement is not null && snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
@@ -41,6 +41,6 @@ internal sealed class IngressPeersService(NodeContext node, NodeOverview overvie
     {
         var name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name;
         var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return Task.FromResult(AccessLogReader.Read(node.Get<ProxySystem>().Gateway.Folder, name, request, now));
+        return Task.FromResult(AccessLogReader.Read(gateway.Folder, name, request, now));
     }
 }

@@ -8,12 +8,12 @@ using Crux.Picket.Proxy;
 namespace Crux.Ingress.Operations;
 
 /// <summary>What one ingress node knows of itself, its routes and their certificates.</summary>
-internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals totals)
+internal sealed class NodeOverview(NodeContext node, GatewayDriver gateway, TableDriver tables, Totals totals)
 {
     private const int MaxInstancesNamed = 8,
         MaxTroubles = 50;
 
-    private readonly GatewayLinks _gateway = node.Get<ProxySystem>().Gateway.Links;
+    private readonly GatewayLinks _gateway = gateway.Links;
 
     public static bool Matches(string fullName, string horde, string service) =>
         (horde.Length == 0 || HordeNames.HordeOf(fullName) == horde) && (service.Length == 0 || fullName == service);

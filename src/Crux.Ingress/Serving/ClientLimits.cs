@@ -1,3 +1,4 @@
+using Crux.Listening;
 using System.Net;
 using System.Net.Sockets;
 
@@ -27,14 +28,14 @@ internal sealed class ClientLimits
         {
             if (_clients.Count >= MaxClients)
                 _clients.Where(it => it.Value.Open == 0).ToList().ForEach(it => _clients.Remove(it.Key));
-            var client = _clients.GetValueOrDefault(key, new(0, HandshakeBurst, nowMs));
-            var handshakes = Math.Min(
-                HandshakeBurst,
-                client.Handshakes + ((nowMs - client.SeenMs) * HandshakesPerSecond / 1e3)
-            );
-            if (client.Open >= MaxOpen || (isTls && handshakes < 1))
+            var now = TimeSpan.FromMilliseconds(nowMs);
+            if (!_clients.TryGetValue(key, out var client))
+                client = new(Open: 0, new Allowance(HandshakeBurst, HandshakesPerSecond, now));
+            if (client.Open >= MaxOpen || (isTls && client.Handshakes.At(now) < 1))
                 return false;
-            _clients[key] = new(client.Open + 1, handshakes - (isTls ? 1 : 0), nowMs);
+            if (isTls)
+                client.Handshakes.Take(1, now);
+            _clients[key] = client with { Open = client.Open + 1 };
             return true;
         }
     }
@@ -52,5 +53,5 @@ internal sealed class ClientLimits
             ? new([.. address.GetAddressBytes()[..8], .. new byte[8]])
             : address;
 
-    private readonly record struct Client(int Open, double Handshakes, long SeenMs);
+    private readonly record struct Client(int Open, Allowance Handshakes);
 }

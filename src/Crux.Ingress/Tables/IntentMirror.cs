@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -10,11 +11,10 @@ namespace Crux.Ingress.Tables;
 /// <summary>Follows group info on an ingress node. It checks the lists' signatures itself.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="changed">Called after each change.</param>
-internal sealed class IntentMirror(NodeContext node, Action changed)
+internal sealed class IntentMirror(NodeContext node, IGroupInfo info, Action changed)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    
 
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
     private volatile IngressIntent? _current;
 
     /// <summary>Null until group info has answered. While that is away, it stays as it was.</summary>
@@ -22,29 +22,17 @@ internal sealed class IntentMirror(NodeContext node, Action changed)
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        for (; ; await Task.Delay(RetryDelay, node.Clock.Time, cancellationToken))
-        {
-            try
-            {
-                await _store.WhenCreatedAsync(cancellationToken);
-                await FollowAsync(cancellationToken);
-            }
-            catch (GroupInfoException)
-            {
-                // 'crux status' warns of group info.
-            }
-        }
+        await info.WhenCreatedAsync(cancellationToken);
+        await InfoMirror.Of(info, IntentKeys.All, node.Clock.Time, Replace, Change).RunAsync(revision: null, cancellationToken);
     }
 
-    private async Task FollowAsync(CancellationToken cancellationToken)
+    private void Replace(InfoListing listing)
     {
-        var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
         var intent = (_current?.Catalog.Intent ?? new()).UpdatedTo(listing);
-        var current = new IngressIntent(new Catalog(intent, Signatures.Of(node)), IngressRecords.Of(listing.Entries));
-        Publish(current);
-        await foreach (var batch in _store.WatchAsync(IntentKeys.All, listing.Revision, cancellationToken))
-            Publish(current = new(current.Catalog.After(batch, out _), current.Records.After(batch)));
+        Publish(new(new Catalog(intent, Signatures.Of(node)), IngressRecords.Of(listing.Entries)));
     }
+
+    private void Change(InfoBatch batch) => Publish(new(_current!.Catalog.After(batch, out _), _current.Records.After(batch)));
 
     private void Publish(IngressIntent intent)
     {

@@ -1,3 +1,5 @@
+using Crux.Store;
+using Crux.Store.Manifests;
 using Crux.Gateway;
 using Crux.Ingress.Certificates;
 using Crux.Ingress.Serving;
@@ -21,6 +23,9 @@ internal sealed class TableDriver
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5),
         KeyPeriod = TimeSpan.FromSeconds(2);
 
+    private readonly IGroupInfo _info;
+    private readonly IngressLink _ingress;
+    private readonly ManifestSystem _manifests;
     private readonly NodeContext _node;
     private readonly GatewayDriver _gateway;
     private readonly TableStore _store;
@@ -28,10 +33,13 @@ internal sealed class TableDriver
     private volatile IngressTable? _table;
     private volatile Term? _term;
 
-    public TableDriver(NodeContext node)
+    public TableDriver(NodeContext node, IGroupInfo info, ManifestSystem manifests, GatewayDriver gateway, IngressLink ingress)
     {
+        _info = info;
+        _ingress = ingress;
+        _manifests = manifests;
         _node = node;
-        _gateway = node.Get<ProxySystem>().Gateway;
+        _gateway = gateway;
         _folder = Path.Combine(node.FlockDirectory, "ingress");
         _store = new(_folder);
         // Before the gateway's driver runs, which would otherwise retire a running gateway.
@@ -51,7 +59,7 @@ internal sealed class TableDriver
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var duties = _node.Get<DeanSystem>().Ingress.Duties;
+        var duties = _ingress.Duties;
         while (true)
         {
             if (_table is null)
@@ -72,10 +80,10 @@ internal sealed class TableDriver
         Wakeup table = new(time),
             keys = new(time),
             orders = new(time);
-        var secrets = new SystemSecrets(_node, IngressKeys.App);
-        var mirror = new IntentMirror(_node, () => Array.ForEach([table, keys], wakeup => wakeup.Set()));
+        var secrets = new SystemSecrets(_node, _manifests, IngressKeys.App);
+        var mirror = new IntentMirror(_node, _info, () => Array.ForEach([table, keys], wakeup => wakeup.Set()));
         var term = _term = new(mirror, new KeyRing(secrets, _table));
-        var orderer = new OrderDriver(_node, secrets, new Lego(Path.Combine(_folder, "lego")), () =>
+        var orderer = new OrderDriver(_node, _info, secrets, new Lego(Path.Combine(_folder, "lego")), () =>
             (mirror.Current, _table)
         );
         return Loops.UntilFirstEndsAsync(

@@ -100,21 +100,8 @@ public sealed class ValueParser(TokenReader tokens)
     /// <summary>K, Ki, KB and KiB all mean 1,024 bytes, as they do for Docker.</summary>
     public static long? TryParseSize(string text)
     {
-        var digits = text.TakeWhile(c => char.IsAsciiDigit(c) || c == '.').Count();
-        if (
-            digits == text.Length
-            || !double.TryParse(
-                text.AsSpan(0, digits),
-                NumberStyles.AllowDecimalPoint,
-                CultureInfo.InvariantCulture,
-                out var number
-            )
-        )
-            return null;
-        var unit = text[digits..].ToUpperInvariant();
-        var power = "KMGT".IndexOf(unit[0], StringComparison.Ordinal) + 1;
-        var bytes = number * Math.Pow(1024, power);
-        return power > 0 && unit[1..] is "" or "I" or "B" or "IB" && bytes <= MaxSizeBytes ? (long)bytes : null;
+        var isOneWordWithUnit = text.AsSpan().ContainsAny("KMGTkmgt") && !text.Any(char.IsWhiteSpace);
+        return isOneWordWithUnit && SizeText.ParseBytes(text, isBinary: true) is <= MaxSizeBytes and var bytes ? bytes : null;
     }
 
     /// <summary>A string without variables.</summary>

@@ -6,7 +6,7 @@ using Crux.Picket;
 namespace Crux.Monitoring.Events;
 
 /// <summary>Records what the node and picket report.</summary>
-internal sealed class EventDriver(NodeContext node)
+internal sealed class EventDriver(NodeContext node, IPicket picket)
 {
     /// <summary>A crash loses at most the events of this time.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(15);
@@ -93,7 +93,7 @@ internal sealed class EventDriver(NodeContext node)
     private async Task FollowPicketAsync(CancellationToken stopping)
     {
         Dictionary<string, InstanceStatus>? before = null;
-        await foreach (var statuses in node.Get<IPicket>().WatchAsync(stopping))
+        await foreach (var statuses in picket.WatchAsync(stopping))
         {
             _placed = [.. statuses.Select(status => status.Instance)];
             foreach (var status in statuses)

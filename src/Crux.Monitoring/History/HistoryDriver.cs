@@ -13,12 +13,14 @@ internal sealed class HistoryDriver
     /// <summary>CPU use over a shorter time would be mostly noise, so such a first step is joined to the next.</summary>
     private const long ShortestStepMs = 2_000;
 
+    private readonly IPicket _picket;
     private readonly NodeContext _node;
     private readonly string _path;
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(1);
 
-    public HistoryDriver(NodeContext node)
+    public HistoryDriver(NodeContext node, IPicket picket)
     {
+        _picket = picket;
         _node = node;
         _path = Path.Combine(node.FlockDirectory, "history");
         node.RequestsRouted = (service, requests, errors) =>
@@ -58,7 +60,7 @@ internal sealed class HistoryDriver
 
     private async Task FollowPicketAsync(CancellationToken stopping)
     {
-        await foreach (var statuses in _node.Get<IPicket>().WatchAsync(stopping))
+        await foreach (var statuses in _picket.WatchAsync(stopping))
         {
             if (statuses.Any(status => status.Pid != 0))
                 _work.Writer.TryWrite(true);
@@ -82,7 +84,7 @@ internal sealed class HistoryDriver
 
     private async Task<List<ProcessReading>> ReadAsync(CancellationToken stopping)
     {
-        var uses = _node.Get<IPicket>().ReadUsage();
+        var uses = _picket.ReadUsage();
         if (uses.Count == 0)
             return [];
         var calls = (await _node.Heartbeater.ListCallsAsync(stopping)).ToLookup(

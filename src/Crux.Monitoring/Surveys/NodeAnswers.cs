@@ -12,7 +12,7 @@ namespace Crux.Monitoring.Surveys;
 
 /// <summary>This node's own answer to a survey.</summary>
 internal sealed class NodeAnswers(
-    NodeContext node,
+    NodeContext node, DiskWatch disk,
     UsageSampler usage,
     EventDriver events,
     HistoryBook history,
@@ -56,7 +56,7 @@ internal sealed class NodeAnswers(
             _ => new() { Warnings = { $"The fulcrum on {node.Facts.Name} is too old for this question." } },
         };
         // It names instances of any horde.
-        if (question is { Topic: Topic.Usage, Horde.Length: 0 } && DiskWatch.Of(node).Warning is { } lowDisk)
+        if (question is { Topic: Topic.Usage, Horde.Length: 0 } && disk.Warning is { } lowDisk)
             reply.Warnings.Add(lowDisk);
         reply.Answered = 1;
         return MonitorScopes.Filter(reply, question.Horde);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Crux.Monitoring.Surveys;
 
 /// <summary>Runs a <see cref="SurveyTree"/> over the nodes' TLS port. A survey needs no leader and no quorum.</summary>
-internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
+internal sealed class SurveyDriver(NodeContext node, PlacementView placement, NodeAnswers answers)
 {
     private const int MaxWithinMs = 60_000;
 
@@ -136,7 +136,7 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
         limit.CancelAfter(request.WithinMs / 2);
         try
         {
-            var rollouts = await new PlacementView(node).ListRolloutsAsync(limit.Token);
+            var rollouts = await placement.ListRolloutsAsync(limit.Token);
             return MonitorScopes.Filter(
                 new()
                 {

@@ -15,7 +15,7 @@ using OpenTelemetry.Metrics;
 namespace Crux.Monitoring.Telemetry;
 
 /// <summary>The HTTP server of <c>--metrics</c>. It has no authentication, so it only reads, and limits what a caller can cost.</summary>
-internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationToken stopping)
+internal sealed class MetricsEndpoint(NodeContext node, PlacementView placement, int port, CancellationToken stopping)
 {
     /// <summary>Further connections are closed.</summary>
     private const int MaxConnections = 32;
@@ -29,7 +29,7 @@ internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationTo
     public static async Task<WebApplication> StartAsync(
         Socket socket,
         MeterProvider metrics,
-        NodeContext node,
+        NodeContext node, PlacementView placement,
         CancellationToken stopping
     )
     {
@@ -49,7 +49,7 @@ internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationTo
             .Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => socket);
         var app = builder.Build();
         app.UseOpenTelemetryPrometheusScrapingEndpoint();
-        app.Run(new MetricsEndpoint(node, address.Port, stopping).DiscoverAsync);
+        app.Run(new MetricsEndpoint(node, placement, address.Port, stopping).DiscoverAsync);
         await app.StartAsync(stopping);
         return app;
     }
@@ -90,7 +90,7 @@ internal sealed class MetricsEndpoint(NodeContext node, int port, CancellationTo
         lock (_gate)
         {
             if (_cached.State is null || (_cached.State.IsCompleted && node.Clock.Now() > _cached.Until))
-                _cached = (new PlacementView(node).GetStateAsync(new(), stopping), node.Clock.Now() + StateAge);
+                _cached = (placement.GetStateAsync(new(), stopping), node.Clock.Now() + StateAge);
             return _cached.State;
         }
     }

@@ -21,16 +21,22 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>The instruments of one collection share a reading.</summary>
     private static readonly TimeSpan ReadingAge = TimeSpan.FromMilliseconds(250);
 
+    private readonly GroupInfoSystem _info;
+    private readonly PasticheSystem _pastiche;
+    private readonly PicketSystem _picket;
     private readonly Meter _meter = new(Name);
     private readonly NodeContext _node;
     private volatile IReadOnlyList<InstanceStatus> _statuses = [];
 
-    public NodeMetrics(NodeContext node, OverviewSource overviews)
+    public NodeMetrics(NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, OverviewSource overviews)
     {
+        _info = info;
+        _pastiche = pastiche;
+        _picket = picket;
         _node = node;
         AddNode();
-        AddInstances(Shared(node.Get<IPicket>().ReadUsage));
-        AddKernel(node.Get<PicketSystem>());
+        AddInstances(Shared(picket.ReadUsage));
+        AddKernel(picket);
         AddServices(
             Shared(() =>
                 overviews.Find(new()) is { State.Holding.Length: 0 } overview ? overview : new() { State = new() }
@@ -40,7 +46,7 @@ internal sealed class NodeMetrics : IDisposable
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        await foreach (var statuses in _node.Get<IPicket>().WatchAsync(stopping))
+        await foreach (var statuses in _picket.WatchAsync(stopping))
             _statuses = [.. statuses.Where(status => status.Phase != InstancePhase.Stopped)];
     }
 
@@ -84,9 +90,9 @@ internal sealed class NodeMetrics : IDisposable
         );
         (string Name, INodeSystem System)[] systems =
         [
-            ("info", _node.Get<GroupInfoSystem>()),
-            ("pastiche", _node.Get<PasticheSystem>()),
-            ("picket", _node.Get<PicketSystem>()),
+            ("info", _info),
+            ("pastiche", _pastiche),
+            ("picket", _picket),
         ];
         _meter.CreateObservableGauge(
             "crux.node.warnings",

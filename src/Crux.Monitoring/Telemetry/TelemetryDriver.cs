@@ -1,3 +1,7 @@
+using Crux.Store;
+using Crux.Pastiche.Hosting;
+using Crux.Placement.Proctor;
+using Crux.Picket.Hosting;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Node;
@@ -10,7 +14,7 @@ using OpenTelemetry.Trace;
 namespace Crux.Monitoring.Telemetry;
 
 /// <summary>Runs the OpenTelemetry exporters.</summary>
-internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options, OverviewSource overviews)
+internal sealed class TelemetryDriver(NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, PlacementView placement, TelemetryOptions options, OverviewSource overviews)
     : IDisposable
 {
     /// <summary>A collector that is away delays the node's stop by this, for each signal.</summary>
@@ -81,7 +85,7 @@ internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options
             builder.AddPrometheusExporter();
         if (options.PushesMetrics)
             builder.AddOtlpExporter();
-        using var instruments = new NodeMetrics(node, overviews);
+        using var instruments = new NodeMetrics(node, info, picket, pastiche, overviews);
         using var metrics = builder.Build();
         // Not Crux.Health, which has a span for each heartbeat.
         using var traces = options.PushesTraces
@@ -93,7 +97,7 @@ internal sealed class TelemetryDriver(NodeContext node, TelemetryOptions options
             : null;
         await using var server = _socket is null
             ? null
-            : await MetricsEndpoint.StartAsync(_socket, metrics, node, stopping);
+            : await MetricsEndpoint.StartAsync(_socket, metrics, node, placement, stopping);
         if (options.Listen is not null)
             _reporter.Serving(options.Listen);
         await instruments.RunAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

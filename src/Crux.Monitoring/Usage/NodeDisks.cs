@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace Crux.Monitoring.Usage;
 
 /// <summary>Answers <c>crux node disk</c>, for this node or by asking another. It needs no leader.</summary>
-internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
+internal sealed class NodeDisks(NodeContext node, IPicket picket, SurveyDriver surveys)
 {
     public async Task<DiskReply> AskAsync(DiskRequest request, bool prune, ServerCallContext context)
     {
@@ -35,7 +35,7 @@ internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
         var name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name;
         try
         {
-            var use = await node.Get<IPicket>().MeasureDiskAsync(prune, cancellationToken);
+            var use = await picket.MeasureDiskAsync(prune, cancellationToken);
             if (prune)
                 node.Events.Publish(
                     "operator",

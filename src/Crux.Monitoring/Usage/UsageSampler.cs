@@ -5,7 +5,7 @@ namespace Crux.Monitoring.Usage;
 
 /// <summary>Computes CPU use from two readings. It reads only when it is asked.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class UsageSampler(NodeContext node)
+internal sealed class UsageSampler(NodeContext node, IPicket picket)
 {
     private static readonly TimeSpan MinGap = TimeSpan.FromMilliseconds(500),
         MaxGap = TimeSpan.FromSeconds(15);
@@ -43,7 +43,7 @@ internal sealed class UsageSampler(NodeContext node)
                 MemoryBytes = it.MemoryBytes,
                 MemoryLimitBytes = it.MemoryLimitBytes,
             });
-        var disk = node.Get<IPicket>().ReadDisk();
+        var disk = picket.ReadDisk();
         var whole = new NodeUsage
         {
             Name = name,
@@ -67,7 +67,7 @@ internal sealed class UsageSampler(NodeContext node)
         };
     }
 
-    private Reading Read() => new(MachineUse.Read(), node.Get<IPicket>().ReadUsage(), node.Clock.Now());
+    private Reading Read() => new(MachineUse.Read(), picket.ReadUsage(), node.Clock.Now());
 
     private sealed record Reading(MachineUse Machine, IReadOnlyList<ResourceUse> Instances, Instant At);
 }

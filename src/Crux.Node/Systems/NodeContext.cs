@@ -62,12 +62,4 @@ public sealed class NodeContext
 
     /// <summary>The ingress calls it with a service's full name, its new requests, and how many of those ended with a 5xx status.</summary>
     public Action<string, long, long>? RequestsRouted { get; set; }
-
-    public List<INodeSystem> Systems { get; } = [];
-
-    /// <summary>The system of type <typeparamref name="T"/>, which must come earlier in the list.</summary>
-    /// <exception cref="InvalidOperationException">There is none.</exception>
-    public T Get<T>() =>
-        Systems.OfType<T>().FirstOrDefault()
-        ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
 }

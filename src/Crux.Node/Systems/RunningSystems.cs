@@ -19,7 +19,7 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
         _context = context;
         _runs = [.. entries.Select(_ => Task.CompletedTask)];
         foreach (var entry in entries)
-            context.Systems.Add(entry.Create(context));
+            All.Add(entry.Create(context, All));
     }
 
     /// <summary>Faults when a system does; never completes otherwise.</summary>
@@ -27,13 +27,15 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
 
     public NodeContext Context => _context;
 
+    public SystemList All { get; } = [];
+
     public IEnumerable<ServiceDescriptor> OperatorServices =>
-        _context.Systems.SelectMany(system => system.OperatorServices);
+        All.SelectMany(system => system.OperatorServices);
 
     public IEnumerable<ServiceDescriptor> ProcessServices =>
-        _context.Systems.SelectMany(system => system.ProcessServices);
+        All.SelectMany(system => system.ProcessServices);
 
-    public IEnumerable<string> Warnings => _context.Systems.SelectMany(system => system.Warnings);
+    public IEnumerable<string> Warnings => All.SelectMany(system => system.Warnings);
 
     /// <summary>One boot step for each entry.</summary>
     public static IEnumerable<Step> Steps(IReadOnlyList<SystemEntry> entries, Func<RunningSystems> systems) =>
@@ -44,30 +46,28 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
                     Name = entry.Name,
                     After = ["socket", "heartbeater"],
                     Start = _ => systems().StartAsync(index),
-                    Follow = cancellation => systems()._context.Systems[index].FollowBootAsync(cancellation),
+                    Follow = cancellation => systems().All[index].FollowBootAsync(cancellation),
                 }
         );
 
     public IServiceCollection AddServices(IServiceCollection services)
     {
         services.AddSingleton(_context).AddSingleton<IStatusWarnings>(this);
-        _context.Systems.ForEach(system => system.AddServices(services));
+        foreach (var system in All) system.AddServices(services);
         return services;
     }
 
-    public void MapOperatorServices(IEndpointRouteBuilder routes) =>
-        _context.Systems.ForEach(system => system.MapOperatorServices(routes));
+    public void MapOperatorServices(IEndpointRouteBuilder routes) { foreach (var system in All) system.MapOperatorServices(routes); }
 
-    public void MapPeerServices(IEndpointRouteBuilder routes) =>
-        _context.Systems.ForEach(system => system.MapPeerServices(routes));
+    public void MapPeerServices(IEndpointRouteBuilder routes) { foreach (var system in All) system.MapPeerServices(routes); }
 
     public async Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_context.Systems.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(
+        (await Task.WhenAll(All.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(
             findings => findings
         );
 
     public async Task<IEnumerable<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_context.Systems.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(
+        (await Task.WhenAll(All.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(
             findings => findings
         );
 
@@ -80,14 +80,14 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        foreach (var system in _context.Systems.OfType<IDisposable>().Reverse())
+        foreach (var system in All.OfType<IDisposable>().Reverse())
             system.Dispose();
         _stopping.Dispose();
     }
 
     private Task StartAsync(int index)
     {
-        _runs[index] = Task.Run(() => RunAsync(_context.Systems[index]));
+        _runs[index] = Task.Run(() => RunAsync(All[index]));
         return Task.CompletedTask;
     }
 

@@ -21,7 +21,7 @@ internal static class AuditClient
         var view = node.View.Current;
         // Without a store nothing names a file. Without a leader, other warnings say why.
         var hasStore =
-            node.Systems.OfType<IGroupInfo>().FirstOrDefault()?.WhenCreatedAsync(limit.Token).IsCompletedSuccessfully
+            parts.Info?.WhenCreatedAsync(limit.Token).IsCompletedSuccessfully
             == true;
         try
         {

@@ -30,7 +30,7 @@ internal sealed class MaintenanceDriver(PasticheParts parts, PasticheOptions opt
             new Scrubber(parts.Store, parts.Verifier, scrubPeriod, _time).RunIfDueAsync,
             stopping
         );
-        if (context.Systems.OfType<IGroupInfo>().FirstOrDefault() is not { } info)
+        if (parts.Info is not { } info)
             yield break;
         var collector = new Collector(info, parts, options.CollectionGrace, _time);
         yield return RepeatAsync(

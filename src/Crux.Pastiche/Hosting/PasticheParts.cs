@@ -14,7 +14,7 @@ internal sealed class PasticheParts : IDisposable
 {
     private readonly PieceClient _client;
 
-    public PasticheParts(NodeContext context, PasticheOptions options, CancellationToken stopping)
+    public PasticheParts(NodeContext context, IGroupInfo? info, PasticheOptions options, CancellationToken stopping)
     {
         var (settings, time) = (context.Options.Files, context.Clock.Time);
         Reporter = new PasticheReporter(context.Loggers.CreateLogger(PasticheReporter.Category));
@@ -43,7 +43,8 @@ internal sealed class PasticheParts : IDisposable
         );
         Server = new PieceServer(Store, Verifier, Fetcher, Network, new RateLimit(settings.BytesPerSecond, time));
         Reader = new FileReader(Store, Verifier, Fetcher, new RemoteReader(Lookup, Network));
-        Promise = new CopyPromise(context);
+        Info = info;
+        Promise = new CopyPromise(context, info);
         Intake = new FileIntake(
             Store,
             Space,
@@ -52,13 +53,16 @@ internal sealed class PasticheParts : IDisposable
             Network,
             Inventory,
             Promise,
-            context.Systems.OfType<IGroupInfo>().FirstOrDefault()
+            info
         );
         Tasks = new LocalTasks(Store, Verifier, Fetcher, evictor, options.CollectionGrace, time);
         Relay = new TaskRelay(Tasks, Network, options.FanOut);
         Audit = new FileAudit(Retention, Table, Lookup, Network, Promise);
         Repair = new RepairDriver(Table, Fetcher, Network, Reporter, options.RepairDelay);
     }
+
+    /// <summary>Null on a node without a store.</summary>
+    public IGroupInfo? Info { get; }
 
     public FileRetention Retention { get; } = new();
 

@@ -1,3 +1,4 @@
+using Crux.Store;
 using Crux.Contracts.Files;
 using Crux.Node.Systems;
 using Crux.Pastiche.Audit;
@@ -18,10 +19,10 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     private readonly MaintenanceDriver _maintenance;
 
     /// <summary>Makes the system. It touches no disk and no network before it is used or run.</summary>
-    public PasticheSystem(NodeContext context, PasticheOptions? options = null)
+    public PasticheSystem(NodeContext context, IGroupInfo? info, PasticheOptions? options = null)
     {
         options ??= new PasticheOptions();
-        Parts = new PasticheParts(context, options, _stopping.Token);
+        Parts = new PasticheParts(context, info, options, _stopping.Token);
         _context = context;
         _maintenance = new MaintenanceDriver(Parts, options, context);
     }

@@ -4,7 +4,7 @@ using Crux.Store;
 namespace Crux.Pastiche.Transfers;
 
 /// <summary>How many copies a file should have in this flock.</summary>
-internal sealed class CopyPromise(NodeContext node)
+internal sealed class CopyPromise(NodeContext node, IGroupInfo? info)
 {
     /// <summary>A put fails if a reachable node refuses its copy and fewer nodes than this have one.</summary>
     public const int MinCopies = 2;
@@ -13,10 +13,10 @@ internal sealed class CopyPromise(NodeContext node)
     public int Copies =>
         Math.Min(
             PasticheLimits.Copies,
-            Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(Info))
+            Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(info))
         );
 
-    private IGroupInfo? Info => node.Systems.OfType<IGroupInfo>().FirstOrDefault();
+    
 
     private GroupSnapshot View => node.View.Current;
 

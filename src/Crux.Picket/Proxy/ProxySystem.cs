@@ -15,9 +15,8 @@ public sealed class ProxySystem : INodeSystem
     private readonly OpenPortsDriver _ports;
 
     /// <summary>Makes the system, after picket.</summary>
-    public ProxySystem(NodeContext node)
+    public ProxySystem(NodeContext node, PicketSystem picket)
     {
-        var picket = node.Get<PicketSystem>();
         _node = node;
         _gateway = new GatewayDriver(node, picket, new PicketReporter(node.Loggers.CreateLogger("Crux.Picket")));
         _ports = new OpenPortsDriver(node, picket, _gateway);

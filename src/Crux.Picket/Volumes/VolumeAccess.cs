@@ -19,9 +19,6 @@ public sealed class VolumeAccess(PicketSystem picket)
     /// <summary>Whether volumes have uids of their own. If not, all their files belong to the launcher's user.</summary>
     public bool HasOwners => picket.Last.Group != 0;
 
-    /// <summary>Null for a node whose picket starts no processes.</summary>
-    public static VolumeAccess? Of(NodeContext node) => node.Get<IPicket>() is PicketSystem picket ? new(picket) : null;
-
     /// <summary>Why this node can't run a program on volumes, in sentences; null if it can.</summary>
     /// <param name="program">Its name, which is also that of its Debian package.</param>
     public string? FindObstacle(string program) =>

@@ -1,3 +1,4 @@
+using Crux.Picket;
 using Crux.Node.Systems;
 using Crux.Plumbing;
 using Crux.Services.Operator;
@@ -8,7 +9,7 @@ using Grpc.Core;
 namespace Crux.Placement.Commands;
 
 /// <summary>Relays <c>crux exec</c> and <c>crux volume rm</c> to their node.</summary>
-internal sealed class CommandDeskService(NodeContext node) : CommandDesk.CommandDeskBase
+internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPicket picket) : CommandDesk.CommandDeskBase
 {
     /// <summary>A further one is refused. Each has its own connection, because unread input would block the node's other calls, and a node accepts only a few connections from another.</summary>
     private const int MaxWithInput = 4;
@@ -31,7 +32,7 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
             await node.Orders.MeetEverybodyAsync(context.CancellationToken);
         await (
             id == node.Facts.Id
-                ? new CommandPeersService(node).Run(requestStream, responseStream, context)
+                ? new CommandPeersService(node, info, picket).Run(requestStream, responseStream, context)
                 : RelayAsync(
                     node.View.Current.Find(id)
                         ?? throw CallFault.Refused("The node is not in the flock now. See 'crux members'."),
@@ -48,7 +49,6 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
         ServerCallContext context
     )
     {
-        var info = node.Get<IGroupInfo>();
         if ((await node.Orders.LookAsync(context.CancellationToken)).Sealing.Uuid == 0)
             return;
         foreach (

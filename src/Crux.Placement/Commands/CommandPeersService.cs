@@ -9,7 +9,7 @@ using Grpc.Core;
 namespace Crux.Placement.Commands;
 
 /// <summary>Verifies, records and runs a command that is meant for this node.</summary>
-internal sealed class CommandPeersService(NodeContext node) : CommandPeers.CommandPeersBase
+internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPicket picket) : CommandPeers.CommandPeersBase
 {
     /// <summary>How long a challenge holds, so that a relaying node can't keep a command for later.</summary>
     private static readonly TimeSpan ChallengeLimit = TimeSpan.FromSeconds(30);
@@ -46,7 +46,7 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 Operator = node.Operators.NameOf(verifier.Signer!.Value),
                 Document = requestStream.Current.Document,
             };
-            var (described, ofHordes) = (CommandFormat.Describe(command), new HordeAuditStore(node));
+            var (described, ofHordes) = (CommandFormat.Describe(command), new HordeAuditStore(node, info));
             await (
                 HordeNames.HordeOf(target) is { Length: > 0 } horde
                     ? ofHordes.AddAsync(
@@ -58,19 +58,16 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                         AuditTrail.Work,
                         token
                     )
-                    : new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token)
+                    : new CommandAuditStore(info).AddAsync(entry, token)
             );
             new PlacementReporter(node.Loggers).Commanded(entry.Operator, described);
             if (command.HasRemoveVolume)
             {
-                await node.Get<IPicket>().RemoveVolumeAsync(command.RemoveVolume, token);
+                await picket.RemoveVolumeAsync(command.RemoveVolume, token);
                 await responseStream.WriteAsync(new CommandReply { Output = new() { ExitCode = 0 } }, token);
                 return;
             }
-            var (picket, input) = (
-                node.Get<IPicket>(),
-                ReadInputAsync(requestStream, verifier, CancellationToken.None)
-            );
+            var input = ReadInputAsync(requestStream, verifier, CancellationToken.None);
             var outputs = command.Terminal is null
                 ? picket.ExecAsync(command.Exec, command.Arguments, input.Select(part => part.Keys.Memory), token)
                 : picket.ExecOnTerminalAsync(command.Exec, command.Arguments, command.Terminal, input, token);

@@ -10,7 +10,7 @@ using Google.Protobuf;
 namespace Crux.Placement.Commands;
 
 /// <summary>The newest actions in each horde, for each <see cref="AuditTrail"/>.</summary>
-public sealed class HordeAuditStore(NodeContext node)
+public sealed class HordeAuditStore(NodeContext node, IGroupInfo info)
 {
     /// <summary>In one trail. Each further entry replaces the oldest.</summary>
     private const int MaxEntries = 256;
@@ -20,7 +20,6 @@ public sealed class HordeAuditStore(NodeContext node)
     private const string Entries = AuditKeys.HordeActions,
         Counts = AuditKeys.HordeCounts;
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     /// <param name="key">Null for a user of the node's socket.</param>
     public HordeAction ActionOf(string horde, Id128? key, string what) =>
@@ -41,7 +40,7 @@ public sealed class HordeAuditStore(NodeContext node)
     )
     {
         var trail = $"{action.Horde}/{part}";
-        var stored = await _info.GetAsync(Counts + trail, cancellationToken);
+        var stored = await info.GetAsync(Counts + trail, cancellationToken);
         var count =
             stored is not null && long.TryParse(stored.Value.Span, CultureInfo.InvariantCulture, out var number)
                 ? number
@@ -61,7 +60,7 @@ public sealed class HordeAuditStore(NodeContext node)
         {
             if (
                 (
-                    await _info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)
+                    await info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)
                 ).Succeeded
             )
                 return;
@@ -72,7 +71,7 @@ public sealed class HordeAuditStore(NodeContext node)
     /// <summary>The oldest first.</summary>
     /// <param name="horde">Empty for all.</param>
     public async Task<IEnumerable<HordeAction>> ListAsync(string horde, CancellationToken cancellationToken) =>
-        (await _info.ListAsync(horde.Length == 0 ? Entries : $"{Entries}{horde}/", cancellationToken))
+        (await info.ListAsync(horde.Length == 0 ? Entries : $"{Entries}{horde}/", cancellationToken))
             .Entries.OrderBy(entry => entry.Revision)
             .Select(entry => HordeAction.Parser.ParseFrom(entry.Value.Span));
 }

@@ -21,15 +21,13 @@ public sealed class DeanDriver(
     ShareStore store,
     Wakeup changed,
     MoveDriver moves,
-    NodeContext node,
+    NodeContext node, IPicket picket, IPastiche pastiche, ManifestSystem manifests, IngressLink ingress,
     PlacementReporter reporter
 )
 {
-    private readonly IPicket _picket = node.Get<IPicket>();
-    private readonly IPastiche _pastiche = node.Get<IPastiche>();
-    private readonly RolloutWitness _witness = new(node, changed);
-    private readonly ImageUnpacker _unpacker = new(node, changed);
-    private readonly MountSurveyor _surveyor = new(node.Get<IPicket>(), node.Clock.Time, changed);
+    private readonly RolloutWitness _witness = new(node, pastiche, ingress, changed);
+    private readonly ImageUnpacker _unpacker = new(node, picket, pastiche, changed);
+    private readonly MountSurveyor _surveyor = new(picket, node.Clock.Time, changed);
     private readonly Lock _gate = new();
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -76,7 +74,7 @@ public sealed class DeanDriver(
             var report = machine.Report(inventory);
             // Before the volumes, so that a copy that becomes one just now is reported as at least one of both.
             report.Moves = moves.Report();
-            report.Volumes.AddRange(_picket.Volumes);
+            report.Volumes.AddRange(picket.Volumes);
             foreach (var (key, problem) in _prepared)
             {
                 if ((problem.Length > 0 ? problem : _unpacker.ResultOf(key)) is { } result)
@@ -120,7 +118,7 @@ public sealed class DeanDriver(
     {
         var until = Instant.Min(new Instant(grant.SentTicks), node.Clock.Now()) + LeaseBook.Length;
         foreach (var id in grant.Ids)
-            await AskPicketAsync(id, () => _picket.ExtendLeaseAsync(id, until, cancellationToken));
+            await AskPicketAsync(id, () => picket.ExtendLeaseAsync(id, until, cancellationToken));
     }
 
     private bool IsWanted(string id)
@@ -134,8 +132,8 @@ public sealed class DeanDriver(
         lock (_gate)
         {
             change();
-            _picket.Stage(machine.Stages());
-            node.Get<ManifestSystem>().EnvoyValues = [.. EnvoyValues.Of(machine.Share?.Stored)];
+            picket.Stage(machine.Stages());
+            manifests.EnvoyValues = [.. EnvoyValues.Of(machine.Share?.Stored)];
         }
         _wakeup.Set();
         Changed.Set();
@@ -143,7 +141,7 @@ public sealed class DeanDriver(
 
     private async Task FollowPicketAsync(CancellationToken cancellationToken)
     {
-        await foreach (var statuses in _picket.WatchAsync(cancellationToken))
+        await foreach (var statuses in picket.WatchAsync(cancellationToken))
         {
             Update(() => machine.Statuses = statuses);
             _adopted.TrySetResult();
@@ -166,7 +164,7 @@ public sealed class DeanDriver(
                 await Task.WhenAll(requests.Where(request => request.IsFaulted));
                 requests.RemoveAll(request => request.IsCompletedSuccessfully);
                 requests.AddRange(
-                    step.Stops.Select(id => AskPicketAsync(id, () => _picket.StopAsync(id, cancellationToken)))
+                    step.Stops.Select(id => AskPicketAsync(id, () => picket.StopAsync(id, cancellationToken)))
                 );
                 requests.AddRange(step.Starts.Select(spec => StartAsync(spec, cancellationToken)));
                 if (rendering.IsCompleted)
@@ -193,7 +191,7 @@ public sealed class DeanDriver(
         {
             try
             {
-                await _picket.RenderAsync(await RevealAsync(spec, cancellationToken), cancellationToken);
+                await picket.RenderAsync(await RevealAsync(spec, cancellationToken), cancellationToken);
             }
             catch (Exception problem) when (problem is SecretException or InstanceRefusedException)
             {
@@ -209,11 +207,11 @@ public sealed class DeanDriver(
         {
             var paths = new List<string>();
             foreach (var sum in ListedService.ChecksumsOf(spec))
-                paths.Add(await _pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken));
+                paths.Add(await pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken));
             spec = await RevealAsync(spec, cancellationToken);
             // A fetch can take minutes, and the share may have changed.
             if (IsWanted(spec.Id))
-                await _picket.StartAsync(spec, paths, cancellationToken);
+                await picket.StartAsync(spec, paths, cancellationToken);
         }
         catch (Exception problem)
             when (problem
@@ -247,7 +245,7 @@ public sealed class DeanDriver(
             return spec;
         return SpecMapper.Reveal(
             spec,
-            await InstanceSecrets.ReadAsync(node.Get<ManifestSystem>(), share, stored, cancellationToken)
+            await InstanceSecrets.ReadAsync(manifests, share, stored, cancellationToken)
         );
     }
 

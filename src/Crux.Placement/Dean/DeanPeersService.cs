@@ -1,10 +1,11 @@
+using Crux.Picket;
 using Crux.Node.Systems;
 using Grpc.Core;
 
 namespace Crux.Placement.Dean;
 
 /// <summary>Gives this node's logs to the node on which an operator asked for them.</summary>
-internal sealed class DeanPeersService(NodeContext node) : DeanPeers.DeanPeersBase
+internal sealed class DeanPeersService(NodeContext node, IPicket picket) : DeanPeers.DeanPeersBase
 {
     public override async Task ReadLogs(
         LogRequest request,
@@ -12,7 +13,7 @@ internal sealed class DeanPeersService(NodeContext node) : DeanPeers.DeanPeersBa
         ServerCallContext context
     )
     {
-        await foreach (var part in NodeLogs.ReadAsync(node, request, context.CancellationToken))
+        await foreach (var part in NodeLogs.ReadAsync(node, picket, request, context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 }

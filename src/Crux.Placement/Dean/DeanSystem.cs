@@ -1,3 +1,5 @@
+using Crux.Store;
+using Crux.Store.Manifests;
 using Crux.Contracts.Files;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
@@ -17,7 +19,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Crux.Placement.Dean;
 
 /// <summary>Keeps this node's share and its own list running. It starts from what is on disk, and needs no network for that.</summary>
-public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
+public sealed class DeanSystem(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, ManifestSystem manifests) : INodeSystem, IDisposable
 {
     private readonly LocalList _localList = LocalList.Read(node.Options.List);
     private readonly PlacementReporter _reporter = new(node.Loggers);
@@ -33,7 +35,7 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
 
     public IngressLink Ingress { get; } = new();
 
-    public DiskWatch Disk { get; } = new(node);
+    public DiskWatch Disk { get; } = new(node, picket);
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>
@@ -41,16 +43,16 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
             ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance))
             : [];
 
-    private MoveDriver Moves { get; } = new(node);
+    private MoveDriver Moves { get; } = new(node, picket);
 
     // A proctor that gets this node's reports names the disk itself.
     private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
     /// <summary>Makes the system, and tells pastiche which files it needs.</summary>
-    public static DeanSystem Create(NodeContext node)
+    public static DeanSystem Create(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, ManifestSystem manifests)
     {
-        var system = new DeanSystem(node);
-        node.Get<IPastiche>()
+        var system = new DeanSystem(node, info, picket, pastiche, manifests);
+        pastiche
             .Retention.KeepOnNode(() =>
                 [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]
             );
@@ -58,7 +60,7 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
     }
 
     public void AddServices(IServiceCollection services) =>
-        services.AddSingleton(this).AddSingleton(Moves).AddSingleton<CommandDeskService>();
+        services.AddSingleton(this).AddSingleton(info).AddSingleton(picket).AddSingleton(Moves).AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
 
@@ -91,10 +93,10 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
             store,
             new Wakeup(node.Clock.Time),
             Moves,
-            node,
+            node, picket, pastiche, manifests, Ingress,
             _reporter
         );
-        var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, _reporter);
+        var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, info, picket, _reporter);
         await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync, Disk.RunAsync);
     }
 
@@ -109,7 +111,6 @@ public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
         try
         {
             var attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes.ToDictionary();
-            var picket = node.Get<IPicket>();
             if (PicketSystem.HasContainerRuntime)
                 attributes[ImageRules.RuntimeAttribute] = "installed";
             if (picket.HasPrivateNetworks)

@@ -23,9 +23,9 @@ public sealed class DiskWatch
     private DiskSpace _space;
     private volatile string _users = "";
 
-    internal DiskWatch(NodeContext node)
+    internal DiskWatch(NodeContext node, IPicket picket)
     {
-        (_node, _picket, _moved) = (node, node.Get<IPicket>(), new Wakeup(node.Clock.Time));
+        (_node, _picket, _moved) = (node, picket, new Wakeup(node.Clock.Time));
         Look();
     }
 
@@ -56,7 +56,7 @@ public sealed class DiskWatch
     internal string Users => Space.IsLow ? _users : "";
 
     /// <summary>That of a node that has a dean.</summary>
-    public static DiskWatch Of(NodeContext node) => node.Get<DeanSystem>().Disk;
+    
 
     internal Task RunAsync(CancellationToken cancellationToken) =>
         Loops.UntilFirstEndsAsync(cancellationToken, LookAsync, CountAsync);

@@ -10,7 +10,7 @@ namespace Crux.Placement.Dean;
 
 /// <summary>Unpacks the images of <see cref="Duties.Unpack"/>, and checks their mounts, so that no instance is stopped for one that can't start.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
+internal sealed class ImageUnpacker(NodeContext node, IPicket picket, IPastiche pastiche, Wakeup changed)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
@@ -62,10 +62,10 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
         {
             var paths = new List<string>();
             foreach (var sum in work.Files.Checksums)
-                paths.Add(await node.Get<IPastiche>().FetchAsync(Checksum.Parse(sum), cancellationToken));
-            await node.Get<IPicket>().UnpackAsync(work.Files.Checksums.FirstOrDefault(""), paths, cancellationToken);
+                paths.Add(await pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken));
+            await picket.UnpackAsync(work.Files.Checksums.FirstOrDefault(""), paths, cancellationToken);
             foreach (var mount in work.Files.Mounts.TakeWhile(_ => result.Length == 0))
-                result = (await node.Get<IPicket>().InspectMountAsync(mount, cancellationToken)).Problem;
+                result = (await picket.InspectMountAsync(mount, cancellationToken)).Problem;
         }
         catch (Exception problem) when (problem is IOException or InstanceRefusedException { InnerException: not null })
         {

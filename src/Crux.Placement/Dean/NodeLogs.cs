@@ -12,24 +12,24 @@ internal static class NodeLogs
 {
     /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
     public static IAsyncEnumerable<LogPart> ReadAsync(
-        NodeContext node,
+        NodeContext node, IPicket picket,
         LogRequest request,
         CancellationToken cancellationToken
     ) =>
         LogMerge.ReadAsync(
-            SourcesAsync(node, request, cancellationToken),
+            SourcesAsync(node, picket, request, cancellationToken),
             atOnce: request.Follow ? LogMerge.All : 1,
             cancellationToken
         );
 
     private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(
-        NodeContext node,
+        NodeContext node, IPicket picket,
         LogRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         HashSet<string>? seen = null;
-        await foreach (var statuses in node.Get<IPicket>().WatchAsync(cancellationToken))
+        await foreach (var statuses in picket.WatchAsync(cancellationToken))
         {
             var matching = statuses
                 .Where(status =>
@@ -45,7 +45,7 @@ internal static class NodeLogs
                     || request.Resume.ContainsKey(status.Id);
                 var tailLines = seen is null && request.Resume.Count == 0 ? request.TailLines : int.MaxValue;
                 if (seen is null ? isWanted : !seen.Contains(status.Id))
-                    yield return ReadAsync(node, status, tailLines, request, CancellationToken.None);
+                    yield return ReadAsync(node, picket, status, tailLines, request, CancellationToken.None);
             }
             if (!request.Follow)
                 yield break;
@@ -54,7 +54,7 @@ internal static class NodeLogs
     }
 
     private static async IAsyncEnumerable<LogPart> ReadAsync(
-        NodeContext node,
+        NodeContext node, IPicket picket,
         InstanceStatus status,
         int tailLines,
         LogRequest request,
@@ -63,7 +63,7 @@ internal static class NodeLogs
     {
         var isSearch = request.Grep.Length > 0;
         long? position = request.Resume.TryGetValue(status.Id, out var known) ? known : null;
-        var chunks = node.Get<IPicket>()
+        var chunks = picket
             .ReadLogAsync(
                 status.Id,
                 isSearch ? int.MaxValue : tailLines,

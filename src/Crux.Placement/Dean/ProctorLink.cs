@@ -17,7 +17,7 @@ public sealed class ProctorLink(
     DeanDriver dean,
     DiskWatch disk,
     Func<CancellationToken, Task<NodeInventory>> readInventory,
-    NodeContext node,
+    NodeContext node, IGroupInfo info, IPicket picket,
     PlacementReporter reporter
 )
 {
@@ -71,8 +71,8 @@ public sealed class ProctorLink(
     // A dean needs nothing from etcd, and in a large flock it may have to wait minutes for its turn there.
     private Task WhenProctorMayExistAsync(CancellationToken cancellationToken) =>
         node.Options.Etcd is null
-            ? node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken)
-            : Loops.UntilFirstEndsAsync(cancellationToken, node.Get<IGroupInfo>().WhenCreatedAsync, WhenSealedAsync);
+            ? info.WhenCreatedAsync(cancellationToken)
+            : Loops.UntilFirstEndsAsync(cancellationToken, info.WhenCreatedAsync, WhenSealedAsync);
 
     private async Task WhenSealedAsync(CancellationToken cancellationToken)
     {
@@ -193,7 +193,7 @@ public sealed class ProctorLink(
                 return;
             if (
                 !last.Inventory.Equals(await readInventory(cancellationToken))
-                || !last.Volumes.SequenceEqual(node.Get<IPicket>().Volumes)
+                || !last.Volumes.SequenceEqual(picket.Volumes)
             )
                 return;
         }

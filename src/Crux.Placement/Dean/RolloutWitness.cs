@@ -10,13 +10,12 @@ namespace Crux.Placement.Dean;
 
 /// <summary>Finds out what rollouts ask of this node: what its reeve offers, how calls to its instances end, and whether it holds the new files. It sleeps between rollouts.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
+internal sealed class RolloutWitness(NodeContext node, IPastiche pastiche, IngressLink ingress, Wakeup changed)
 {
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(50),
         IdlePeriod = TimeSpan.FromSeconds(1),
         RetryDelay = TimeSpan.FromSeconds(2);
 
-    private readonly IngressLink _ingress = node.Get<DeanSystem>().Ingress;
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly ConcurrentDictionary<string, string> _fetched = [];
     private volatile Duties _duties = new();
@@ -26,7 +25,7 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
     public void Take(Duties duties)
     {
         _duties = duties;
-        _ingress.Duties.Publish(duties);
+        ingress.Duties.Publish(duties);
         _wakeup.Set();
     }
 
@@ -95,7 +94,7 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
                         .OfType<Staging>()
                 )
             );
-            foreach (var (id, counted) in _ingress.ListCalls(service))
+            foreach (var (id, counted) in ingress.ListCalls(service))
                 views[^1].Calls[Assignments.HashOf(id)] = counted;
         }
         var calls = new Dictionary<string, CallReport>();
@@ -124,7 +123,7 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
         var result = "";
         try
         {
-            await node.Get<IPastiche>().FetchAsync(Checksum.Parse(sum), cancellationToken);
+            await pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken);
         }
         catch (Exception problem) when (problem is IOException or FormatException or UnauthorizedAccessException)
         {

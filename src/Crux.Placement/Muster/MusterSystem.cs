@@ -17,9 +17,9 @@ public sealed class MusterSystem : INodeSystem, IArtifactPublisher
     private readonly UploadPublisher _uploads;
 
     /// <summary>Makes the system, after group info and pastiche.</summary>
-    public MusterSystem(NodeContext context)
+    public MusterSystem(NodeContext context, IGroupInfo info, PasticheSystem pastiche)
     {
-        var (info, pastiche) = (context.Get<IGroupInfo>(), context.Get<PasticheSystem>());
+        
         _store = new MusterStore(info, pastiche, context);
         _removal = new RecordRemoval(_store, info, context);
         _uploads = new UploadPublisher(_store, _removal, pastiche, context);

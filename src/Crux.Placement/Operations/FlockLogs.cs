@@ -1,3 +1,4 @@
+using Crux.Picket;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
@@ -8,7 +9,7 @@ using Crux.Scheduling;
 namespace Crux.Placement.Operations;
 
 /// <summary>Collects one service's logs from the nodes that run it, for one call of <c>crux logs</c>.</summary>
-internal sealed class FlockLogs(NodeContext node, LogConnections connections, LogRequest request)
+internal sealed class FlockLogs(NodeContext node, IPicket picket, ProctorQueries queries, LogConnections connections, LogRequest request)
 {
     /// <summary>The nodes that are read at once without following. The others wait for their turn.</summary>
     private const int MaxReadAtOnce = 32;
@@ -119,7 +120,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         };
         if (request.HasIndex)
             wanted.Index = request.Index;
-        return await new ProctorQueries(node).GetStateAsync(wanted, cancellationToken);
+        return await queries.GetStateAsync(wanted, cancellationToken);
     }
 
     private IAsyncEnumerable<LogPart> ReadNodeAsync(
@@ -128,7 +129,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         CancellationToken cancellationToken
     ) =>
         FollowedNodes.NodeOf(instance) == node.Facts.Id
-            ? NodeLogs.ReadAsync(node, asked, cancellationToken)
+            ? NodeLogs.ReadAsync(node, picket, asked, cancellationToken)
             : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, asked, cancellationToken);
 
     private async IAsyncEnumerable<LogPart> FollowNodeAsync(

@@ -10,7 +10,7 @@ using Crux.Store;
 namespace Crux.Placement.Operations;
 
 /// <summary>Admits lists and updates to a horde. Each method returns warnings, and throws if the horde denies the change.</summary>
-internal sealed class HordeAdmission(NodeContext node)
+internal sealed class HordeAdmission(NodeContext node, IGroupInfo info, ProctorQueries queries)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
@@ -55,7 +55,7 @@ internal sealed class HordeAdmission(NodeContext node)
         intent = intent with
         {
             Published = IntentSnapshot
-                .Of(await node.Get<IGroupInfo>().ListAsync($"{IntentKeys.Muster}{horde}/", cancellationToken))
+                .Of(await info.ListAsync($"{IntentKeys.Muster}{horde}/", cancellationToken))
                 .Published,
         };
         return Enforce(
@@ -90,7 +90,7 @@ internal sealed class HordeAdmission(NodeContext node)
         if (intent.Hordes.SettingsOf(horde) is not { } settings || AdmissionRules.QuotaOf(settings) is null)
             return await AdmitAsync(horde, services, intent, cancellationToken);
         // Counts can depend on the nodes, which only proctor knows.
-        var preview = await new ProctorQueries(node).PreviewAsync(change, cancellationToken);
+        var preview = await queries.PreviewAsync(change, cancellationToken);
         if (preview.ListsRevision == intent.ListsLock && preview.Admission is { } verdict)
             return Enforce(horde, verdict.Violations);
         await Task.Delay(RetryPause, node.Clock.Time, cancellationToken);

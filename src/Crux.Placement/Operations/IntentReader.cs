@@ -11,15 +11,14 @@ namespace Crux.Placement.Operations;
 /// Reads placement and manifests from group info. It keeps the last result, so that only what has changed is parsed again.
 /// </summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class IntentReader(NodeContext node)
+public sealed class IntentReader(NodeContext node, IGroupInfo info)
 {
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
     private volatile IntentSnapshot _last = new();
 
     public async Task<IntentSnapshot> ReadAsync(CancellationToken cancellationToken)
     {
-        var manifests = await _store.ListAsync(ManifestKeys.Current, cancellationToken);
-        var placement = await _store.ListAsync(IntentKeys.Prefix, cancellationToken);
+        var manifests = await info.ListAsync(ManifestKeys.Current, cancellationToken);
+        var placement = await info.ListAsync(IntentKeys.Prefix, cancellationToken);
         return _last = _last.UpdatedTo(placement with { Entries = [.. manifests.Entries, .. placement.Entries] });
     }
 

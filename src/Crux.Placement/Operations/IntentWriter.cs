@@ -14,12 +14,11 @@ using Google.Protobuf;
 namespace Crux.Placement.Operations;
 
 /// <summary>Checks what an operator asks for, and writes it to group info. It needs the keepers, and no proctor.</summary>
-internal sealed class IntentWriter(NodeContext node, IntentReader reader)
+internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQueries queries, IntentReader reader)
 {
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
 
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
     public async Task<IntentReply> UpdateAsync(byte[] raw, CancellationToken cancellationToken)
     {
@@ -42,13 +41,13 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         if (StorageRules.CheckImageVolumes(service.With(document, manifest: null)) is { } objection)
             throw CallFault.Refused($"The update is refused. {objection.Text}");
 
-        var warnings = await new HordeAdmission(node).AdmitAsync(
+        var warnings = await new HordeAdmission(node, info, queries).AdmitAsync(
             service.Horde,
             [service.With(document, manifest: null)],
             intent,
             cancellationToken
         );
-        var outcome = await _store.CommitAsync(
+        var outcome = await info.CommitAsync(
             new(
                 [new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)],
                 [new(IntentKeys.Updates + service.Name, raw)]
@@ -102,13 +101,13 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             if (
                 (
                     needsAdmission
-                        ? await new HordeAdmission(node).TryAdmitRevertAsync(previous!, intent, cancellationToken)
+                        ? await new HordeAdmission(node, info, queries).TryAdmitRevertAsync(previous!, intent, cancellationToken)
                         : []
                 )
                 is not { } warnings
             )
                 continue;
-            var outcome = await _store.CommitAsync(
+            var outcome = await info.CommitAsync(
                 needsAdmission
                     ? new(
                         [unchanged, new(IntentKeys.ListsLock, intent.ListsLock)],
@@ -150,7 +149,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     {
         var intent = await reader.ReadAsync(cancellationToken);
         var service = Find(intent, name);
-        var published = await _store.ListAsync(
+        var published = await info.ListAsync(
             $"{IntentKeys.Muster}{(service.Horde.Length > 0 ? service.Horde : node.Facts.Group)}/{HordeNames.LocalOf(service.Name)}/",
             cancellationToken
         );
@@ -180,7 +179,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             return new()
             {
                 Changed = true,
-                Revision = (await _store.CommitAsync(new([], [.. released]), cancellationToken)).Revision,
+                Revision = (await info.CommitAsync(new([], [.. released]), cancellationToken)).Revision,
             };
         }
 
@@ -191,7 +190,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         return new()
         {
             Changed = true,
-            Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision,
+            Revision = (await info.CommitAsync(new([], writes), cancellationToken)).Revision,
         };
     }
 
@@ -283,7 +282,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         return new IntentReply
         {
             Changed = true,
-            Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision,
+            Revision = (await info.CommitAsync(new([], writes), cancellationToken)).Revision,
         };
     }
 
@@ -293,7 +292,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             throw CallFault.Refused("The request names no node.");
         var id = NodeId.Read(request.NodeId.Span);
         var intent = await reader.ReadAsync(cancellationToken);
-        var outcome = await _store.CommitAsync(new([], [new(IntentKeys.Nodes + id, null)]), cancellationToken);
+        var outcome = await info.CommitAsync(new([], [new(IntentKeys.Nodes + id, null)]), cancellationToken);
         var reply = new IntentReply { Changed = intent.Nodes.ContainsKey(id), Revision = outcome.Revision };
         if (VolumesOn(id, intent) is { Count: > 0 } volumes)
             reply.Warnings.Add(
@@ -316,6 +315,6 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         new()
         {
             Changed = true,
-            Revision = (await _store.CommitAsync(new([], [new(key, value)]), cancellationToken)).Revision,
+            Revision = (await info.CommitAsync(new([], [new(key, value)]), cancellationToken)).Revision,
         };
 }

@@ -9,12 +9,11 @@ using Crux.Store;
 namespace Crux.Placement.Operations;
 
 /// <summary>Applies and deletes lists. It needs the keepers, and asks proctor what a change would stop if proctor answers.</summary>
-internal sealed class ListWriter(NodeContext node, IntentReader reader)
+internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueries queries, IntentReader reader)
 {
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
 
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
     public Task<IntentReply> ApplyAsync(ApplyRequest request, CancellationToken cancellationToken)
     {
@@ -103,7 +102,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         if (intent.FindConflict(list) is { } conflict)
             throw CallFault.Refused(conflict);
         GuardRoutes(intent, change, request.AllowStop);
-        if (await new HordeAdmission(node).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
+        if (await new HordeAdmission(node, info, queries).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
             return null;
 
         if (change.ChangesNothing(signatures))
@@ -112,7 +111,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             if (request.AllowStop)
                 warnings.AddRange(await CheckStopsAsync(change, allowsStop: true, cancellationToken));
             var revision = request.AllowStop
-                ? (await _store.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision
+                ? (await info.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision
                 : 0;
             var dangling = intent.FindDanglingNames(list.Body.Horde);
             return new IntentReply
@@ -141,7 +140,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         };
         if (allowsStop)
             query.CoveredServices.AddRange(change.ListCovered());
-        var reply = await new ProctorQueries(node).CheckStopsAsync(query, cancellationToken);
+        var reply = await queries.CheckStopsAsync(query, cancellationToken);
         if (reply.Stops.Count > 0)
             return allowsStop
                 ? [$"This stops {StopText.Describe(reply.Stops)}"]
@@ -162,7 +161,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         CancellationToken cancellationToken
     )
     {
-        var outcome = await _store.CommitAsync(
+        var outcome = await info.CommitAsync(
             change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()),
             cancellationToken
         );

@@ -11,7 +11,7 @@ using Crux.Store;
 namespace Crux.Placement.Operations;
 
 /// <summary>Writes an operator's requests to move volumes, and to undo a move.</summary>
-internal sealed class MoveWriter(NodeContext node, IntentReader reader)
+internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueries queries, IntentReader reader)
 {
     /// <summary>How often a change is tried again when proctor has changed the move at the same time.</summary>
     private const int MaxAttempts = 8;
@@ -19,7 +19,6 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
     /// <summary>Moves in one transaction. It suits etcd's defaults.</summary>
     private const int MaxWrites = 50;
 
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
     private long NowUnixMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -37,7 +36,7 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
     public async Task DemandProctorAsync(CancellationToken cancellationToken)
     {
         var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
-        var state = await new ProctorQueries(node).GetStateAsync(request, cancellationToken);
+        var state = await queries.GetStateAsync(request, cancellationToken);
         if (state.Unavailable.Length > 0)
             throw CallFault.Refused(state.Unavailable);
     }
@@ -143,7 +142,7 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
                 [.. changes.SelectMany(it => it.Conditions)],
                 [.. changes.SelectMany(it => it.Writes)]
             );
-            if (await _store.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
+            if (await info.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
                 return new IntentReply { Changed = true, Revision = outcome.Revision };
         }
         throw CallFault.Refused("The move kept changing, so nothing was written. Try again.");

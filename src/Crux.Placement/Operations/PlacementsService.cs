@@ -1,3 +1,5 @@
+using Crux.Store;
+using Crux.Picket;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -9,13 +11,12 @@ using Grpc.Core;
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux</c> calls on any node.</summary>
-internal sealed class PlacementsService(NodeContext node, IntentReader reader, LogConnections logConnections)
+internal sealed class PlacementsService(NodeContext node, IGroupInfo info, IPicket picket, ProctorQueries queries, IntentReader reader, LogConnections logConnections)
     : Placements.PlacementsBase
 {
-    private readonly IntentWriter _intent = new(node, reader);
-    private readonly ListWriter _lists = new(node, reader);
-    private readonly MoveWriter _moves = new(node, reader);
-    private readonly ProctorQueries _proctor = new(node);
+    private readonly IntentWriter _intent = new(node, info, queries, reader);
+    private readonly ListWriter _lists = new(node, info, queries, reader);
+    private readonly MoveWriter _moves = new(node, info, queries, reader);
 
     public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>
         _lists.ApplyAsync(request, context.CancellationToken);
@@ -72,10 +73,10 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
         _intent.ForgetNodeAsync(request, context.CancellationToken);
 
     public override Task<StopReply> CheckStops(StopQuery request, ServerCallContext context) =>
-        _proctor.CheckStopsAsync(request, context.CancellationToken);
+        queries.CheckStopsAsync(request, context.CancellationToken);
 
     public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) =>
-        _proctor.PreviewCurrentAsync(request, context.CancellationToken);
+        queries.PreviewCurrentAsync(request, context.CancellationToken);
 
     public override async Task GetLists(
         GetListsRequest request,
@@ -122,7 +123,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
         ServerCallContext context
     )
     {
-        await foreach (var part in _proctor.RelayStateAsync(request, context.CancellationToken))
+        await foreach (var part in queries.RelayStateAsync(request, context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 
@@ -134,7 +135,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     {
         if (request.Service.Length == 0)
             throw CallFault.Refused("Name a service; 'crux ps' lists them.");
-        await foreach (var part in new FlockLogs(node, logConnections, request).ReadAsync(context.CancellationToken))
+        await foreach (var part in new FlockLogs(node, picket, queries, logConnections, request).ReadAsync(context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 }

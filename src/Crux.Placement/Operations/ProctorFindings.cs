@@ -18,11 +18,11 @@ internal static class ProctorFindings
     /// <summary>Proctor looks for work twice a second, and a step takes a fraction of that.</summary>
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(10);
 
-    public static async Task<IReadOnlyList<Finding>> ListAsync(NodeContext node, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Finding>> ListAsync(NodeContext node, IGroupInfo info, ProctorQueries queries, CancellationToken cancellationToken)
     {
         // Without a store or a leader there is no proctor, and other findings say why.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var isCreated = node.Get<IGroupInfo>().WhenCreatedAsync(limit.Token).IsCompletedSuccessfully;
+        var isCreated = info.WhenCreatedAsync(limit.Token).IsCompletedSuccessfully;
         await limit.CancelAsync();
         if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
             return [];
@@ -32,7 +32,7 @@ internal static class ProctorFindings
             IncludeTroubles = true,
             CheckHordes = true,
         };
-        return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
+        return [.. Of(await queries.GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }
 
     public static IEnumerable<Finding> Of(PlacementState state, string leader)

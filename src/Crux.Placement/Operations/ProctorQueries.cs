@@ -12,7 +12,7 @@ using Grpc.Core;
 namespace Crux.Placement.Operations;
 
 /// <summary>Forwards an operator's questions to proctor.</summary>
-internal sealed class ProctorQueries(NodeContext node)
+internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSystem dean)
 {
     /// <summary>A dead leader answers nothing until the flock has noticed, and <c>crux</c> waits five seconds.</summary>
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(4);
@@ -121,7 +121,7 @@ internal sealed class ProctorQueries(NodeContext node)
         limit.CancelAfter(StoreLimit);
         try
         {
-            return (await node.Get<IGroupInfo>().GetAsync(IntentKeys.ListsLock, limit.Token))?.Revision ?? 0;
+            return (await info.GetAsync(IntentKeys.ListsLock, limit.Token))?.Revision ?? 0;
         }
         catch (Exception problem)
             when (problem is GroupInfoException or OperationCanceledException
@@ -134,7 +134,7 @@ internal sealed class ProctorQueries(NodeContext node)
 
     private StateAnswer DescribeOwn(StateRequest request, Exception problem)
     {
-        var instances = node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance));
+        var instances = dean.Instances.Where(instance => InstanceStates.Matches(request, instance));
         return new StateAnswer(
             new PlacementState { Unavailable = Explain(problem) },
             Services: [],

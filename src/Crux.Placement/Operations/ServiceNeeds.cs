@@ -10,16 +10,16 @@ namespace Crux.Placement.Operations;
 /// <summary>Keeps the secrets and the archives of the versions that run, may soon run, or are the way back.</summary>
 internal static class ServiceNeeds
 {
-    public static void Register(NodeContext node, IntentReader reader)
+    public static void Register(NodeContext node, IPastiche pastiche, ManifestSystem manifests, IntentReader reader)
     {
-        node.Get<ManifestSystem>()
+        manifests
             .KeepSecrets(async token =>
                 (await ListVersionsAsync(reader, token))
                     .SelectMany(service => service.Sources.Manifests)
                     .SelectMany(it => it.Secrets.Values)
             );
 
-        node.Get<ManifestSystem>().FindReaders = async (owner, token) =>
+        manifests.FindReaders = async (owner, token) =>
             from service in (await reader.ReadCatalogAsync(token)).Stored
             where
                 service.Requested.SecretOwners.Contains(owner)
@@ -27,7 +27,7 @@ internal static class ServiceNeeds
             select service.Name;
 
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
-        node.Get<IPastiche>()
+        pastiche
             .Retention.KeepInFlock(async token =>
                 from service in await ListVersionsAsync(reader, token)
                 from sum in service.Checksums

@@ -30,6 +30,8 @@ public sealed class ProctorDriver
     /// <summary>Reports that arrive within this time are planned together.</summary>
     private static readonly TimeSpan StepGap = TimeSpan.FromMilliseconds(20);
 
+    private readonly IHordeRecords _hordes;
+    private readonly ProctorSystem _proctor;
     private readonly ProctorMachine _machine;
     private readonly NodeContext _node;
     private readonly IGroupInfo _store;
@@ -43,14 +45,16 @@ public sealed class ProctorDriver
     private long _lastLookTicks;
     private int _haveOperatorsChanged;
 
-    public ProctorDriver(IntentSnapshot intent, NodeContext node, PlacementReporter reporter)
+    public ProctorDriver(IntentSnapshot intent, NodeContext node, IGroupInfo info, ProctorSystem proctor, IHordeRecords hordes, PlacementReporter reporter)
     {
+        _hordes = hordes;
+        _proctor = proctor;
         var began = node.Clock.Now();
         _machine = new ProctorMachine(intent, Signatures.Of(node), began, _ =>
             node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()
         );
         _node = node;
-        _store = node.Get<IGroupInfo>();
+        _store = info;
         _reporter = reporter;
         _members = new MemberWatch(node);
         _wakeup = new(node.Clock.Time);
@@ -176,7 +180,7 @@ public sealed class ProctorDriver
                 _machine.Disconnected(dean, _node.Clock.Now());
         }
         // A node whose daemon is being updated gets the longer grace of a member.
-        var restarting = _node.Get<ProctorSystem>().FindRestarting();
+        var restarting = _proctor.FindRestarting();
         var members = _members.Alive + (restarting is { } updated && !_members.IsAlive(updated) ? 1 : 0);
         var step = _machine.Step(_node.Clock.Now(), members, id => id == restarting || _members.IsAlive(id));
         Volatile.Write(ref _lastLookTicks, _node.Clock.Now().Ticks);
@@ -195,36 +199,16 @@ public sealed class ProctorDriver
             _stepped.Set();
         // The leader keeps the peers of hordes up to date.
         if (!_machine.Intent.Hordes.IsEmpty)
-            _node.Get<IHordeRecords>().Follow();
+            _hordes.Follow();
     }
 
-    private async Task FollowIntentAsync(CancellationToken cancellationToken)
-    {
-        var revision = Deans.Snapshot.Situation.Intent.Revision;
-        for (var isCurrent = true; ; isCurrent = false)
+    private Task FollowIntentAsync(CancellationToken cancellationToken) =>
+        new InfoMirror(_store, IntentKeys.All, _node.Clock.Time)
         {
-            try
-            {
-                if (!isCurrent)
-                {
-                    var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
-                    await PostAsync(
-                        () => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()),
-                        cancellationToken
-                    );
-                    revision = listing.Revision;
-                }
-                await foreach (var batch in _store.WatchAsync(IntentKeys.All, revision, cancellationToken))
-                    await PostAsync(() => _machine.Take(batch, _node.Clock.Now()), cancellationToken);
-            }
-            catch (GroupInfoException problem)
-            {
-                // Proctor goes on with the intent that it has.
-                _reporter.StoreUnavailable(problem.Message);
-            }
-            await Task.Delay(IdlePeriod, _node.Clock.Time, cancellationToken);
-        }
-    }
+            Replace = (listing, token) => PostAsync(() => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()), token),
+            Change = (batch, token) => PostAsync(() => _machine.Take(batch, _node.Clock.Now()), token),
+            Fail = problem => _reporter.StoreUnavailable(problem.Message),
+        }.RunAsync(Deans.Snapshot.Situation.Intent.Revision, cancellationToken);
 
     private async Task StoreAsync(CancellationToken cancellationToken)
     {

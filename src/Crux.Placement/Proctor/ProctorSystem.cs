@@ -1,3 +1,5 @@
+using Crux.Placement.Dean;
+using Crux.Pastiche;
 using System.Runtime.CompilerServices;
 using Crux.Contracts.Info;
 using Crux.Intent;
@@ -21,7 +23,7 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 namespace Crux.Placement.Proctor;
 
 /// <summary>Runs proctor whenever this node is the flock's elected leader, each time under a new epoch that it raises in group info.</summary>
-public sealed class ProctorSystem(NodeContext node) : INodeSystem
+public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem dean, IHordeRecords hordes) : INodeSystem
 {
     /// <summary>Above the report of a full node, and above all services of one list.</summary>
     private const int MaxMessageBytes = 16 << 20;
@@ -31,8 +33,8 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     /// <summary>How long a caller waits for a proctor that is about to start.</summary>
     private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(2);
 
-    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
-    private readonly IntentReader _intent = new(node);
+    private readonly IntentReader _intent = new(node, info);
+    private readonly ProctorQueries _queries = new(node, info, dean);
     private readonly LogConnections _logConnections = new(node.Peers);
     private readonly PlacementReporter _reporter = new(node.Loggers);
     private readonly Latest<Term> _term = new(new Term(null, Standing.Idle));
@@ -44,24 +46,26 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     /// <summary>Names the node whose daemon is being replaced. Its instances still run, although it may be missing from the view.</summary>
     public Func<NodeId?> FindRestarting { get; set; } = () => null;
 
+    public PlacementView View => new(info, dean, this, _queries);
+
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
-    public static ProctorSystem Create(NodeContext node)
+    public static ProctorSystem Create(NodeContext node, IGroupInfo info, IPastiche pastiche, ManifestSystem manifests, MusterSystem muster, DeanSystem dean, IHordeRecords hordes)
     {
-        var system = new ProctorSystem(node);
-        node.Get<ManifestSystem>().RunsApplication = (host, service) =>
+        var system = new ProctorSystem(node, info, dean, hordes);
+        manifests.RunsApplication = (host, service) =>
             system._term.Current.Driver?.Runs(host, service) == true;
-        node.Get<MusterSystem>().KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
-        ServiceNeeds.Register(node, system._intent);
+        muster.KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
+        ServiceNeeds.Register(node, pastiche, manifests, system._intent);
         return system;
     }
 
     public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
-        ProctorFindings.ListAsync(node, cancellationToken);
+        ProctorFindings.ListAsync(node, info, _queries, cancellationToken);
 
     public void AddServices(IServiceCollection services) =>
         services
             .AddSingleton(this)
-            .AddSingleton(_intent)
+            .AddSingleton(_intent).AddSingleton(_queries)
             .AddSingleton(_logConnections)
             .AddGrpc()
             .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
@@ -88,7 +92,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        await _store.WhenCreatedAsync(stopping);
+        await info.WhenCreatedAsync(stopping);
         while (true)
         {
             await node.View.WhenAsync(Leads, stopping);
@@ -132,7 +136,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
         {
             if (await TryRaiseEpochAsync(last, cancellationToken) is not { } intent)
                 continue;
-            var driver = new ProctorDriver(intent, node, _reporter);
+            var driver = new ProctorDriver(intent, node, info, this, hordes, _reporter);
             _reporter.TermBegan(intent.Epoch);
             _term.Publish(new Term(driver, Standing.Done));
             try
@@ -152,7 +156,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     {
         try
         {
-            var intent = IntentSnapshot.Of(await _store.ListAsync(IntentKeys.All, cancellationToken));
+            var intent = IntentSnapshot.Of(await info.ListAsync(IntentKeys.All, cancellationToken));
             if (node.Clock.Now() >= node.View.FencedUntil)
                 return null;
             var random = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
@@ -164,7 +168,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
             );
             if (!await TryCommitAsync(transaction, intent, cancellationToken))
                 return null;
-            intent = intent.UpdatedTo(await _store.ListAsync(IntentKeys.All, cancellationToken));
+            intent = intent.UpdatedTo(await info.ListAsync(IntentKeys.All, cancellationToken));
             return intent.Epoch == epoch ? intent : null;
         }
         catch (GroupInfoException problem)
@@ -185,7 +189,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
     {
         try
         {
-            return (await _store.CommitAsync(transaction, cancellationToken)).Succeeded;
+            return (await info.CommitAsync(transaction, cancellationToken)).Succeeded;
         }
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
         {
@@ -194,7 +198,7 @@ public sealed class ProctorSystem(NodeContext node) : INodeSystem
             {
                 Writes = [.. transaction.Writes.Where(write => write.Key != IntentKeys.Proctor)],
             };
-            return (await _store.CommitAsync(WritePlanner.FromReserve(essential, intent), cancellationToken)).Succeeded;
+            return (await info.CommitAsync(WritePlanner.FromReserve(essential, intent), cancellationToken)).Succeeded;
         }
     }
 

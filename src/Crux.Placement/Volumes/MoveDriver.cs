@@ -1,3 +1,4 @@
+using Crux.Picket;
 using Crux.Contracts.Instances;
 using Crux.Node.Systems;
 using Crux.Picket.Volumes;
@@ -8,7 +9,7 @@ namespace Crux.Placement.Volumes;
 
 /// <summary>Carries out this node's <see cref="MoveDuty"/>s, and says how far they are.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class MoveDriver(NodeContext node) : IDisposable
+public sealed class MoveDriver(NodeContext node, IPicket picket) : IDisposable
 {
     /// <summary>Moves to this node that make early passes at a time. The others wait.</summary>
     private const int MaxCopies = 2;
@@ -23,7 +24,7 @@ public sealed class MoveDriver(NodeContext node) : IDisposable
     private volatile IReadOnlyList<VolumeReceiver> _receivers = [];
 
     /// <summary>Null on a node without processes.</summary>
-    public VolumeAccess? Access { get; } = VolumeAccess.Of(node);
+    public VolumeAccess? Access { get; } = picket.VolumeAccess;
 
     public IReadOnlyList<MoveDuty> Duties => _duties;
 

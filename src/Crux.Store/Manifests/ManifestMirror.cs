@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using System.Collections.Immutable;
 using Crux.Documents;
 using Crux.Plumbing;
@@ -7,7 +8,6 @@ namespace Crux.Store.Manifests;
 /// <summary>This node's copy of the current manifests, from its first reader on. One watch serves all processes, and the copy stays while the store is away.</summary>
 internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ImmutableDictionary<string, byte[]>? _documents;
@@ -27,26 +27,24 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
     public async Task RunAsync(CancellationToken stopping)
     {
         await _needed.Task.WaitAsync(stopping);
-        for (; ; await Task.Delay(RetryPause, clock.Time, stopping))
-        {
-            try
-            {
-                var listing = await info.ListAsync(ManifestKeys.Current, stopping);
-                _documents = listing.Entries.ToImmutableDictionary(entry => entry.Key, entry => entry.Value.ToArray());
-                Changed.Raise();
-                await foreach (var batch in info.WatchAsync(ManifestKeys.Current, listing.Revision, stopping))
-                {
-                    _documents = batch.Writes.Aggregate(_documents, (all, write) =>
-                        write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value)
-                    );
-                    Changed.Raise();
-                }
-            }
-            catch (GroupInfoException problem)
-            {
-                _problem = problem.Message;
-                Changed.Raise();
-            }
-        }
+        await InfoMirror.Of(info, ManifestKeys.Current, clock.Time, Replace, Change, Fail).RunAsync(revision: null, stopping);
+    }
+
+    private void Replace(InfoListing listing)
+    {
+        _documents = listing.Entries.ToImmutableDictionary(entry => entry.Key, entry => entry.Value.ToArray());
+        Changed.Raise();
+    }
+
+    private void Change(InfoBatch batch)
+    {
+        _documents = batch.Writes.Aggregate(_documents!, (all, write) => write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value));
+        Changed.Raise();
+    }
+
+    private void Fail(GroupInfoException problem)
+    {
+        _problem = problem.Message;
+        Changed.Raise();
     }
 }

@@ -14,9 +14,9 @@ namespace Crux.Store.Manifests;
 public sealed class ManifestSystem : INodeSystem
 {
     /// <summary>Wires the parts.</summary>
-    public ManifestSystem(NodeContext context)
+    public ManifestSystem(NodeContext context, IGroupInfo info)
     {
-        var (info, peers) = (context.Get<IGroupInfo>(), new ManifestPeers(context));
+        var peers = new ManifestPeers(context);
         Holder = new KeyHolderDriver(context, info, peers);
         Delivery = new SecretDelivery(context, info, peers, Holder);
         Store = new ManifestStore(context, info, Holder);

@@ -9,19 +9,18 @@ namespace Crux.Store.Secrets;
 /// <summary>The secrets of one of a node's own systems. They are stored and delivered like those of a manifest.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="app">A name that no service can have. <see cref="ManifestSystem.RunsApplication"/> says which nodes get its secrets.</param>
-public sealed class SystemSecrets(NodeContext node, string app)
+public sealed class SystemSecrets(NodeContext node, ManifestSystem manifests, string app)
 {
     /// <summary>The most secrets that one call reads.</summary>
     public const int MaxPerRead = ManifestRules.MaxSecrets;
 
-    private readonly ManifestSystem _manifests = node.Get<ManifestSystem>();
 
     /// <summary>Encrypts a text and gives its key to the voters. The caller commits the write together with what holds the reference.</summary>
     /// <exception cref="SecretException">The leader or most voters are away.</exception>
     public async Task<(string Reference, InfoWrite Write)> SealAsync(string text, CancellationToken cancellationToken)
     {
         var secret = SecretCodec.Seal(app, text, node.Operators.RootKey.Span);
-        await _manifests.Holder.DepositAsync(new SecretKeys { Keys = { secret.Key } }, cancellationToken);
+        await manifests.Holder.DepositAsync(new SecretKeys { Keys = { secret.Key } }, cancellationToken);
         var reference = SecretCodec.ReferenceOf(secret);
         return (reference, new(ManifestKeys.SecretsOf(app) + reference, secret.Envelope.ToByteArray()));
     }
@@ -34,5 +33,5 @@ public sealed class SystemSecrets(NodeContext node, string app)
     public Task<Dictionary<string, string>> ReadAsync(
         IEnumerable<string> references,
         CancellationToken cancellationToken
-    ) => _manifests.Delivery.ReadAsync(app, references, cancellationToken);
+    ) => manifests.Delivery.ReadAsync(app, references, cancellationToken);
 }

@@ -15,7 +15,7 @@ public sealed class HordeFlock : IAsyncLifetime
     public HordeFlock() =>
         Flock = new([
             .. BuiltInSystems.List,
-            MonitorSystem.Entry(_levels, new RecentLog(), _ => null),
+            BuiltInSystems.Monitor(_levels, new RecentLog(), _ => null),
             new("spy", _ => Spy),
         ]);
 

@@ -42,7 +42,7 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
         typeof(Protos.Operator),
         typeof(Store.IGroupInfo),
         typeof(FileDesk),
-        typeof(Picket.IPicket),
+        typeof(Gateway.ProxyDesk),
         typeof(Placements),
         typeof(Crux.Hordes.HordeDesk),
         typeof(Crux.Overlay.Overlays),

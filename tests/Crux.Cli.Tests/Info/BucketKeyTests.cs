@@ -17,26 +17,27 @@ public sealed class BucketKeyTests
     [Fact]
     public async Task Only_the_leader_gets_the_keys_of_the_backup_target()
     {
-        var nodes = new ConcurrentBag<NodeContext>();
-        var backups = new SystemEntry("backups", context =>
+        var nodes = new ConcurrentBag<(NodeContext Context, SystemList Systems)>();
+        var last = BuiltInSystems.List[^1];
+        var spy = new SystemEntry(last.Name, (context, earlier) =>
         {
-            nodes.Add(context);
-            return new Crux.Backups.BackupSystem(context);
+            nodes.Add((context, earlier));
+            return last.Create(context, earlier);
         });
-        await using var flock = new SystemsFlock([
-            .. BuiltInSystems.List.Select(entry => entry.Name == backups.Name ? backups : entry),
-        ]);
+        await using var flock = new SystemsFlock([.. BuiltInSystems.List.SkipLast(1), spy]);
         await flock.StartAsync(2);
         await flock.SealAsync();
         await new Manifests.OperatorShell(flock).RunAsync("lists");
-        var leader = nodes.Single(node => node.View.Current.Leader == node.Facts.Id);
-        var (reference, write) = await new SystemSecrets(leader, App).SealAsync("the keys", Cancel);
-        await leader.Get<IGroupInfo>().CommitAsync(new([], [write]), Cancel);
+        var leader = nodes.Single(node => node.Context.View.Current.Leader == node.Context.Facts.Id);
+        var (reference, write) = await SecretsOf(leader).SealAsync("the keys", Cancel);
+        await leader.Systems.Get<IGroupInfo>().CommitAsync(new([], [write]), Cancel);
 
-        var other = new SystemSecrets(nodes.Single(node => node != leader), App);
+        var other = SecretsOf(nodes.Single(node => node != leader));
         var refusal = await Assert.ThrowsAsync<SecretException>(() => other.ReadAsync([reference], Cancel));
 
         Assert.Contains($"does not get the secrets of {App}", refusal.Message);
-        Assert.Equal("the keys", (await new SystemSecrets(leader, App).ReadAsync([reference], Cancel))[reference]);
+        Assert.Equal("the keys", (await SecretsOf(leader).ReadAsync([reference], Cancel))[reference]);
     }
+
+    private static SystemSecrets SecretsOf((NodeContext Context, SystemList Systems) node) => new(node.Context, node.Systems.Get<ManifestSystem>(), App);
 }

@@ -14,7 +14,7 @@ internal sealed class OperatorShell(SystemsFlock flock)
     public static readonly SystemEntry[] Systems =
     [
         new("info", context => new GroupInfoSystem(context, new GroupInfoOptions { CallTimeout = Limit })),
-        new("manifests", context => new ManifestSystem(context)),
+        new("manifests", (context, earlier) => new ManifestSystem(context, earlier.Get<IGroupInfo>())),
     ];
 
     public int Node { get; set; } = 1;

@@ -1,3 +1,5 @@
+using Crux.Picket;
+using Crux.Placement.Dean;
 using System.Net;
 using System.Net.Security;
 using Crux.Hollow.Site;
@@ -85,6 +87,8 @@ internal sealed class HollowNode : IDisposable
 
     public IPAddress Address { get; }
 
+    public IPicket Picket => _picket;
+
     public NodeContext Context { get; }
 
     public SslServerAuthenticationOptions Server => _server.Value;
@@ -120,19 +124,18 @@ internal sealed class HollowNode : IDisposable
         await work.WaitForTurnAsync(off);
         await using var heartbeater = Context.Heartbeater;
         await using var reeve = Context.Reeve;
-        Context.Systems.Add(new GroupInfoSystem(Context));
-        Context.Systems.Add(new ManifestSystem(Context));
-        Context.Systems.Add(new HollowFiles(Context));
-        Context.Systems.Add(_picket);
-        Context.Systems.Add(PlacementSystems.Dean.Create(Context));
+        var info = new GroupInfoSystem(Context);
+        var manifests = new ManifestSystem(Context, info);
+        var files = new HollowFiles(Context);
+        INodeSystem[] systems = [info, manifests, files, _picket, DeanSystem.Create(Context, info, _picket, files, manifests)];
         heartbeater.Start();
         reeve.Start();
         // As a program that reads its settings through the library would: from now on the node watches the store.
         var isWatcher = SiteLayout.NumberOf(Address) % NodesPerWatcher == 0;
         if (isWatcher)
-            Context.Get<ManifestSystem>().Mirror.Find("any1");
+            manifests.Mirror.Find("any1");
         // Calls to etcd take no turns. With thousands on one core they miss their time limit, and the retries starve the rest.
-        var running = Context.Systems.Where(system =>
+        var running = systems.Where(system =>
             system is not GroupInfoSystem || isWatcher || Context.Options.Etcd is null
         );
         await Loops.UntilFirstEndsAsync(

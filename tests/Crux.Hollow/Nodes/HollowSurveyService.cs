@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Hollow.Nodes;
 
 /// <summary>Answers <c>crux top</c> through the real tree. Between two nodes of one process it uses no connection.</summary>
-internal sealed class HollowSurveyService(NodeContext node, HollowProcess process) : MonitorPeers.MonitorPeersBase
+internal sealed class HollowSurveyService(NodeContext node, IPicket picket, HollowProcess process) : MonitorPeers.MonitorPeersBase
 {
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) => RelayAsync(request);
 
@@ -18,10 +18,9 @@ internal sealed class HollowSurveyService(NodeContext node, HollowProcess proces
     {
         var reply = new SurveyReply { Answered = 1 };
         if (
-            question.Topic != Topic.Usage
-            || node.Systems.OfType<IPicket>().FirstOrDefault()?.ReadUsage() is not { } uses
-        )
+            question.Topic != Topic.Usage)
             return Task.FromResult(reply);
+        var uses = picket.ReadUsage();
         reply.Nodes.Add(
             new NodeUsage
             {
@@ -48,7 +47,7 @@ internal sealed class HollowSurveyService(NodeContext node, HollowProcess proces
     {
         var address = SiteKeys.ParseAddress(to.Address);
         if (process.Find(address.ToIPAddress()) is { } near)
-            return await new HollowSurveyService(near.Context, process).RelayAsync(request);
+            return await new HollowSurveyService(near.Context, near.Picket, process).RelayAsync(request);
         try
         {
             var id = SiteKeys.ParseId(to.Id);

@@ -30,7 +30,7 @@ internal static class RealNode
         using var levels = new LogLevelOverrides(clock.Time);
         var recent = new RecentLog();
         loggers.AddProvider(recent);
-        SystemEntry[] systems = [.. BuiltInSystems.List, MonitorSystem.Entry(levels, recent, _ => null)];
+        SystemEntry[] systems = [.. BuiltInSystems.List, BuiltInSystems.Monitor(levels, recent, _ => null)];
 
         var core = await NodeCore.OpenAsync(options, KernelNetwork.Instance, events, clock, loggers);
         var view = new SiteView(core.Flock, new SiteKeys(files), files);
@@ -60,11 +60,11 @@ internal static class RealNode
         await await Task.WhenAny(
             parts.WatchOverAsync(),
             following,
-            PublishAsync(core.Flock, parts.Systems.Context, files)
+            PublishAsync(core.Flock, parts.Systems.All.Get<ProctorSystem>(), files)
         );
     }
 
-    private static async Task PublishAsync(FlockDriver flock, NodeContext node, SiteFiles files)
+    private static async Task PublishAsync(FlockDriver flock, ProctorSystem proctor, SiteFiles files)
     {
         var published = default(GroupSnapshot);
         var plans = 0L;
@@ -79,7 +79,7 @@ internal static class RealNode
                 && uuid != 0
             )
                 files.Flock.Write(Describe(published = view, uuid));
-            if (node.Get<ProctorSystem>().FindDriver()?.Plans is { } now && now != plans)
+            if (proctor.FindDriver()?.Plans is { } now && now != plans)
                 files.Plans.Write([plans = now]);
         }
     }

@@ -29,8 +29,8 @@ public sealed class S3Flock : IAsyncLifetime
     public S3Flock() =>
         Nodes = new SystemsFlock(
             new("info", it => new GroupInfoSystem(it)),
-            new("pastiche", it => new PasticheSystem(it, Timing)),
-            new("s3", it => new S3System(it))
+            new("pastiche", (it, earlier) => new PasticheSystem(it, earlier.Get<IGroupInfo>(), Timing)),
+            new("s3", (it, earlier) => new S3System(it, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>(), earlier.Find<IArtifactPublisher>()))
         )
         {
             Configure = (node, options) =>

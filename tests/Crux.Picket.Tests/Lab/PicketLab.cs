@@ -27,7 +27,7 @@ internal sealed class PicketLab : IAsyncDisposable
             new SystemEntry("picket", context =>
                 (_nodes[context.Options.Name] = (context, new PicketSystem(context))).Item2
             ),
-            new SystemEntry("proxy", context => new ProxySystem(context)),
+            new SystemEntry("proxy", (context, earlier) => new ProxySystem(context, earlier.Get<PicketSystem>())),
             new SystemEntry("dns", context => new DnsSystem(context))
         )
         {

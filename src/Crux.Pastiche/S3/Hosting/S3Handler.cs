@@ -1,3 +1,4 @@
+using Crux.Store;
 using System.Xml.Linq;
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
@@ -30,13 +31,13 @@ internal sealed class S3Handler : IDisposable
     private readonly UploadStore _uploads;
     private readonly Router _router;
 
-    public S3Handler(NodeContext node, PasticheParts pastiche, ObjectIndex index, string folder)
+    public S3Handler(NodeContext node, IGroupInfo info, IArtifactPublisher? publisher, PasticheParts pastiche, ObjectIndex index, string folder)
     {
-        (_reporter, _time, Keys) = (pastiche.Reporter, node.Clock.Time, new KeyRing(node, folder));
+        (_reporter, _time, Keys) = (pastiche.Reporter, node.Clock.Time, new KeyRing(node, info, folder));
         _writer = new ObjectWriter(
             index,
             pastiche,
-            node.Systems.OfType<IArtifactPublisher>().FirstOrDefault(),
+            publisher,
             Path.Join(folder, "scratch")
         );
         _writer.ClearScratch();

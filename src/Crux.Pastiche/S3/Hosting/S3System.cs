@@ -16,6 +16,7 @@ namespace Crux.Pastiche.S3.Hosting;
 /// <summary>S3 on one node. Every node manages keys and protects the objects' files; only a node with <c>--s3</c> listens.</summary>
 public sealed class S3System : INodeSystem, IDisposable
 {
+    private readonly IGroupInfo _info;
     private readonly NodeContext _context;
     private readonly PasticheParts _pastiche;
     private readonly ObjectIndex _index;
@@ -24,13 +25,14 @@ public sealed class S3System : INodeSystem, IDisposable
 
     /// <summary>Makes the system, after group info, pastiche and the <see cref="IArtifactPublisher"/>.</summary>
     /// <exception cref="NodeStartException">The endpoint's port, certificate or folder can't be used.</exception>
-    public S3System(NodeContext context)
+    public S3System(NodeContext context, IGroupInfo info, PasticheSystem pastiche, IArtifactPublisher? publisher)
     {
-        (_context, _pastiche) = (context, context.Get<PasticheSystem>().Parts);
-        _index = new ObjectIndex(context.Get<IGroupInfo>(), context.Clock.Time, context.Facts.Id);
+        _info = info;
+        (_context, _pastiche) = (context, pastiche.Parts);
+        _index = new ObjectIndex(info, context.Clock.Time, context.Facts.Id);
         _pastiche.Retention.KeepInFlock(_index.ListReferencesAsync);
-        _endpoint = context.Options.S3.EndPoint is null ? null : Open();
-        _directory = new EndpointDirectory(context, _pastiche.Network, _endpoint?.Description);
+        _endpoint = context.Options.S3.EndPoint is null ? null : Open(publisher);
+        _directory = new EndpointDirectory(context, info, _pastiche.Network, _endpoint?.Description);
     }
 
     /// <inheritdoc/>
@@ -39,7 +41,7 @@ public sealed class S3System : INodeSystem, IDisposable
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(new S3DeskService(_context, _directory));
+        services.AddSingleton(new S3DeskService(_context, _info, _directory));
         if (_endpoint is { } endpoint)
             services.AddSingleton(new S3PeerService(endpoint.Description));
     }
@@ -80,13 +82,13 @@ public sealed class S3System : INodeSystem, IDisposable
         _index.Dispose();
     }
 
-    private (S3Handler, S3Listener, S3Endpoint) Open()
+    private (S3Handler, S3Listener, S3Endpoint) Open(IArtifactPublisher? publisher)
     {
         var folder = Path.Join(_pastiche.Store.Layout.Root, "s3-v1");
         try
         {
             var (handler, listener) = (
-                new S3Handler(_context, _pastiche, _index, folder),
+                new S3Handler(_context, _info, publisher, _pastiche, _index, folder),
                 new S3Listener(_context.Options.S3, _pastiche.Reporter)
             );
             var url = listener.UrlOn(_context.Facts.Address.ToIPAddress());

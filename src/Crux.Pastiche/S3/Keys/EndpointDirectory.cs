@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Crux.Pastiche.S3.Keys;
 
 /// <summary>Finds the flock's endpoints. Group info only says whom to ask: each endpoint gives its public key itself, over TLS that is pinned to its node.</summary>
-internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S3Endpoint? own)
+internal sealed class EndpointDirectory(NodeContext node, IGroupInfo info, FileNetwork network, S3Endpoint? own)
 {
     private const string Prefix = "crux/s3/v1/endpoints/";
 
@@ -17,18 +17,17 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
         RetryPause = TimeSpan.FromSeconds(2),
         AnswerLimit = TimeSpan.FromSeconds(10);
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     public async Task RegisterAsync(CancellationToken stopping)
     {
-        await _info.WhenCreatedAsync(stopping);
+        await info.WhenCreatedAsync(stopping);
         while (true)
         {
             var (key, value, pause) = (Prefix + network.SelfId, network.Self.ToByteArray(), RegisterPeriod);
             try
             {
-                if ((await _info.GetAsync(key, stopping))?.Value.Span.SequenceEqual(value) != true)
-                    await _info.CommitAsync(new([], [new InfoWrite(key, value)]), stopping);
+                if ((await info.GetAsync(key, stopping))?.Value.Span.SequenceEqual(value) != true)
+                    await info.CommitAsync(new([], [new InfoWrite(key, value)]), stopping);
             }
             catch (GroupInfoException)
             {
@@ -40,7 +39,7 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
 
     public async Task<List<S3Endpoint>> ListAsync(CancellationToken cancellationToken)
     {
-        var registered = (await _info.ListAsync(Prefix, cancellationToken))
+        var registered = (await info.ListAsync(Prefix, cancellationToken))
             .Entries.Select(entry => Records.TryParse(Holder.Parser, entry.Value.Span))
             .OfType<Holder>();
         // Some members are asked as well: an endpoint of a flock that was just sealed has not registered yet.

@@ -17,6 +17,7 @@ internal sealed class KeyRing : IDisposable
     /// <summary>Look-ups at once; others wait. Callers are not authenticated yet, and the node's other systems need group info too.</summary>
     private const int MaxLookups = 4;
 
+    private readonly IGroupInfo _info;
     private readonly Lock _gate = new();
     private readonly NodeContext _node;
     private readonly P256NodeSigner _own;
@@ -26,8 +27,9 @@ internal sealed class KeyRing : IDisposable
     // For the opened keys. Requests that arrive together share one read.
     private readonly Dictionary<string, SharedCall<InfoEntry?>> _reads = [];
 
-    public KeyRing(NodeContext node, string folder)
+    public KeyRing(NodeContext node, IGroupInfo info, string folder)
     {
+        _info = info;
         _node = node;
         var path = Path.Join(Disk.MakeDirectory(folder), "endpoint.key");
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -61,7 +63,7 @@ internal sealed class KeyRing : IDisposable
         try
         {
             return KeyFormat.IsAccessKey(accessKey)
-                ? await _node.Get<IGroupInfo>().GetAsync(KeyFormat.KeysPrefix + accessKey, cancellationToken)
+                ? await _info.GetAsync(KeyFormat.KeysPrefix + accessKey, cancellationToken)
                 : null;
         }
         finally

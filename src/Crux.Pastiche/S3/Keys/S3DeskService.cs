@@ -8,11 +8,10 @@ using Grpc.Core;
 namespace Crux.Pastiche.S3.Keys;
 
 /// <summary>Serves <c>crux s3</c>.</summary>
-internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoints) : S3Desk.S3DeskBase
+internal sealed class S3DeskService(NodeContext node, IGroupInfo info, EndpointDirectory endpoints) : S3Desk.S3DeskBase
 {
     private const int MaxAttempts = 10;
 
-    private readonly IGroupInfo _info = node.Get<IGroupInfo>();
 
     public override async Task<EndpointList> ListEndpoints(S3Empty request, ServerCallContext context) =>
         new() { Endpoints = { await endpoints.ListAsync(context.CancellationToken) } };
@@ -53,7 +52,7 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
         {
             var unchanged = new InfoCondition(
                 KeyFormat.LockKey,
-                (await _info.GetAsync(KeyFormat.LockKey, context.CancellationToken))?.Revision ?? 0
+                (await info.GetAsync(KeyFormat.LockKey, context.CancellationToken))?.Revision ?? 0
             );
             var others = (await ReadKeysAsync(context.CancellationToken)).FindAll(key =>
                 key.Record.AccessKey != record.AccessKey
@@ -66,7 +65,7 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
                 throw PasticheFault.Refused(
                     $"There are {others.Count} S3 keys, which is the limit. Remove one with 'crux s3 key rm NAME'."
                 );
-            if ((await _info.CommitAsync(new([unchanged], writes), context.CancellationToken)).Succeeded)
+            if ((await info.CommitAsync(new([unchanged], writes), context.CancellationToken)).Succeeded)
                 return new S3Empty();
         }
         throw PasticheFault.Refused("The S3 keys kept changing meanwhile. Try again.");
@@ -79,7 +78,7 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
             throw new RpcException(
                 new Status(StatusCode.NotFound, $"There is no S3 key named {request.Name}. See 'crux s3 key ls'.")
             );
-        await _info.CommitAsync(
+        await info.CommitAsync(
             new([], [.. named.Select(key => new InfoWrite(key.Entry.Key, null))]),
             context.CancellationToken
         );
@@ -94,7 +93,7 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
     )
     {
         var keys = new List<(InfoEntry, SignedDocument, KeyRecord)>();
-        foreach (var entry in (await _info.ListAsync(KeyFormat.KeysPrefix, cancellationToken)).Entries)
+        foreach (var entry in (await info.ListAsync(KeyFormat.KeysPrefix, cancellationToken)).Entries)
         {
             if (KeyFormat.TryRead(entry.Value, out var document, out var record))
                 keys.Add((entry, document, record));

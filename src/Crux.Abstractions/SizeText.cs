@@ -1,14 +1,15 @@
 using System.Globalization;
 
-namespace Crux.Node;
+namespace Crux;
 
-/// <summary>Reads sizes and rates in settings. KB and MB are powers of 1,000; KiB, MiB and a bare K or M are powers of 1,024.</summary>
-internal static class SizeText
+/// <summary>Reads sizes and rates. KB and MB are powers of 1,000; KiB, MiB and a bare K or M are powers of 1,024.</summary>
+public static class SizeText
 {
     private const string Prefixes = "kmgt";
 
     /// <summary>The bytes of a size such as <c>20GiB</c>; null if it is none.</summary>
-    public static long? ParseBytes(string? text)
+    /// <param name="isBinary">Whether KB and MB are powers of 1,024 too, as they are for Docker.</param>
+    public static long? ParseBytes(string? text, bool isBinary = false)
     {
         text = text?.Trim().ToLowerInvariant() ?? "";
         var digits = text.TakeWhile(letter => char.IsAsciiDigit(letter) || letter == '.').Count();
@@ -17,7 +18,7 @@ internal static class SizeText
             "" or "b" => 1,
             [var prefix, .. var rest]
                 when Prefixes.IndexOf(prefix, StringComparison.Ordinal) + 1 is > 0 and var power
-                    && rest is "" or "i" or "ib" or "b" => Math.Pow(rest == "b" ? 1000 : 1024, power),
+                    && rest is "" or "i" or "ib" or "b" => Math.Pow(rest == "b" && !isBinary ? 1000 : 1024, power),
             _ => null,
         };
         return
