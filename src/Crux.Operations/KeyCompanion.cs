@@ -4,7 +4,7 @@ using Crux.Plumbing;
 namespace Crux.Operations;
 
 /// <summary>A file of lines beside an operator's key. It is no secret, but whoever may change it says what the operator believes.</summary>
-public sealed record KeyCompanion(string Path)
+internal sealed record KeyCompanion(string Path)
 {
     /// <summary>The longest: 10,000 nodes and more.</summary>
     public const int MaxBytes = 2 << 20;

@@ -5,7 +5,7 @@ using Crux.Machines.Flock.Keys;
 namespace Crux.Operations;
 
 /// <summary>Who signed which order, and whether that one might: checked here, and not taken from the node.</summary>
-public sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposable
+internal sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposable
 {
     private readonly P256NodeSigner _signer = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
     private readonly List<OperatorRoster> _rosters = [];

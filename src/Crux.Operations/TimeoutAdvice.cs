@@ -1,7 +1,7 @@
 namespace Crux.Operations;
 
 /// <summary>Says whether a command that timed out may have changed something, and how to find out.</summary>
-public static class TimeoutAdvice
+internal static class TimeoutAdvice
 {
     /// <summary>A sentence with a leading space; empty for a command that only reads.</summary>
     /// <param name="path">The command, such as <c>node set</c>.</param>

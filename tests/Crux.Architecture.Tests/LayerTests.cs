@@ -110,6 +110,8 @@ public sealed partial class LayerTests
     [InlineData("Crux.Placement")]
     [InlineData("Crux.Hordes")]
     [InlineData("Crux.Overlay")]
+    [InlineData("Crux.Operations")]
+    [InlineData("Crux.Cli")]
     public void No_namespaces_form_a_cycle(string project)
     {
         var edges = Repository.Sources($"src/{project}").SelectMany(EdgesOf).Distinct().ToList();

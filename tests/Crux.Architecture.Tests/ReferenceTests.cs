@@ -36,7 +36,8 @@ public sealed class ReferenceTests
         ["Crux.Overlay"] = ["Crux.Placement"],
         ["Crux.Monitoring"] = ["Crux.Hordes"],
         ["Crux.Begat"] = ["Crux.Khan", "Crux.Plumbing"],
-        ["Crux.Cli"] = ["Crux.Backups", "Crux.Begat", "Crux.Compose", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Operations"] = ["Crux.Backups", "Crux.Compose", "Crux.Ingress", "Crux.Monitoring", "Crux.Overlay"],
+        ["Crux.Cli"] = ["Crux.Begat", "Crux.Operations", "Crux.Simulator"],
         ["Crux.Daemon"] = ["Crux.Backups", "Crux.Client", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };

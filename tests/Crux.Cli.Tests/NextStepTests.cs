@@ -43,8 +43,8 @@ public sealed class NextStepTests
     public void Every_failure_that_crux_words_itself_ends_with_its_own_advice()
     {
         var failures = (
-            from path in Directory.GetFiles(
-                Path.Combine(Programs.Root, "src", "Crux.Cli"),
+            from project in (string[])["Crux.Cli", "Crux.Operations"]
+            from path in Directory.GetFiles(Path.Combine(Programs.Root, "src", project),
                 "*.cs",
                 SearchOption.AllDirectories
             )

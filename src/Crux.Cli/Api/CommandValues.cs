@@ -73,9 +73,9 @@ internal sealed class CommandValues : Values
         {
             return System.Convert.ChangeType(texts[0], Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T), CultureInfo.InvariantCulture);
         }
-        catch (OverflowException)
+        catch (Exception problem) when (problem is OverflowException or FormatException)
         {
-            throw Misuse($"{texts[0]} is out of range for {symbol.Name}");
+            throw Misuse($"'{texts[0]}' is not a valid value of {symbol.Name}");
         }
     }
 

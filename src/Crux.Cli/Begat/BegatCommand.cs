@@ -141,7 +141,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         var (parsed, path, text) = (run.Parsed, run.Parsed.GetValue(_file)!, "");
         if (parsed.GetValue(_jobs) is < 1 or > MaxJobs)
             throw new Failure(ExitCode.Usage, $"--jobs is from 1 to {MaxJobs}.");
-        if (parsed.GetValue(_remote) && (!usesFlock || parsed.GetValue(_jobs) > RemoteWorkers.MaxWorkers))
+        if (parsed.GetValue(_remote) && (session is null || parsed.GetValue(_jobs) > RemoteWorkers.MaxWorkers))
             throw new Failure(
                 ExitCode.Usage,
                 $"--remote needs an operator key and at most {RemoteWorkers.MaxWorkers} jobs, and excludes --local and --graph."
@@ -152,7 +152,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
             var quiet = session?.For(new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed));
-            using var shared = session is null ? null : await FlockCache.OpenAsync(session, quiet!, cancellationToken);
+            using var shared = quiet is null ? null : await FlockCache.OpenAsync(session!, quiet, cancellationToken);
             using var files = new Workspace(parsed.GetValue(_directory)!);
             var graph = BuildGraph.Read(
                 text,

@@ -1,3 +1,4 @@
+using Crux.Operations.Info;
 using System.Text;
 using Crux.Begat;
 using Crux.Begat.Storage;

@@ -7,7 +7,7 @@ using Crux.Services.Operator;
 namespace Crux.Operations.Actions;
 
 /// <summary>Says which calls to a node need a <see cref="SignedAction"/>. It does no IO.</summary>
-public static class ChangingCalls
+internal static class ChangingCalls
 {
     private static readonly Dictionary<string, OperatorRole> Roles = VerbRoles.Of([
         Protos.Operator.Descriptor,

@@ -5,7 +5,7 @@ using Crux.Store.Wire;
 namespace Crux.Operations.Backups;
 
 /// <summary>Reads and changes the entries of a backup of group info.</summary>
-public static class BackupItems
+internal static class BackupItems
 {
     public static BackupContents Read(Backup backup)
     {

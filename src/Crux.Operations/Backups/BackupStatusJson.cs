@@ -35,9 +35,9 @@ public sealed record BackupStatusJson(
 
     private static string? TimeOf(long unixMs) => unixMs == 0 ? null : Words.At(unixMs);
 
-    internal sealed record Mount(string Service, string Path);
+    public sealed record Mount(string Service, string Path);
 
-    internal sealed record Part(
+    public sealed record Part(
         string Subject,
         string State,
         bool Running,

@@ -6,7 +6,7 @@ namespace Crux.Operations.Backups;
 
 /// <summary>What a flock still knows of its group info, before a restore replaces it.</summary>
 /// <param name="IsWhole">False if only the node's copy of the hordes is left, or nothing.</param>
-public sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revision, bool IsWhole)
+internal sealed record PresentInfo(IReadOnlyCollection<Item> Items, long Revision, bool IsWhole)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5),
         TransferLimit = TimeSpan.FromMinutes(10);

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Operations.Backups;
 
 /// <summary>Compares a backup with what runs, before <c>crux info restore</c> replaces the store.</summary>
-public static class RestoreReview
+internal static class RestoreReview
 {
     private const int MaxNamed = 20;
 
@@ -36,7 +36,7 @@ public static class RestoreReview
             );
     }
 
-    internal static IEnumerable<string> ListEffects(BackupContents backup, PlacementState state)
+    public static IEnumerable<string> ListEffects(BackupContents backup, PlacementState state)
     {
         var running = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
         var newer = running.Select(instance => instance.Name).Except(backup.Services).ToList();

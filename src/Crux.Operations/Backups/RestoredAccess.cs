@@ -1,3 +1,4 @@
+using Crux.Operations.Manifests;
 using Crux.Backups.Sites;
 using Crux.Documents;
 using Crux.Intent.Hordes;
@@ -11,7 +12,7 @@ namespace Crux.Operations.Backups;
 /// <summary>Takes out of a backup of group info each permission that was withdrawn after it.</summary>
 /// <param name="root">Signs the manifests that lose a permission.</param>
 /// <param name="operators">Those of the flock after the restore.</param>
-public sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
+internal sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
 {
     private const int MaxNamed = 20;
 

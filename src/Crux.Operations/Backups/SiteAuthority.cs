@@ -10,7 +10,7 @@ namespace Crux.Operations.Backups;
 
 /// <summary>The operators, trust rules and admission of a backed-up site. Their orders name the old flock, so they are given again.</summary>
 /// <param name="IsProven">Whether the root key's signatures cover them. Any node could have written the backup.</param>
-public sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bool NeedsApproval, bool IsProven)
+internal sealed record SiteAuthority(OperatorRoster Operators, RuleSet Rules, bool NeedsApproval, bool IsProven)
 {
     /// <summary>The nodes that were revoked or denied, by the orders that a new member would have learned of.</summary>
     public IReadOnlyDictionary<NodeId, OrderKind> ShutOut { get; init; } = new Dictionary<NodeId, OrderKind>();

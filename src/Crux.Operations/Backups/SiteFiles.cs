@@ -17,7 +17,7 @@ using Grpc.Core;
 namespace Crux.Operations.Backups;
 
 /// <summary>Puts the files of a site's snapshot into the new flock.</summary>
-public static class SiteFiles
+internal static class SiteFiles
 {
     public static async Task RestoreAsync(BackupClient client, Restic restic, SiteBackup site)
     {

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Operations.Backups;
 
 /// <summary>Gives the new nodes of a restored site the attributes of the old ones.</summary>
-public sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyList<Successor> successors)
+internal sealed class SiteNodes(BackupClient client, string keyPath, IReadOnlyList<Successor> successors)
 {
     /// <summary>Those of <c>crux node set</c>. Returns whether all have them.</summary>
     public async Task<bool> TrySetAsync()

@@ -8,7 +8,7 @@ using MemberInfo = Crux.Protos.MemberInfo;
 namespace Crux.Operations.Backups;
 
 /// <summary>What <c>crux backup restore</c> will do.</summary>
-public sealed class SitePlan
+internal sealed class SitePlan
 {
     /// <param name="snapshots">Those that may be used, the oldest first.</param>
     /// <param name="members">The reachable nodes of the new flock.</param>

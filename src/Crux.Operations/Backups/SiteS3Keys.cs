@@ -17,7 +17,7 @@ using Grpc.Core;
 namespace Crux.Operations.Backups;
 
 /// <summary>Gives the S3 keys of a restored site to its new endpoints.</summary>
-public static class SiteS3Keys
+internal static class SiteS3Keys
 {
     // Each key is encrypted for the endpoints that had it, and those are gone.
     public static async Task ShareAsync(BackupClient client)

@@ -5,7 +5,7 @@ using Crux.Launcher.Containers;
 namespace Crux.Operations.Files;
 
 /// <summary>A tar file from <c>docker save</c>, or with an OCI layout in it. It may be compressed with gzip or zstd.</summary>
-public static partial class ImageArchive
+internal static partial class ImageArchive
 {
     /// <summary>Further entries are ignored.</summary>
     private const int MaxEntries = 10_000;

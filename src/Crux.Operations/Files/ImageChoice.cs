@@ -3,7 +3,7 @@ using Crux.Launcher.Containers;
 namespace Crux.Operations.Files;
 
 /// <summary>Chooses among the images of an archive or a layout. It does no IO.</summary>
-public static class ImageChoice
+internal static class ImageChoice
 {
     public const string SaveOne = "Save only one image, with its tag.";
 

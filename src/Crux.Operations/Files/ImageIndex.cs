@@ -9,7 +9,7 @@ namespace Crux.Operations.Files;
 
 /// <summary>Finds the files of one image in an OCI layout, in the output of <c>docker save</c>, or in that of skopeo.</summary>
 /// <param name="pathOf">The path on this machine of a name inside it.</param>
-public sealed class ImageIndex(Func<string, string?> pathOf, string? arch)
+internal sealed class ImageIndex(Func<string, string?> pathOf, string? arch)
 {
     /// <summary>Indexes that are nested deeper, or have more entries in all, are refused.</summary>
     private const int MaxNesting = 8,

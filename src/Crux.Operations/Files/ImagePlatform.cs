@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Crux.Operations.Files;
 
 /// <summary>What an image is built for, as images spell it. A part that is not known is empty.</summary>
-public sealed record ImagePlatform(string System, string Architecture, string Variant)
+internal sealed record ImagePlatform(string System, string Architecture, string Variant)
 {
     /// <summary>The variant; empty for the one that every processor of the architecture runs.</summary>
     public string Level => (Architecture, Variant) is ("amd64", "v1") or ("arm64", "v8") ? "" : Variant;

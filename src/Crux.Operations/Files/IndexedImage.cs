@@ -4,7 +4,7 @@ namespace Crux.Operations.Files;
 /// <param name="Id">The digest of its configuration, or of its manifest if that is absent.</param>
 /// <param name="Tag">The name of the entry in <c>index.json</c> that leads to it; empty if that has none.</param>
 /// <param name="Files">Null if the archive lacks any of them.</param>
-public sealed record IndexedImage(
+internal sealed record IndexedImage(
     string Id,
     string Tag,
     ImagePlatform Platform,

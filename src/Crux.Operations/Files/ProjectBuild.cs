@@ -4,7 +4,7 @@ using Crux.Plumbing;
 namespace Crux.Operations.Files;
 
 /// <summary>The output of <c>dotnet publish</c> for a C# project that was named in place of a program. Disposing it deletes the output.</summary>
-public sealed class ProjectBuild : IDisposable
+internal sealed class ProjectBuild : IDisposable
 {
     public string Folder { get; } = Directory.CreateTempSubdirectory("crux-build-").FullName;
 

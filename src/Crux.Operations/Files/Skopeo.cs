@@ -7,7 +7,7 @@ namespace Crux.Operations.Files;
 
 /// <summary>Reads an image from a registry with skopeo, which knows this user's credentials, mirrors and signature policy.</summary>
 /// <param name="arch">Chooses among several architectures; null for this machine's.</param>
-public sealed partial class Skopeo(string reference, string? arch, IProgressDisplay progress)
+internal sealed partial class Skopeo(string reference, string? arch, IProgressDisplay progress)
 {
     public const string Scheme = "docker://";
 

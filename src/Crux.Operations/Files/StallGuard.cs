@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Crux.Operations.Files;
 
 /// <summary>The time limit of a transfer. It counts from the last progress, because a large file may take any time.</summary>
-public static class StallGuard
+internal static class StallGuard
 {
     /// <summary>Runs <paramref name="transfer"/>, which calls its first argument after each step.</summary>
     /// <exception cref="Failure">Nothing moved for a minute, or for <c>--timeout</c> if that is longer, or no node has the file.</exception>

@@ -7,7 +7,7 @@ using Crux.Protos;
 namespace Crux.Operations.Flock;
 
 /// <summary>What can be seen of a machine where no node answers: looks only, and changes nothing.</summary>
-public static class LocalDoctor
+internal static class LocalDoctor
 {
     /// <summary>Where the flock file lies unless fulcrum is told otherwise.</summary>
     public const string FlockFiles = "/etc/crux";

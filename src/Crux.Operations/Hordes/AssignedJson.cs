@@ -4,5 +4,5 @@ namespace Crux.Operations.Hordes;
 [AnswerOf("node assign")]
 public sealed record AssignedJson(IReadOnlyList<AssignedJson.Node> Nodes)
 {
-    internal sealed record Node(string Id, IReadOnlyDictionary<string, string> Attributes);
+    public sealed record Node(string Id, IReadOnlyDictionary<string, string> Attributes);
 }

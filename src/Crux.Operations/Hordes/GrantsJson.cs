@@ -4,5 +4,5 @@ namespace Crux.Operations.Hordes;
 [AnswerOf("horde operator list")]
 public sealed record GrantsJson(IReadOnlyList<GrantsJson.Grant> Operators)
 {
-    internal sealed record Grant(string Horde, string Name, string Role, string Key);
+    public sealed record Grant(string Horde, string Name, string Role, string Key);
 }

@@ -4,7 +4,7 @@ namespace Crux.Operations.Hordes;
 [AnswerOf("horde peer list")]
 public sealed record PeersJson(IReadOnlyList<PeersJson.Peer> Peers)
 {
-    internal sealed record Peer(
+    public sealed record Peer(
         string Name,
         string State,
         string Flock,

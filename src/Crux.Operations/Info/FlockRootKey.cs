@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Crux.Operations.Info;
 
 /// <summary>Reads the key of an operation that only the root key may do.</summary>
-public static class FlockRootKey
+internal static class FlockRootKey
 {
     /// <exception cref="Failure">The key is not the flock's root key.</exception>
     public static async Task<OperatorKey> ReadAsync(

@@ -4,5 +4,5 @@ namespace Crux.Operations.Info;
 [AnswerOf("info check")]
 public sealed record InfoCheckJson(IReadOnlyList<InfoCheckJson.LogCheck> Keepers)
 {
-    internal sealed record LogCheck(string Name, string State, string? Damage);
+    public sealed record LogCheck(string Name, string State, string? Damage);
 }

@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace Crux.Operations.Ingress;
 
 /// <summary>The part of <c>crux apply --wait</c> that waits for the nodes of an <c>ingress</c> statement.</summary>
-public static class IngressWait
+internal static class IngressWait
 {
     /// <summary>So long a problem may last, because a node may only be catching up.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);

@@ -48,9 +48,9 @@ public sealed record RoutesJson(
             ? Math.Min(bound, LatencyBuckets.Bounds[^2])
             : null;
 
-    internal sealed record Node(string Name, string Address, int HttpPort, int HttpsPort, string State);
+    public sealed record Node(string Name, string Address, int HttpPort, int HttpsPort, string State);
 
-    internal sealed record Route(
+    public sealed record Route(
         string Host,
         string Path,
         bool Tls,

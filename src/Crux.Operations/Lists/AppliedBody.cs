@@ -10,7 +10,7 @@ using Crux.Placement;
 namespace Crux.Operations.Lists;
 
 /// <summary>Reads the signed content of an applied list, in order to use parts of it again.</summary>
-public static class AppliedBody
+internal static class AppliedBody
 {
     /// <param name="keyPath">The key that will sign those parts; null for a preview, which checks no signature.</param>
     /// <exception cref="Failure">No present operator has signed it, so the node may have made it up.</exception>

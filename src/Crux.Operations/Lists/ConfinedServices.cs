@@ -9,7 +9,7 @@ using Grpc.Core;
 namespace Crux.Operations.Lists;
 
 /// <summary>Gives the services of a resolved list the closed network defaults: see <see cref="Confinement"/>.</summary>
-public static class ConfinedServices
+internal static class ConfinedServices
 {
     /// <returns>The errors that the list has only with those defaults.</returns>
     public static async Task<IReadOnlyList<KhanError>> MarkAsync(

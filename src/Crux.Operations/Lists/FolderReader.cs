@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace Crux.Operations.Lists;
 
 /// <summary>Reads the folder of a <c>files</c> line. It follows no link, and stops at the first limit, so a huge tree is refused quickly.</summary>
-public sealed class FolderReader
+internal sealed class FolderReader
 {
     private readonly FolderSpec _folder = new();
     private int _entriesLeft = FolderRules.MaxEntries,

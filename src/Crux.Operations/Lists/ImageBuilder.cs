@@ -4,7 +4,7 @@ using Crux.Compose;
 namespace Crux.Operations.Lists;
 
 /// <summary>Builds a project's images with podman, buildah or docker, and saves them as archives in a folder that it removes again.</summary>
-public sealed class ImageBuilder(Session session, Translation translation, string projectFolder) : IDisposable
+internal sealed class ImageBuilder(Session session, Translation translation, string projectFolder) : IDisposable
 {
     private static readonly string[] Builders = ["podman", "buildah", "docker"];
 

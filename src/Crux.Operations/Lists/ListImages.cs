@@ -14,7 +14,7 @@ namespace Crux.Operations.Lists;
 
 /// <summary>Resolves the <c>image</c> lines of one list, and puts into pastiche what the applied list does not have yet.</summary>
 /// <param name="keyPath">Null for a preview, which fetches no layer from a registry and sends none.</param>
-public sealed class ListImages(PlacementClient client, ListFile file, string? keyPath, ListOverrides overrides)
+internal sealed class ListImages(PlacementClient client, ListFile file, string? keyPath, ListOverrides overrides)
 {
     private readonly Dictionary<(string Image, string? Arch), ListArtifact> _resolved = [];
     private readonly ConcurrentDictionary<(string Image, string? Arch), Task<byte[]>> _configs = [];

@@ -9,7 +9,7 @@ using Google.Protobuf;
 namespace Crux.Operations.Lists;
 
 /// <summary>Reads and checks what a list names on the operator's machine: its templates, its folders and its time zones.</summary>
-public sealed class ListSurroundings
+internal sealed class ListSurroundings
 {
     private readonly List<KhanError> _errors = [];
     private readonly ListBody _applied;

@@ -6,7 +6,7 @@ using Crux.Khan;
 namespace Crux.Operations.Lists;
 
 /// <summary>A Compose project as a list that has passed the checks of <c>crux khan check</c>.</summary>
-public sealed class ProjectList
+internal sealed class ProjectList
 {
     private readonly IProjectFiles _files;
     private readonly Dictionary<string, List<string>> _imageVolumes = [];

@@ -10,7 +10,7 @@ namespace Crux.Operations.Lists;
 /// <summary>What the flock has of a project.</summary>
 /// <param name="Source">The text of its applied list; empty if it has none.</param>
 /// <param name="Unavailable">Why its volumes are unknown; empty if they are known.</param>
-public sealed record ProjectState(
+internal sealed record ProjectState(
     StoredData Stored,
     string Source,
     IReadOnlyList<string> VolumeIds,

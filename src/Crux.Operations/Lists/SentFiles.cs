@@ -3,7 +3,7 @@ using Crux.Compose;
 namespace Crux.Operations.Lists;
 
 /// <summary>The files of a Compose project that came in a request. All others of this machine are missing.</summary>
-public sealed class SentFiles(ICaller caller) : IProjectFiles
+internal sealed class SentFiles(ICaller caller) : IProjectFiles
 {
     private readonly DiskFiles _disk = new();
 

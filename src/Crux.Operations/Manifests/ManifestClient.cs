@@ -1,3 +1,4 @@
+using Crux.Operations.Info;
 using System.Security.Cryptography;
 using Crux.Documents;
 using Crux.Intent.Hordes;
@@ -10,7 +11,7 @@ using Grpc.Core;
 namespace Crux.Operations.Manifests;
 
 /// <summary>Reads one application's manifest from a node, and signs its next version.</summary>
-public sealed class ManifestClient(
+internal sealed class ManifestClient(
     Session session,
     NodeConnection node,
     string app,

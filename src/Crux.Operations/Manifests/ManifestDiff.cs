@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Crux.Operations.Manifests;
 
 /// <summary>What differs between two versions of a manifest.</summary>
-public static class ManifestDiff
+internal static class ManifestDiff
 {
     public static List<SettingChangeJson> Between(Manifest? before, Manifest after) =>
         [

@@ -1,3 +1,4 @@
+using Crux.Operations.Info;
 using Crux.Documents;
 
 namespace Crux.Operations.Manifests;

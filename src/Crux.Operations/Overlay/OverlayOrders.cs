@@ -9,7 +9,7 @@ using Google.Protobuf;
 namespace Crux.Operations.Overlay;
 
 /// <summary>Chooses a build and signs the order for it. It signs nothing that only a node vouches for.</summary>
-public sealed class OverlayOrders(NodeConnection node, string keyPath, string flockId, Id128 root)
+internal sealed class OverlayOrders(NodeConnection node, string keyPath, string flockId, Id128 root)
 {
     // The first leaves time to go back before proctor moves the node's instances.
     private const int StartLimitMs = 15_000,

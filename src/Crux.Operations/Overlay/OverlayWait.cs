@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Crux.Operations.Overlay;
 
 /// <summary>Follows an update of fulcrum to its end, also through the restart of the node that is asked.</summary>
-public static class OverlayWait
+internal static class OverlayWait
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(300);
 

@@ -10,7 +10,7 @@ using Google.Protobuf;
 namespace Crux.Operations.S3;
 
 /// <summary>Makes and signs S3 keys on the operator's machine. Only the chosen endpoints can read their secrets.</summary>
-public sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, CancellationToken cancellationToken)
+internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, CancellationToken cancellationToken)
 {
     public const string NoEndpoint =
         "No reachable node has an S3 endpoint. Start one with 'fulcrum run --s3 ADDRESS:PORT'.";

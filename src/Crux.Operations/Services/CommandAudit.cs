@@ -10,7 +10,7 @@ using Grpc.Core;
 namespace Crux.Operations.Services;
 
 /// <summary>The part of <c>crux audit</c> that lists the signed commands to single nodes.</summary>
-public static class CommandAudit
+internal static class CommandAudit
 {
     /// <summary>The commands, and a warning if they can't be read. The orders must be shown even while the keepers are down.</summary>
     public static async Task<(List<AuditedCommandJson> Commands, string Warning)> ReadAsync(

@@ -33,7 +33,7 @@ public sealed record JobsJson(IReadOnlyList<JobsJson.Job> Jobs)
 
     private static string? At(long unixMs) => unixMs == 0 ? null : Words.At(unixMs);
 
-    internal sealed record Job(
+    public sealed record Job(
         string Name,
         string List,
         string Schedule,
@@ -42,7 +42,7 @@ public sealed record JobsJson(IReadOnlyList<JobsJson.Job> Jobs)
         string WaitsFor
     );
 
-    internal sealed record Run(
+    public sealed record Run(
         long Number,
         string Cause,
         string State,

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Operations.Services;
 
 /// <summary>Reads the output of a service's instances, and orders the lines by time.</summary>
-public static class MergedLogs
+internal static class MergedLogs
 {
     /// <summary>More lines, or more bytes of them, are ordered in several batches.</summary>
     private const int MaxLines = 1_000_000,

@@ -4,7 +4,7 @@ using Crux.Scheduling;
 namespace Crux.Operations.Services;
 
 /// <summary>Collects the warnings of <c>crux ps</c> from the parts of an answer, without keeping their instances.</summary>
-public sealed class PsWarnings
+internal sealed class PsWarnings
 {
     /// <summary>Further warnings about services are only counted, unless all are asked for.</summary>
     private const int MaxOfServices = 20;

@@ -3,7 +3,7 @@ using Crux.Placement;
 namespace Crux.Operations.Services;
 
 /// <summary>Keeps a build that was reverted from coming back only because it is still the newest that is published.</summary>
-public static class RevertedBuilds
+internal static class RevertedBuilds
 {
     /// <summary>The instance that stays in place of <paramref name="newest"/>; null if that was not reverted.</summary>
     public static string? FindSubstitute(ListState list, string newest) =>

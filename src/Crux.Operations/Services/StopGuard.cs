@@ -10,7 +10,7 @@ namespace Crux.Operations.Services;
 /// Asks proctor what a change of a manifest, a node or a horde would stop without a replacement, and refuses it without <c>--allow-stop</c>.
 /// If proctor can't be asked, the change is made: the instances then stay, and are shown as out of place.
 /// </summary>
-public sealed class StopGuard(Session session)
+internal sealed class StopGuard(Session session)
 {
     /// <summary>A dean reads its node's attributes every two seconds.</summary>
     private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10),

@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Crux.Operations.Services;
 
 /// <summary>What <c>crux status</c> says of the flock's services and disks.</summary>
-public static class TroubleWarnings
+internal static class TroubleWarnings
 {
     /// <summary>Further ones are only named, unless the output is JSON.</summary>
     private const int MaxExplained = 20;

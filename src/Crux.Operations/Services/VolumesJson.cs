@@ -11,7 +11,7 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
     public const string Moving = "moving",
         Moved = "moved";
 
-    internal sealed record Volume(
+    public sealed record Volume(
         string Id,
         string Node,
         string State,
@@ -39,7 +39,7 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
             : it.State;
     }
 
-    internal sealed record Move(
+    public sealed record Move(
         string Phase,
         string From,
         string To,

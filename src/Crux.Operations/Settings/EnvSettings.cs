@@ -5,7 +5,7 @@ using Crux.Documents;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in a <c>.env</c> file, which is read as the one beside a Compose file is.</summary>
-public static partial class EnvSettings
+internal static partial class EnvSettings
 {
     [GeneratedRegex("""^[^\s=#'"]+\z""")]
     private static partial Regex WritableKey { get; }

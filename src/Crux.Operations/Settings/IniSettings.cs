@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration.Ini;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in an INI file, as .NET's configuration reads them. Its reader reports no lines, so it gets one at a time.</summary>
-public static class IniSettings
+internal static class IniSettings
 {
     public static List<Setting> Read(string text)
     {

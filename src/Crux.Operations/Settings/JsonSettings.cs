@@ -7,7 +7,7 @@ using Crux.Documents;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in JSON, with comments and trailing commas.</summary>
-public sealed class JsonSettings(byte[] bytes, List<string> warnings)
+internal sealed class JsonSettings(byte[] bytes, List<string> warnings)
 {
     private static readonly JsonSerializerOptions Readable = new()
     {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in Java's <c>.properties</c> format. Keys keep their dots.</summary>
-public static partial class PropertiesSettings
+internal static partial class PropertiesSettings
 {
     private static readonly char[] Blanks = [' ', '\t', '\f'];
 

@@ -4,7 +4,7 @@ using Tomlyn.Parsing;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in TOML. Numbers and dates stay as they are typed.</summary>
-public sealed class TomlSettings(string text)
+internal sealed class TomlSettings(string text)
 {
     private readonly TomlParser _parser = TomlParser.Create(text);
     private readonly List<Setting> _settings = [];

@@ -6,7 +6,7 @@ using YamlDotNet.RepresentationModel;
 namespace Crux.Operations.Settings;
 
 /// <summary>Settings in YAML, with anchors and merge keys. It reads the parser's events, so that no scalar is taken for a number or a boolean.</summary>
-public sealed class YamlSettings(Parser parser, List<string> warnings)
+internal sealed class YamlSettings(Parser parser, List<string> warnings)
 {
     /// <summary>A file whose aliases stand for more values than this in all is refused.</summary>
     private const int MaxAliased = 16 * ManifestRules.MaxValues;

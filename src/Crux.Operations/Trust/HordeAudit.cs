@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Crux.Operations.Trust;
 
 /// <summary>Reads the changes in hordes that a node has recorded.</summary>
-public static class HordeAudit
+internal static class HordeAudit
 {
     public static async Task<List<HordeActionJson>> ReadAsync(NodeConnection node, CancellationToken cancellationToken)
     {

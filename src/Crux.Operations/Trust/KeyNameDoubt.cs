@@ -7,7 +7,7 @@ namespace Crux.Operations.Trust;
 /// <summary>
 /// What was said of a service's keys is done whether or not anybody has such keys: one letter wrong looks like success, and the stolen key goes on. So the nodes are asked.
 /// </summary>
-public static class KeyNameDoubt
+internal static class KeyNameDoubt
 {
     /// <summary>Warns of each node where nobody asked for keys under the name, or that does not say.</summary>
     /// <returns>Whether it is unknown to one that said so.</returns>

@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Crux.Operations.Trust;
 
 /// <summary>Whose calls a change of the rules is about, and what there is to say of them.</summary>
-public static class TrustTargets
+internal static class TrustTargets
 {
     /// <summary>Those that rules or modes of these changes begin to speak of.</summary>
     public static IEnumerable<TrustParty> Named(IReadOnlyList<RuleChange> changes) => RulesOf(changes, RuleChangeKind.Add)

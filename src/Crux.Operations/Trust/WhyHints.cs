@@ -3,7 +3,7 @@ using Crux.Machines.Trust;
 namespace Crux.Operations.Trust;
 
 /// <summary>Where a question to <c>crux trust why</c> says less than a call does, and the call may fare otherwise than the answer.</summary>
-public static class WhyHints
+internal static class WhyHints
 {
     /// <summary>A method as the rules of this caller and service know it: a call has its full name, and those rules may go by that.</summary>
     /// <exception cref="Failure">It may be one of several.</exception>

@@ -7,13 +7,13 @@ namespace Crux.Operations.Views;
 /// <summary>The answers to the page that are not a node's messages.</summary>
 public static class DashboardAnswers
 {
-    internal sealed record SignedIn(string Session);
+    public sealed record SignedIn(string Session);
 
-    internal sealed record HordeChoices(string Fixed, List<string> Names);
+    public sealed record HordeChoices(string Fixed, List<string> Names);
 
-    internal sealed record MemberRow(string Name, string Rack, string Address, string Version, bool Unreachable);
+    public sealed record MemberRow(string Name, string Rack, string Address, string Version, bool Unreachable);
 
-    internal sealed record ListRow(
+    public sealed record ListRow(
         string Name,
         long Revision,
         string Signer,
@@ -22,7 +22,7 @@ public static class DashboardAnswers
         string Source
     );
 
-    internal sealed record MusterRow(MusterRecord Record, string Publisher, string Problem);
+    public sealed record MusterRow(MusterRecord Record, string Publisher, string Problem);
 
-    internal sealed record IngressPage(RoutesJson Overview, List<string> Troubles);
+    public sealed record IngressPage(RoutesJson Overview, List<string> Troubles);
 }

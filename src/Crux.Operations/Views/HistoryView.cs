@@ -40,7 +40,7 @@ public sealed record HistoryView(
         return Of(now, replies[0], replies[1]);
     }
 
-    internal static HistoryView Of(long now, SurveyReply history, SurveyReply events)
+    public static HistoryView Of(long now, SurveyReply history, SurveyReply events)
     {
         var points = HistoryPoints
             .Sum(history.History)
@@ -78,7 +78,7 @@ public sealed record HistoryView(
 
     /// <param name="Cpu">In cores; null if no instance was read.</param>
     /// <param name="Requests">In this step.</param>
-    internal sealed record Point(
+    public sealed record Point(
         long UnixMs,
         int Instances,
         double? Cpu,
@@ -88,5 +88,5 @@ public sealed record HistoryView(
     );
 
     /// <param name="Kind">"rollout", "revert" or "crash".</param>
-    internal sealed record Mark(long UnixMs, string Kind, string Text);
+    public sealed record Mark(long UnixMs, string Kind, string Text);
 }

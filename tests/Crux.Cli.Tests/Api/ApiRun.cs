@@ -1,3 +1,4 @@
+using Crux.Cli.Api;
 using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Cli.Dashboard;
@@ -22,6 +23,8 @@ internal sealed class ApiRun : IAsyncDisposable
         {
             DefaultRequestHeaders = { Authorization = new("Bearer", Token) },
         };
+
+    public static IReadOnlyList<ApiRoute> Routes { get; } = CommandTable.ListRoutes();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -361,7 +361,7 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
             api.Client.GetAsync("events?follow", HttpCompletionOption.ResponseHeadersRead, Cancel);
         var streams = await Task.WhenAll(Enumerable.Range(0, ApiServer.MaxStreams).Select(_ => FollowAsync()));
         Assert.All(streams, stream =>
-            Assert.Equal(CommandAnswer.LinesType, stream.Content.Headers.ContentType?.MediaType)
+            Assert.Equal(LineStream.ContentType, stream.Content.Headers.ContentType?.MediaType)
         );
         await api.AskAsync("GET events?follow", status: 429, part: "Close one");
         await Task.WhenAll(Enumerable.Range(0, 2 * ApiServer.MaxCommands).Select(_ => api.AskAsync("GET nodes")));

@@ -27,7 +27,7 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
     public void Every_route_has_an_example_or_only_reads()
     {
         var changing = RouteExamples.Working(_ => "").Concat(RouteExamples.Failing()).Select(example => example.Verb);
-        var verbs = ApiRoutes.All.Where(route => route.Kind != RouteKind.View).Select(route => route.Verb);
+        var verbs = ApiRun.Routes.Where(route => route.Kind != RouteKind.View).Select(route => route.Verb);
         Assert.Empty(verbs.Except(changing).Except(RouteExamples.Reading));
     }
 
@@ -47,7 +47,7 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
         {
             var entries = await CountAuditAsync();
             flock.Spy.Reached.Clear();
-            foreach (var route in ApiRoutes.All.Where(route => route.Verb == verb && route.Kind != RouteKind.Terminal))
+            foreach (var route in ApiRun.Routes.Where(route => route.Verb == verb && route.Kind != RouteKind.Terminal))
             {
                 await SendAsync(viewer, route, values);
                 await SendAsync(keyless, route, values);
@@ -57,7 +57,7 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
                 faults.Add($"{verb} needs no role for {string.Join(", ", flock.Spy.Reached.Distinct())}.");
             if (index >= working.Count)
                 continue;
-            var (isDone, answer) = await SendAsync(root, ApiRoutes.All.Last(route => route.Verb == verb), values);
+            var (isDone, answer) = await SendAsync(root, ApiRun.Routes.Last(route => route.Verb == verb), values);
             if (!isDone || await CountAuditAsync() == entries)
                 faults.Add($"{verb} {(isDone ? "is not audited" : "fails")}: {answer}");
         }
@@ -80,7 +80,7 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
         string[] endless = ["watch", "info watch"];
         await using var root = await ApiRun.StartAsync($"{Socket} --operator-key {flock.Flock.KeyPath}");
         await using var keyless = await ApiRun.StartAsync(Socket);
-        var reading = ApiRoutes.All.Where(route =>
+        var reading = ApiRun.Routes.Where(route =>
             route.Kind == RouteKind.View || RouteExamples.Reading.Except(endless).Contains(route.Verb)
         );
         foreach (var route in reading)

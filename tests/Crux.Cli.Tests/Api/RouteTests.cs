@@ -16,7 +16,7 @@ public sealed class RouteTests
 {
     private static readonly List<ApiRoute> Commands =
     [
-        .. ApiRoutes.All.Where(route => route.Path.StartsWith("/commands/", StringComparison.Ordinal)),
+        .. ApiRun.Routes.Where(route => route.Path.StartsWith("/commands/", StringComparison.Ordinal)),
     ];
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class RouteTests
             .SelectMany(path => path.Value!.AsObject())
             .Select(operation => (string)operation.Value!["operationId"]!)
             .ToList();
-        Assert.Equal(ApiRoutes.All.Count, ids.Distinct().Count());
+        Assert.Equal(ApiRun.Routes.Count, ids.Distinct().Count());
         Assert.NotNull(
             paths["/commands/volume/move"]!["post"]!["requestBody"]!["content"]!["application/json"]!["schema"]![
                 "properties"
@@ -35,14 +35,45 @@ public sealed class RouteTests
         );
     }
 
+    [Fact]
+    public async Task Every_answer_has_a_schema_with_its_keys()
+    {
+        var document = JsonNode.Parse((await Transcript.OfAsync("api", "--openapi")).Out)!;
+
+        var contents = document["paths"]!.AsObject().SelectMany(path => path.Value!.AsObject()).Select(operation => operation.Value!["responses"]!["200"]?["content"]).OfType<JsonObject>().ToList();
+
+        Assert.Equal(ApiRun.Routes.Count(route => route.Kind != RouteKind.Terminal), contents.Count);
+        Assert.All(contents.SelectMany(content => content), form => Assert.Contains("\"$ref\"", form.Value!.ToJsonString()));
+    }
+
+    // The reference lists the keys of a command by AnswerOf, and the API by its binding.
+    [Fact]
+    public void The_reference_and_the_api_name_the_same_answers()
+    {
+        var documented = Manual.JsonShape.Answers.Select(it => $"{it.Command}: {it.Record.Name}").ToList();
+        var bound = Commands.SelectMany(route => route.Forms.Select(form => $"{route.Verb}: {form.Type.Name}")).Distinct().ToList();
+
+        Assert.Equal("", string.Join("; ", bound.Except(documented)));
+        Assert.Equal("", string.Join("; ", documented.Where(it => Commands.Exists(route => it.StartsWith($"{route.Verb}:", StringComparison.Ordinal))).Except(bound)));
+    }
+
+    // A request does not pass the parser, so a check there would not hold for it.
+    [Fact]
+    public void No_served_command_leaves_a_check_to_the_parser() =>
+        Assert.All(ApiRun.Routes, route =>
+        {
+            Assert.Empty(route.Command.Validators);
+            Assert.Empty(route.Command.Options.SelectMany(option => option.Validators));
+            Assert.Empty(route.Command.Arguments.SelectMany(argument => argument.Validators));
+        });
+
     // A key is named after its argument or option, so a new word in a command's help would break scripts.
     [Fact]
     public void Version_1_keeps_its_routes_and_keys()
     {
         const string Switch = "CRUX_WRITE_REFERENCE";
         var path = Path.Combine(Programs.Root, "tests/Crux.Cli.Tests/Api/v1.txt");
-        var lines = ApiRoutes
-            .All.Select(route =>
+        var lines = ApiRun.Routes.Select(route =>
                 string.Join(' ', [route.Method, route.Path, .. route.Parameters.Select(it => it.Name)])
             )
             .ToList();
@@ -63,7 +94,7 @@ public sealed class RouteTests
 
     [Fact]
     public void The_variable_of_a_path_is_a_parameter_of_its_command() =>
-        Assert.All(ApiRoutes.All.Where(route => route.Variable is not null), route =>
+        Assert.All(ApiRun.Routes.Where(route => route.Variable is not null), route =>
             Assert.Contains(route.Parameters, it => it.Name == route.Variable)
         );
 
@@ -75,7 +106,7 @@ public sealed class RouteTests
     [InlineData("secret new")]
     [InlineData("sim run")]
     public void A_command_that_needs_the_servers_files_or_credentials_has_no_route(string verb) =>
-        Assert.DoesNotContain(ApiRoutes.All, route => route.Verb == verb);
+        Assert.DoesNotContain(ApiRun.Routes, route => route.Verb == verb);
 
     // A new command that works without a node acts on the server's machine. It belongs in ApiRoutes.Local.
     [Fact]
@@ -99,7 +130,7 @@ public sealed class RouteTests
     }
 
     [Fact]
-    public async Task Any_body_is_refused_with_a_reason_or_leaves_the_servers_options_alone()
+    public async Task Any_body_is_refused_with_a_reason_or_gives_a_request()
     {
         string[] values =
         [
@@ -120,14 +151,8 @@ public sealed class RouteTests
             "null",
             "{\"name\":\"/a\",\"text\":\"\"}",
         ];
-        var terminal = new Terminal
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            Variable = _ => null,
-        };
-        var options = new GlobalOptions(terminal);
-        var (root, random, accepted) = (CruxCommand.Build(terminal, options), new Random(110), 0);
+        var random = new Random(110);
+        var accepted = 0;
         for (var i = 0; i < 3_000; i++)
         {
             var route = Commands[random.Next(Commands.Count)];
@@ -137,19 +162,14 @@ public sealed class RouteTests
             using var folder = new RequestFolder(isSmall: true);
             try
             {
-                var line = new CommandLineOfRequest(
-                    route,
-                    new(route, "", QueryCollection.Empty, Encoding.UTF8.GetBytes(body)),
-                    folder
-                );
-                var words = await line.BuildAsync(["--socket=own"], Stream.Null, TestContext.Current.CancellationToken);
-                var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
-                var isKept =
-                    parsed.GetValue(options.Socket) == "own"
-                    && parsed.GetValue(options.Host) is null
-                    && CommandPath.Of(parsed) == route.Verb;
-                Assert.True(isKept, $"{route.Verb} {body}");
+                var given = new RequestValues(route, "", QueryCollection.Empty, Encoding.UTF8.GetBytes(body));
+                var read = await CommandValues.ReadAsync(route, given, folder, Stream.Null, namesHorde: false, TestContext.Current.CancellationToken);
+                route.Command.Binding!.Read(read);
                 accepted++;
+            }
+            catch (Failure failure)
+            {
+                Assert.Contains(failure.ExitCode, new[] { ExitCode.Usage, ExitCode.Refused });
             }
             catch (ApiFault fault)
             {

@@ -13,7 +13,7 @@ internal static class JsonShape
     /// <summary>Each record that has an <see cref="AnswerOfAttribute"/>, once for each of its commands.</summary>
     public static IReadOnlyList<(string Command, string When, Type Record)> Answers { get; } =
     [
-        .. from record in typeof(CruxCommand).Assembly.GetTypes()
+        .. from record in typeof(CruxCommand).Assembly.GetTypes().Concat(typeof(Session).Assembly.GetTypes())
         from attribute in record.GetCustomAttributes<AnswerOfAttribute>()
         from command in attribute.Commands
         orderby attribute.When.Length, record.FullName

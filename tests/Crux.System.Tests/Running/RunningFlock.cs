@@ -32,6 +32,15 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
             Start(node);
         await flock.WhenWholeAsync(Nodes, Limit, Cancel);
         await CruxAsync("flock", "seal", "--expect", $"{Nodes.Count}");
+
+        // The command returns when its own node has the seal on disk, and a story may ask another one next.
+        var asked = Asked;
+        foreach (var node in Nodes.Where(node => node != asked))
+        {
+            Asked = node;
+            await WhenJsonAsync(["status"], status => status.GetProperty("sealedAs").ValueKind == JsonValueKind.String);
+        }
+        Asked = asked;
     }
 
     public string Write(string name, string text)

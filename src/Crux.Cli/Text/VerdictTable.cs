@@ -1,9 +1,8 @@
-using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Operations.Lists;
 
-namespace Crux.Cli.Hordes;
+namespace Crux.Cli.Text;
 
 /// <summary>Writes what a horde says of its lists.</summary>
 internal static class VerdictTable
