@@ -38,7 +38,15 @@ public static class DurationText
         for (var rest = text.AsSpan(); !rest.IsEmpty; )
         {
             var digits = rest.IndexOfAnyExcept(Digits);
-            if (digits <= 0 || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            if (
+                digits <= 0
+                || !double.TryParse(
+                    rest[..digits],
+                    NumberStyles.AllowDecimalPoint,
+                    CultureInfo.InvariantCulture,
+                    out var number
+                )
+            )
                 return null;
             rest = rest[digits..];
 
@@ -56,7 +64,9 @@ public static class DurationText
     {
         var sum = SumMilliseconds(text, MillisecondsOf);
         var isValid = sum <= MaxDays * TimeSpan.MillisecondsPerDay;
-        duration = isValid ? TimeSpan.FromTicks((long)Math.Round(sum!.Value * TimeSpan.TicksPerMillisecond)) : TimeSpan.Zero;
+        duration = isValid
+            ? TimeSpan.FromTicks((long)Math.Round(sum!.Value * TimeSpan.TicksPerMillisecond))
+            : TimeSpan.Zero;
         return isValid;
     }
 

@@ -1,14 +1,13 @@
-using Crux.Hordes.Scopes;
-using Crux.Pastiche.Hosting;
-using Crux.Store;
-using Crux.Placement.Proctor;
-using Crux.Picket.Hosting;
 using Crux.Backups.Leader;
 using Crux.Backups.Operations;
 using Crux.Backups.Volumes;
-using Crux.Hordes.Hosting;
+using Crux.Hordes.Scopes;
 using Crux.Node.Systems;
+using Crux.Pastiche.Hosting;
+using Crux.Picket.Hosting;
+using Crux.Placement.Proctor;
 using Crux.Services.Operator;
+using Crux.Store;
 using Crux.Store.Manifests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -33,7 +32,15 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     private readonly BackupMetrics _metrics;
 
     /// <summary>Makes the system, after proctor.</summary>
-    public BackupSystem(NodeContext node, IGroupInfo info, PicketSystem picket, PasticheSystem pastiche, ManifestSystem manifests, ProctorSystem proctor, ScopeTable scopes)
+    public BackupSystem(
+        NodeContext node,
+        IGroupInfo info,
+        PicketSystem picket,
+        PasticheSystem pastiche,
+        ManifestSystem manifests,
+        ProctorSystem proctor,
+        ScopeTable scopes
+    )
     {
         _node = node;
         _targets = new(node, info, manifests);

@@ -1,4 +1,3 @@
-using Crux.Store.Manifests;
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Backups.Repository;
@@ -8,6 +7,7 @@ using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Store;
+using Crux.Store.Manifests;
 using Crux.Store.Secrets;
 using Google.Protobuf;
 

@@ -1,9 +1,8 @@
-using Crux.Services.Operator;
-using Crux.Monitoring.Logging;
 using Crux.Backups;
 using Crux.Hordes.Hosting;
 using Crux.Ingress;
 using Crux.Monitoring;
+using Crux.Monitoring.Logging;
 using Crux.Node.Systems;
 using Crux.Overlay;
 using Crux.Pastiche.Hosting;
@@ -15,6 +14,7 @@ using Crux.Picket.Proxy;
 using Crux.Placement.Dean;
 using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
+using Crux.Services.Operator;
 using Crux.Store;
 using Crux.Store.Manifests;
 
@@ -30,25 +30,90 @@ internal static class BuiltInSystems
         new("hordes", (node, earlier) => new HordeSystem(node, earlier.Get<IGroupInfo>())),
         new("manifests", (node, earlier) => new ManifestSystem(node, earlier.Get<IGroupInfo>())),
         new("pastiche", (node, earlier) => new PasticheSystem(node, earlier.Find<IGroupInfo>())),
-        new("muster", (node, earlier) => new MusterSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>())),
-        new("s3", (node, earlier) => new S3System(node, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>(), earlier.Get<MusterSystem>())),
+        new("muster", (node, earlier) =>
+            new MusterSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>())
+        ),
+        new("s3", (node, earlier) =>
+            new S3System(node, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>(), earlier.Get<MusterSystem>())
+        ),
         new("picket", node => new PicketSystem(node)),
         new("proxy", (node, earlier) => new ProxySystem(node, earlier.Get<PicketSystem>())),
         new("dns", node => new DnsSystem(node)),
-        new("dean", (node, earlier) => DeanSystem.Create(node, earlier.Get<IGroupInfo>(), earlier.Get<IPicket>(), earlier.Get<PasticheSystem>(), earlier.Get<ManifestSystem>())),
-        new("lists", (node, earlier) => ProctorSystem.Create(node, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>(), earlier.Get<ManifestSystem>(), earlier.Get<MusterSystem>(), earlier.Get<DeanSystem>(), earlier.Get<HordeSystem>())),
-        new("ingress", (node, earlier) => new IngressSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<ManifestSystem>(), earlier.Get<ProxySystem>().Gateway, earlier.Get<ProctorSystem>(), earlier.Get<DeanSystem>().Ingress, earlier.Get<HordeSystem>().Scopes)),
-        new("backups", (node, earlier) => new BackupSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<PicketSystem>(), earlier.Get<PasticheSystem>(), earlier.Get<ManifestSystem>(), earlier.Get<ProctorSystem>(), earlier.Get<HordeSystem>().Scopes)),
+        new("dean", (node, earlier) =>
+            DeanSystem.Create(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<IPicket>(),
+                earlier.Get<PasticheSystem>(),
+                earlier.Get<ManifestSystem>()
+            )
+        ),
+        new("lists", (node, earlier) =>
+            ProctorSystem.Create(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<PasticheSystem>(),
+                earlier.Get<ManifestSystem>(),
+                earlier.Get<MusterSystem>(),
+                earlier.Get<DeanSystem>(),
+                earlier.Get<HordeSystem>()
+            )
+        ),
+        new("ingress", (node, earlier) =>
+            new IngressSystem(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<ManifestSystem>(),
+                earlier.Get<ProxySystem>().Gateway,
+                earlier.Get<ProctorSystem>(),
+                earlier.Get<DeanSystem>().Ingress,
+                earlier.Get<HordeSystem>().Scopes
+            )
+        ),
+        new("backups", (node, earlier) =>
+            new BackupSystem(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<PicketSystem>(),
+                earlier.Get<PasticheSystem>(),
+                earlier.Get<ManifestSystem>(),
+                earlier.Get<ProctorSystem>(),
+                earlier.Get<HordeSystem>().Scopes
+            )
+        ),
         OverlayWith(host: null),
     ];
 
     /// <param name="host">Null for a node that can't replace its own program.</param>
     public static SystemEntry OverlayWith(OverlayHost? host) =>
-        new(OverlaySystem.Name, (node, earlier) => new OverlaySystem(node, earlier.Get<IGroupInfo>(), earlier.Get<IPicket>(), earlier.Get<PasticheSystem>(), earlier.Get<MusterSystem>(), earlier.Get<ProctorSystem>(), host));
+        new(OverlaySystem.Name, (node, earlier) =>
+            new OverlaySystem(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<IPicket>(),
+                earlier.Get<PasticheSystem>(),
+                earlier.Get<MusterSystem>(),
+                earlier.Get<ProctorSystem>(),
+                host
+            )
+        );
 
     /// <summary>It comes after all others.</summary>
     /// <param name="daemonLevels">The levels that the node's own logging obeys.</param>
     /// <param name="variable">Reads the <c>OTEL_*</c> variables.</param>
     public static SystemEntry Monitor(LogLevelOverrides daemonLevels, RecentLog log, Func<string, string?> variable) =>
-        new("monitor", (node, earlier) => new MonitorSystem(node, earlier.Get<GroupInfoSystem>(), earlier.Get<PicketSystem>(), earlier.Get<PasticheSystem>(), earlier.Get<DeanSystem>().Disk, earlier.Get<ProctorSystem>().View, earlier.Get<HordeSystem>().Scopes, daemonLevels, log, variable));
+        new("monitor", (node, earlier) =>
+            new MonitorSystem(
+                node,
+                earlier.Get<GroupInfoSystem>(),
+                earlier.Get<PicketSystem>(),
+                earlier.Get<PasticheSystem>(),
+                earlier.Get<DeanSystem>().Disk,
+                earlier.Get<ProctorSystem>().View,
+                earlier.Get<HordeSystem>().Scopes,
+                daemonLevels,
+                log,
+                variable
+            )
+        );
 }

@@ -12,8 +12,7 @@ namespace Crux.Hordes;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class HordeMirror
 {
-    private static readonly TimeSpan 
-        WaitLimit = TimeSpan.FromSeconds(3),
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(3),
         SyncLimit = TimeSpan.FromSeconds(20);
 
     private readonly NodeContext _node;
@@ -92,13 +91,22 @@ internal sealed class HordeMirror
         await Loops.UntilFirstEndsAsync(stopping, FollowAsync, StoreAsync);
     }
 
-    private Task FollowAsync(CancellationToken stopping) => InfoMirror.Of(_info, HordeKeys.Prefix, _node.Clock.Time, Replace, Change).RunAsync(revision: null, stopping);
+    private Task FollowAsync(CancellationToken stopping) =>
+        InfoMirror.Of(_info, HordeKeys.Prefix, _node.Clock.Time, Replace, Change).RunAsync(revision: null, stopping);
 
     private void Replace(InfoListing listing) =>
-        Take(listing.Entries.Aggregate(HordeBook.Empty, (book, entry) => book.With(entry.Key, entry.Value.ToArray(), entry.Revision)), listing.Revision);
+        Take(
+            listing.Entries.Aggregate(HordeBook.Empty, (book, entry) =>
+                book.With(entry.Key, entry.Value.ToArray(), entry.Revision)
+            ),
+            listing.Revision
+        );
 
     private void Change(InfoBatch batch) =>
-        Take(batch.Writes.Aggregate(Book, (book, write) => book.With(write.Key, write.Value, batch.Revision)), batch.Revision);
+        Take(
+            batch.Writes.Aggregate(Book, (book, write) => book.With(write.Key, write.Value, batch.Revision)),
+            batch.Revision
+        );
 
     private async Task StoreAsync(CancellationToken stopping)
     {

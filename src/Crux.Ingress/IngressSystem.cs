@@ -1,6 +1,4 @@
 using Crux.Hordes.Scopes;
-using Crux.Store;
-using Crux.Hordes.Hosting;
 using Crux.Ingress.Operations;
 using Crux.Ingress.Tables;
 using Crux.Node.Systems;
@@ -8,6 +6,7 @@ using Crux.Picket.Proxy;
 using Crux.Placement.Dean;
 using Crux.Placement.Proctor;
 using Crux.Services.Operator;
+using Crux.Store;
 using Crux.Store.Manifests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -36,7 +35,15 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     private readonly IngressMetrics _metrics;
 
     /// <summary>Makes the system, after proctor.</summary>
-    public IngressSystem(NodeContext node, IGroupInfo info, ManifestSystem manifests, GatewayDriver gateway, ProctorSystem proctor, IngressLink ingress, ScopeTable scopes)
+    public IngressSystem(
+        NodeContext node,
+        IGroupInfo info,
+        ManifestSystem manifests,
+        GatewayDriver gateway,
+        ProctorSystem proctor,
+        IngressLink ingress,
+        ScopeTable scopes
+    )
     {
         _gateway = gateway;
         _info = info;
@@ -63,7 +70,7 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         scopes.Include(IngressScopes.AddTo);
 
         // The leader gives the private keys only to the nodes that proctor has chosen.
-        
+
         var runs = manifests.RunsApplication;
         manifests.RunsApplication = (host, app) =>
             app == IngressKeys.App

@@ -1,10 +1,4 @@
 using Crux.Hordes.Scopes;
-using Crux.Pastiche.Hosting;
-using Crux.Placement.Dean;
-using Crux.Store;
-using Crux.Placement.Proctor;
-using Crux.Picket.Hosting;
-using Crux.Hordes.Hosting;
 using Crux.Monitoring.Events;
 using Crux.Monitoring.History;
 using Crux.Monitoring.Logging;
@@ -13,7 +7,12 @@ using Crux.Monitoring.Telemetry;
 using Crux.Monitoring.Usage;
 using Crux.Node;
 using Crux.Node.Systems;
+using Crux.Pastiche.Hosting;
+using Crux.Picket.Hosting;
+using Crux.Placement.Dean;
+using Crux.Placement.Proctor;
 using Crux.Services.Operator;
+using Crux.Store;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,20 +33,26 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     private readonly TelemetryDriver? _telemetry;
 
     public MonitorSystem(
-        NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, DiskWatch disk, PlacementView placement, ScopeTable scopes,
+        NodeContext node,
+        GroupInfoSystem info,
+        PicketSystem picket,
+        PasticheSystem pastiche,
+        DiskWatch disk,
+        PlacementView placement,
+        ScopeTable scopes,
         LogLevelOverrides daemonLevels,
         RecentLog log,
         Func<string, string?> variable
     )
     {
-        
         _events = new(node, picket);
         _levels = new(node.Clock);
         _overviews = new(node, placement);
         _log = log;
         _history = new(node, picket);
         _surveys = new(
-            node, placement,
+            node,
+            placement,
             new NodeAnswers(node, disk, new UsageSampler(node, picket), _events, _history.Book, _levels, daemonLevels)
         );
         _disks = new(node, picket, _surveys);

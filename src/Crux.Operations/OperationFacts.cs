@@ -3,4 +3,9 @@ namespace Crux.Operations;
 /// <summary>What the advice in an error message needs to know of the operation that failed.</summary>
 /// <param name="Command">Its command, such as <c>node set</c>.</param>
 /// <param name="CheckWith">The command that shows whether it took effect although it timed out.</param>
-public sealed record OperationFacts(string Command, string? CheckWith = null, bool GivesOrders = false, bool TakesHorde = false);
+public sealed record OperationFacts(
+    string Command,
+    string? CheckWith = null,
+    bool GivesOrders = false,
+    bool TakesHorde = false
+);

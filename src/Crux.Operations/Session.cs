@@ -77,7 +77,8 @@ public sealed class Session(SessionOptions options, ICaller caller) : IDisposabl
         catch (Exception problem)
             when (cancellationToken.IsCancellationRequested
                 && _node?.Taken is { } order
-                && problem is not Failure { ExitCode: ExitCode.Interrupted })
+                && problem is not Failure { ExitCode: ExitCode.Interrupted }
+            )
         {
             throw new Failure(
                 ExitCode.Interrupted,

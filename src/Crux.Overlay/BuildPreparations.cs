@@ -9,7 +9,8 @@ namespace Crux.Overlay;
 internal sealed class BuildPreparations(
     OverlayStore store,
     Func<OverlayState> state,
-    NodeContext node, IPastiche pastiche,
+    NodeContext node,
+    IPastiche pastiche,
     CancellationToken stopping
 )
 {
@@ -62,10 +63,7 @@ internal sealed class BuildPreparations(
         {
             store.KeepOnly(kept);
             if (!store.Has(order))
-                store.Unpack(
-                    order,
-                    await pastiche.FetchAsync(Checksum.Parse(order.Checksum), limit.Token)
-                );
+                store.Unpack(order, await pastiche.FetchAsync(Checksum.Parse(order.Checksum), limit.Token));
             return await BuildCheck.FindProblemAsync(store.ProgramOf(order), order, node.Facts.Version, stopping);
         }
         catch (OperationCanceledException)

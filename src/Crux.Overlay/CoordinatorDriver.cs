@@ -1,12 +1,17 @@
-using Crux.Store;
 using Crux.Node.Systems;
 using Crux.Plumbing;
+using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Overlay;
 
 /// <summary>Runs <see cref="CoordinatorMachine"/> whenever this node is the coordinator.</summary>
-internal sealed class CoordinatorDriver(NodeContext node, IGroupInfo info, OverlayRolloutStore rollouts, OverlayReporter reporter)
+internal sealed class CoordinatorDriver(
+    NodeContext node,
+    IGroupInfo info,
+    OverlayRolloutStore rollouts,
+    OverlayReporter reporter
+)
 {
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(250),
         BlockedPeriod = TimeSpan.FromSeconds(1),

@@ -1,5 +1,5 @@
-using Crux.Pastiche;
 using Crux.Node.Systems;
+using Crux.Pastiche;
 using Crux.Picket;
 using Grpc.Core;
 
@@ -27,7 +27,9 @@ internal sealed class NodeOverlayDriver
     private readonly OverlayOrder? _trial;
 
     public NodeOverlayDriver(
-        NodeContext node, IPicket picket, IPastiche pastiche,
+        NodeContext node,
+        IPicket picket,
+        IPastiche pastiche,
         OverlayHost host,
         OverlayRolloutStore rollouts,
         OverlayReporter reporter,

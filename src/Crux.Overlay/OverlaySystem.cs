@@ -1,6 +1,6 @@
+using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
-using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
 using Crux.Plumbing;
@@ -28,7 +28,15 @@ public sealed class OverlaySystem : INodeSystem
     private readonly OverlayReporter _reporter;
 
     /// <summary>Without a <paramref name="host"/>, the node refuses every update.</summary>
-    public OverlaySystem(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, MusterSystem muster, ProctorSystem proctor, OverlayHost? host = null)
+    public OverlaySystem(
+        NodeContext node,
+        IGroupInfo info,
+        IPicket picket,
+        IPastiche pastiche,
+        MusterSystem muster,
+        ProctorSystem proctor,
+        OverlayHost? host = null
+    )
     {
         _info = info;
         _pastiche = pastiche;
@@ -37,18 +45,17 @@ public sealed class OverlaySystem : INodeSystem
         Rollouts = new OverlayRolloutStore(info);
         Coordinator = new CoordinatorDriver(node, info, Rollouts, _reporter);
         proctor.FindRestarting = () => Coordinator.Restarting;
-        muster
-            .KeepInstances(async token =>
-            {
-                var (rollout, _) = await Rollouts.ReadAsync(token);
-                return
-                [
-                    .. new[] { rollout.Order, rollout.Previous }
-                        .Select(OverlayRules.Read)
-                        .Where(order => order is { Instance.Length: > 0 })
-                        .Select(order => new InstanceUse(order!.Instance, "the update of fulcrum")),
-                ];
-            });
+        muster.KeepInstances(async token =>
+        {
+            var (rollout, _) = await Rollouts.ReadAsync(token);
+            return
+            [
+                .. new[] { rollout.Order, rollout.Previous }
+                    .Select(OverlayRules.Read)
+                    .Where(order => order is { Instance.Length: > 0 })
+                    .Select(order => new InstanceUse(order!.Instance, "the update of fulcrum")),
+            ];
+        });
     }
 
     /// <inheritdoc/>
@@ -78,7 +85,9 @@ public sealed class OverlaySystem : INodeSystem
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
     {
-        var local = _host is null ? null : new NodeOverlayDriver(_node, _picket, _pastiche, _host, Rollouts, _reporter, stopping);
+        var local = _host is null
+            ? null
+            : new NodeOverlayDriver(_node, _picket, _pastiche, _host, Rollouts, _reporter, stopping);
         _local.SetResult(local);
         await _info.WhenCreatedAsync(stopping);
         await Loops.UntilFirstEndsAsync(stopping, Coordinator.RunAsync, async token =>

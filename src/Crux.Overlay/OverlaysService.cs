@@ -1,6 +1,6 @@
-using Crux.Store;
 using Crux.Node.Systems;
 using Crux.Plumbing;
+using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -8,7 +8,11 @@ namespace Crux.Overlay;
 /// <summary>Finds out which voters and keepers answer now. The view alone lists a dead machine for some seconds.</summary>
 internal static class QuorumProbe
 {
-    public static async Task<IReadOnlyList<Quorum>> RunAsync(NodeContext node, IGroupInfo info, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Quorum>> RunAsync(
+        NodeContext node,
+        IGroupInfo info,
+        CancellationToken cancellationToken
+    )
     {
         var keepers = (await KeeperQuery.ListAsync(info, cancellationToken)).Where(it => !it.Keeper.Learner).ToList();
         var view = node.View.Current;

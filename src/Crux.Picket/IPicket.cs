@@ -1,7 +1,7 @@
-using Crux.Picket.Volumes;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Machines.Registry;
+using Crux.Picket.Volumes;
 
 namespace Crux.Picket;
 

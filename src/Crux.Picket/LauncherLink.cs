@@ -145,7 +145,8 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
             {
                 return (await LauncherCall.OpenAsync(Folder, request, cancellationToken)).EndWith(_hung.Current.Token);
             }
-            catch (InstanceRefusedException problem) when (IsNotListening(problem) && time.GetElapsedTime(since) < Patience)
+            catch (InstanceRefusedException problem)
+                when (IsNotListening(problem) && time.GetElapsedTime(since) < Patience)
             {
                 // The launcher has exited, and the watch has yet to notice. Nothing was sent, so the call can be repeated.
             }
@@ -176,7 +177,8 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
     /// <summary>Makes all calls fail, because the node has stopped.</summary>
     public void Close() => _state.Publish(new(0, "The node is stopping."));
 
-    private static bool IsNotListening(InstanceRefusedException problem) => problem.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+    private static bool IsNotListening(InstanceRefusedException problem) =>
+        problem.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
     // Every release answers for the log of an instance that does not exist.
     private async Task AskNothingAsync(CancellationToken cancellationToken)

@@ -17,8 +17,20 @@ public sealed class InfoMirror(IGroupInfo info, string prefix, TimeProvider time
     public Action<GroupInfoException>? Fail { get; init; }
 
     /// <summary>For a copy that is changed without waiting.</summary>
-    public static InfoMirror Of(IGroupInfo info, string prefix, TimeProvider time, Action<InfoListing> replace, Action<InfoBatch> change, Action<GroupInfoException>? fail = null) =>
-        new(info, prefix, time) { Replace = AtOnce(replace), Change = AtOnce(change), Fail = fail };
+    public static InfoMirror Of(
+        IGroupInfo info,
+        string prefix,
+        TimeProvider time,
+        Action<InfoListing> replace,
+        Action<InfoBatch> change,
+        Action<GroupInfoException>? fail = null
+    ) =>
+        new(info, prefix, time)
+        {
+            Replace = AtOnce(replace),
+            Change = AtOnce(change),
+            Fail = fail,
+        };
 
     /// <summary>Runs until it is cancelled.</summary>
     /// <param name="revision">That of a copy which the caller has already; null for none.</param>

@@ -1,4 +1,3 @@
-using Crux.Node.Systems;
 using Crux.Store.Wire;
 
 namespace Crux.Store;

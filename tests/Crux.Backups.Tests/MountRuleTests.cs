@@ -25,7 +25,11 @@ public sealed class MountRuleTests
     [InlineData("mount \"/srv/pg\"\nsnapshot never", "", "")]
     [InlineData("mount \"/srv/pg\"\nsnapshot every \"0 3 * * *\" keep 2", "/srv/pg", "")]
     [InlineData("mount \"/srv/films\"\nvolume data\nsnapshot every \"0 3 * * *\" keep 2", "", "/srv/films")]
-    public void A_writable_mount_is_saved_or_listed_as_unprotected_unless_it_needs_no_backup(string lines, string saved, string unprotected)
+    public void A_writable_mount_is_saved_or_listed_as_unprotected_unless_it_needs_no_backup(
+        string lines,
+        string saved,
+        string unprotected
+    )
     {
         var catalog = CatalogOf($"run db1 {{\n{lines}\n}}");
 
@@ -61,8 +65,20 @@ public sealed class MountRuleTests
     {
         var list = KhanList.Read(text);
         Assert.Empty(list.Errors);
-        var artifacts = list.Services.Select(service => new ListArtifact { Instance = $"{service.Name}_0", Checksum = $"sha256:{1:x64}", Exec = ListFormat.ImageExec, Arch = "x64" });
-        var body = new ListBody { Version = ListFormat.Version, Name = "shop", Source = text, Artifacts = { artifacts } };
+        var artifacts = list.Services.Select(service => new ListArtifact
+        {
+            Instance = $"{service.Name}_0",
+            Checksum = $"sha256:{1:x64}",
+            Exec = ListFormat.ImageExec,
+            Arch = "x64",
+        });
+        var body = new ListBody
+        {
+            Version = ListFormat.Version,
+            Name = "shop",
+            Source = text,
+            Artifacts = { artifacts },
+        };
         using var key = OperatorKey.Create();
         var signed = SignedDocument.Sign(key.Signer, ListFormat.Kind, FlockId, body.ToByteArray());
         var intent = IntentSnapshot.Of(new InfoListing([new InfoEntry(IntentKeys.Lists + "shop", signed, 1)], 1));

@@ -11,16 +11,30 @@ public sealed class RemovedAccessTests
 
     private readonly Backup _backup = new()
     {
-        Items = { ItemOf("a list", "old"), ItemOf(Operators + "ann", "deploy"), ItemOf(Operators + "bob", "deploy"), ItemOf(Operators + "cat", "deploy") },
+        Items =
+        {
+            ItemOf("a list", "old"),
+            ItemOf(Operators + "ann", "deploy"),
+            ItemOf(Operators + "bob", "deploy"),
+            ItemOf(Operators + "cat", "deploy"),
+        },
     };
 
     private IEnumerable<string> Restored =>
-        _backup.Items.Where(item => item.Key != HordeKeys.Lock).Select(item => $"{item.Key.Replace(Operators, "")}={item.Value.ToStringUtf8()}");
+        _backup
+            .Items.Where(item => item.Key != HordeKeys.Lock)
+            .Select(item => $"{item.Key.Replace(Operators, "")}={item.Value.ToStringUtf8()}");
 
     [Fact]
     public void An_operator_who_was_removed_or_demoted_since_stays_so_and_all_else_is_restored()
     {
-        Item[] later = [ItemOf(HordeKeys.Lock, ""), ItemOf("a list", "new"), ItemOf(Operators + "ann", "deploy"), ItemOf(Operators + "cat", "view")];
+        Item[] later =
+        [
+            ItemOf(HordeKeys.Lock, ""),
+            ItemOf("a list", "new"),
+            ItemOf(Operators + "ann", "deploy"),
+            ItemOf(Operators + "cat", "view"),
+        ];
 
         var changed = RemovedAccess.Limit(_backup, later);
 

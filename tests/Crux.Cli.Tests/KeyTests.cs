@@ -4,7 +4,6 @@ using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 using Crux.Operations;
-using Crux.Operations.Services;
 
 namespace Crux.Cli.Tests;
 

@@ -44,7 +44,8 @@ public sealed class NextStepTests
     {
         var failures = (
             from project in (string[])["Crux.Cli", "Crux.Operations"]
-            from path in Directory.GetFiles(Path.Combine(Programs.Root, "src", project),
+            from path in Directory.GetFiles(
+                Path.Combine(Programs.Root, "src", project),
                 "*.cs",
                 SearchOption.AllDirectories
             )

@@ -28,7 +28,12 @@ public sealed class RequestKindTests
     [InlineData("Upgrade", "websocket", false, true)]
     [InlineData("Accept", "text/event-stream", false, true)]
     [InlineData("Accept", "text/html", false, false)]
-    public void A_header_says_whether_a_request_needs_HTTP_2_and_may_be_silent(string name, string value, bool isGrpc, bool isStream)
+    public void A_header_says_whether_a_request_needs_HTTP_2_and_may_be_silent(
+        string name,
+        string value,
+        bool isGrpc,
+        bool isStream
+    )
     {
         var request = new DefaultHttpContext { Request = { Method = "POST", Headers = { [name] = value } } }.Request;
 

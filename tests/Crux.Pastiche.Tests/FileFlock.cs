@@ -23,7 +23,9 @@ internal sealed class FileFlock : IAsyncDisposable
         Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
             {
                 _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
-                return new PasticheSystem(context, info: null,
+                return new PasticheSystem(
+                    context,
+                    info: null,
                     new PasticheOptions
                     {
                         RepairDelay = repairDelay,

@@ -68,10 +68,12 @@ public sealed class SecretTests
         HashSet<(NodeId, string)> placed = [];
         await using var flock = new SystemsFlock(
             InfoFlock.Entry(InfoFlock.Patient with { CompactAfterBytes = 4096 }),
-            new("manifests", (context, earlier) => new ManifestSystem(context, earlier.Get<IGroupInfo>())
-            {
-                RunsApplication = (node, app) => placed.Contains((node, app)),
-            })
+            new("manifests", (context, earlier) =>
+                new ManifestSystem(context, earlier.Get<IGroupInfo>())
+                {
+                    RunsApplication = (node, app) => placed.Contains((node, app)),
+                }
+            )
         );
         await flock.StartAsync(4);
         await flock.SealAsync();

@@ -1,16 +1,22 @@
-using Crux.Store;
-using Crux.Pastiche.Hosting;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Pastiche.Hosting;
 using Crux.Placement.Proctor;
+using Crux.Store;
 
 namespace Crux.Backups.Leader;
 
 /// <summary>On the leader: starts the backups that are due and the jobs of operators, and knows their state.</summary>
 /// <remarks>Thread-safe. All jobs end when this node stops leading.</remarks>
-internal sealed class BackupDriver(NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor, TargetStore targets) : IDisposable
+internal sealed class BackupDriver(
+    NodeContext node,
+    IGroupInfo info,
+    PasticheSystem pastiche,
+    ProctorSystem proctor,
+    TargetStore targets
+) : IDisposable
 {
     /// <summary>Further scheduled snapshots wait. Those on one node always wait for each other.</summary>
     private const int MaxScheduled = 4;
@@ -164,17 +170,24 @@ internal sealed class BackupDriver(NodeContext node, IGroupInfo info, PasticheSy
                 job.KindCase switch
                 {
                     BackupJob.KindOneofCase.Snapshot => new SnapshotJob(
-                        node, info, pastiche, proctor,
+                        node,
+                        info,
+                        pastiche,
+                        proctor,
                         targets,
                         _parts,
                         _locks,
                         Nodes,
                         tell
                     ).RunAsync(job.Snapshot, cause, token),
-                    BackupJob.KindOneofCase.Restore => new RestoreJob(node, info, targets, _parts, Nodes, tell).RunAsync(
-                        job,
-                        token
-                    ),
+                    BackupJob.KindOneofCase.Restore => new RestoreJob(
+                        node,
+                        info,
+                        targets,
+                        _parts,
+                        Nodes,
+                        tell
+                    ).RunAsync(job, token),
                     BackupJob.KindOneofCase.SetTarget => repository.SetTargetAsync(job.SetTarget, token),
                     BackupJob.KindOneofCase.ClaimTarget => repository.ClaimTargetAsync(token),
                     BackupJob.KindOneofCase.RemoveTarget => repository.RemoveTargetAsync(token),

@@ -12,7 +12,6 @@ internal sealed class PartStore(NodeContext node, IGroupInfo info, TargetStore t
 {
     private const int MaxAttempts = 16;
 
-
     /// <summary>The target's record, and the parts by name.</summary>
     public async Task<(TargetRecord? Target, Dictionary<string, PartRecord> Parts)> ReadAsync(
         CancellationToken cancellationToken

@@ -1,4 +1,3 @@
-using Crux.Store;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Backups.Repository;
@@ -6,12 +5,14 @@ using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Node.Systems;
 using Crux.Placement.Operations;
+using Crux.Store;
 
 namespace Crux.Backups.Leader;
 
 /// <summary>The leader's work on the repository as a whole.</summary>
 internal sealed class RepositoryJobs(
-    NodeContext node, IGroupInfo info,
+    NodeContext node,
+    IGroupInfo info,
     TargetStore targets,
     PartStore parts,
     StaleLocks locks,

@@ -16,7 +16,8 @@ namespace Crux.Backups.Leader;
 
 /// <summary>Has a node restore a snapshot, and then binds the volumes to it.</summary>
 internal sealed class RestoreJob(
-    NodeContext node, IGroupInfo info,
+    NodeContext node,
+    IGroupInfo info,
     TargetStore targets,
     PartStore parts,
     NodeJobs nodes,

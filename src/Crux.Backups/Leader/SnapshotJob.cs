@@ -1,19 +1,22 @@
-using Crux.Store;
-using Crux.Pastiche.Hosting;
-using Crux.Placement.Proctor;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Intent;
 using Crux.Node.Systems;
+using Crux.Pastiche.Hosting;
 using Crux.Placement.Operations;
+using Crux.Placement.Proctor;
 using Crux.Scheduling.Volumes;
+using Crux.Store;
 
 namespace Crux.Backups.Leader;
 
 /// <summary>Has one snapshot taken, and records the result.</summary>
 internal sealed class SnapshotJob(
-    NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor,
+    NodeContext node,
+    IGroupInfo info,
+    PasticheSystem pastiche,
+    ProctorSystem proctor,
     TargetStore targets,
     PartStore parts,
     StaleLocks locks,
@@ -59,7 +62,10 @@ internal sealed class SnapshotJob(
                 restic,
                 () =>
                     subject == BackupKeys.Site
-                        ? new SiteWriter(node, info, pastiche, proctor, restic, tell).WriteAsync(labels, cancellationToken)
+                        ? new SiteWriter(node, info, pastiche, proctor, restic, tell).WriteAsync(
+                            labels,
+                            cancellationToken
+                        )
                         : AskNodeAsync(restic, labels, bindings[0].Binding, cancellationToken),
                 cancellationToken
             );

@@ -37,9 +37,7 @@ internal static class AccessDigest
         List<string> facts = [$"{orders.LastOrDefault(order => Kinds.Contains(order.Kind))?.Sequence}"];
         foreach (var prefix in Prefixes)
             facts.AddRange(
-                (await info.ListAsync(prefix, cancellationToken)).Entries.Select(it =>
-                    $"{it.Key} {it.Revision}"
-                )
+                (await info.ListAsync(prefix, cancellationToken)).Entries.Select(it => $"{it.Key} {it.Revision}")
             );
         var manifests = (await info.ListAsync(ManifestKeys.Current, cancellationToken)).Entries;
         facts.AddRange(manifests.SelectMany(PermissionsIn));

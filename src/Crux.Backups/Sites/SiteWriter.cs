@@ -17,7 +17,14 @@ using Google.Protobuf;
 namespace Crux.Backups.Sites;
 
 /// <summary>Takes one snapshot of the site: group info, orders, trust rules, the nodes' attributes, and the files that count.</summary>
-internal sealed class SiteWriter(NodeContext node, IGroupInfo info, PasticheSystem pastiche, ProctorSystem proctor, Restic restic, Action<JobNews> tell)
+internal sealed class SiteWriter(
+    NodeContext node,
+    IGroupInfo info,
+    PasticheSystem pastiche,
+    ProctorSystem proctor,
+    Restic restic,
+    Action<JobNews> tell
+)
 {
     private const int MaxNamed = 100;
 

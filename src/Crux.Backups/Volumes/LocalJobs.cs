@@ -1,4 +1,3 @@
-using Crux.Store;
 using System.Collections.Concurrent;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
@@ -8,11 +7,11 @@ using Crux.Launcher.Disks;
 using Crux.Launcher.Launching;
 using Crux.Linux;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 using Crux.Placement.Dean;
 using Crux.Placement.Operations;
+using Crux.Store;
 
 namespace Crux.Backups.Volumes;
 
@@ -28,7 +27,6 @@ internal sealed class LocalJobs(NodeContext node, IGroupInfo info, PicketSystem 
 
     /// <summary>Whether a confined restic may be running.</summary>
     public bool IsBusy => !_busy.IsEmpty;
-
 
     public async Task<LocalVolumes> InspectAsync(StorageUse storage, CancellationToken cancellationToken)
     {

@@ -44,7 +44,8 @@ public static class RestoreOrders
 
     /// <summary>Records a checked order for <c>crux audit</c>. What a horde's operators do is in that horde's trail.</summary>
     internal static async Task AuditAsync(
-        NodeContext node, IGroupInfo info,
+        NodeContext node,
+        IGroupInfo info,
         ReadOnlyMemory<byte> document,
         string signer,
         CancellationToken cancellationToken

@@ -15,14 +15,25 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
     /// <summary>A stream with no line yet begins after this time. A later error is then its last line, with the status 200.</summary>
     private static readonly TimeSpan FirstLineLimit = TimeSpan.FromSeconds(1);
 
-    private readonly ActionSigner _signer = new(target.Shared.Options.KeyPath, target.FlockId, $"{Summarize(route, given)} ({target.Door})");
+    private readonly ActionSigner _signer = new(
+        target.Shared.Options.KeyPath,
+        target.FlockId,
+        $"{Summarize(route, given)} ({target.Door})"
+    );
     private bool _isViewDenied;
 
     public async Task AnswerAsync(CancellationToken cancellationToken)
     {
         var options = target.Shared.Options with { Timeout = ReadTimeout(), Interceptor = _signer };
         using var folder = new RequestFolder(isSmall: route.Kind != RouteKind.Upload);
-        var values = await CommandValues.ReadAsync(route, given, folder, context.Request.Body, namesHorde: horde.Length > 0, cancellationToken);
+        var values = await CommandValues.ReadAsync(
+            route,
+            given,
+            folder,
+            context.Request.Body,
+            namesHorde: horde.Length > 0,
+            cancellationToken
+        );
         var setup = new CallSetup(route.Command, route.Verb, values);
         var reply = new ApiReply(route, folder, given.TextOf(ApiParameter.Input.Name) ?? "");
 
@@ -34,15 +45,28 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
             await SendAsync(reply, await GuardAsync(cancellationToken));
 
         Task<int> GuardAsync(CancellationToken end) =>
-            FailureGuard.RunAsync(reply, options, setup.Facts, token => route.Kind == RouteKind.View ? ViewAsync(setup, reply, token) : RunAsync(setup, options, reply, token), end);
+            FailureGuard.RunAsync(
+                reply,
+                options,
+                setup.Facts,
+                token =>
+                    route.Kind == RouteKind.View
+                        ? ViewAsync(setup, reply, token)
+                        : RunAsync(setup, options, reply, token),
+                end
+            );
     }
 
     // For the audit trail, which viewers can read. It has only the values that can't be secrets.
     private static string Summarize(ApiRoute route, RequestValues given)
     {
         var subject = route.Variable ?? route.Parameters.FirstOrDefault(it => it.Symbol is Argument)?.Name;
-        var figures = route.Parameters.Where(it => it is { Symbol: Argument, Kind: ParameterKind.Whole }).Select(it => it.Name);
-        var flags = route.Parameters.Where(it => it is { Symbol: Option, Kind: ParameterKind.Flag, Name: not "wait" } && given.IsSet(it.Name));
+        var figures = route
+            .Parameters.Where(it => it is { Symbol: Argument, Kind: ParameterKind.Whole })
+            .Select(it => it.Name);
+        var flags = route.Parameters.Where(it =>
+            it is { Symbol: Option, Kind: ParameterKind.Flag, Name: not "wait" } && given.IsSet(it.Name)
+        );
         var words = figures.Prepend(subject ?? "").SelectMany(given.TextsOf).Where(NameRules.Holds);
         return string.Join(' ', [route.Verb, .. words, .. flags.Select(it => it.Symbol!.Name)]);
     }
@@ -52,10 +76,17 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
         var text = context.Request.Query[RequestValues.Timeout].ToString();
         if (text.Length == 0)
             return target.Shared.Timeout;
-        return GlobalOptions.FindTimeoutProblem(text, out var timeout) is { } problem ? throw ApiFault.BadRequest(problem) : timeout;
+        return GlobalOptions.FindTimeoutProblem(text, out var timeout) is { } problem
+            ? throw ApiFault.BadRequest(problem)
+            : timeout;
     }
 
-    private async Task<int> RunAsync(CallSetup setup, SessionOptions options, ApiReply reply, CancellationToken cancellationToken)
+    private async Task<int> RunAsync(
+        CallSetup setup,
+        SessionOptions options,
+        ApiReply reply,
+        CancellationToken cancellationToken
+    )
     {
         var call = setup.Read(options);
 
@@ -84,7 +115,11 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
         }
     }
 
-    private async Task StreamAsync(ApiReply reply, Func<CancellationToken, Task<int>> run, CancellationToken cancellationToken)
+    private async Task StreamAsync(
+        ApiReply reply,
+        Func<CancellationToken, Task<int>> run,
+        CancellationToken cancellationToken
+    )
     {
         var lines = reply.Lines = new LineStream(context.Response);
         var running = run(cancellationToken);
@@ -103,11 +138,14 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
         if (reply.ToText() is { } answer)
             return ApiResponse.SendAsync(context, StatusOf(reply), answer);
 
-        const string Message = "The command ended without an answer, because crux is stopping. A change may stand: see GET /api/v1/events.";
+        const string Message =
+            "The command ended without an answer, because crux is stopping. A change may stand: see GET /api/v1/events.";
         return ApiResponse.FailAsync(context, StatusCodes.Status503ServiceUnavailable, Message, code);
     }
 
     // An answer without an error is a success whatever the exit code, such as a plan in which an instance has no node.
     private int StatusOf(ApiReply reply) =>
-        reply.Error is { } error ? ApiFault.StatusOf(error.ExitCode, HttpMethods.IsGet(route.Method), _isViewDenied || _signer.WasDenied) : StatusCodes.Status200OK;
+        reply.Error is { } error
+            ? ApiFault.StatusOf(error.ExitCode, HttpMethods.IsGet(route.Method), _isViewDenied || _signer.WasDenied)
+            : StatusCodes.Status200OK;
 }

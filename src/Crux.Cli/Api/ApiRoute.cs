@@ -20,5 +20,6 @@ internal sealed record ApiRoute(string Method, string Path, string Verb, TaughtC
     public bool HasJsonBody => Kind is RouteKind.Command or RouteKind.List && Method is "POST" or "PUT";
 
     /// <summary>Whether the answer to a request is lines.</summary>
-    public bool IsStream(RequestValues values) => Forms.All(form => form.IsStream) || values.IsSet("follow") || values.IsSet("watch");
+    public bool IsStream(RequestValues values) =>
+        Forms.All(form => form.IsStream) || values.IsSet("follow") || values.IsSet("watch");
 }

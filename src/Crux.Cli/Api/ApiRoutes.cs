@@ -78,9 +78,20 @@ internal static class ApiRoutes
     {
         var commands = CommandsOf(root, "").ToList();
         var byVerb = commands.ToDictionary(it => it.Verb, it => it.Command);
-        var others = commands.Where(it => IsServed(it.Verb, it.Command)).Select(it => new Resource("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb));
-        var views = ViewRoutes.Create().Select(view => new ApiRoute("GET", $"/views/{view.Name}", view.Name, view, RouteKind.View));
-        return [.. Resources.Concat(others).Select(it => new ApiRoute(it.Method, it.Path, it.Verb, (TaughtCommand)byVerb[it.Verb], it.Kind)).Concat(views).Select(Describe)];
+        var others = commands
+            .Where(it => IsServed(it.Verb, it.Command))
+            .Select(it => new Resource("POST", $"/commands/{it.Verb.Replace(' ', '/')}", it.Verb));
+        var views = ViewRoutes
+            .Create()
+            .Select(view => new ApiRoute("GET", $"/views/{view.Name}", view.Name, view, RouteKind.View));
+        return
+        [
+            .. Resources
+                .Concat(others)
+                .Select(it => new ApiRoute(it.Method, it.Path, it.Verb, (TaughtCommand)byVerb[it.Verb], it.Kind))
+                .Concat(views)
+                .Select(Describe),
+        ];
     }
 
     private static IEnumerable<(string Verb, Command Command)> CommandsOf(Command parent, string verb) =>

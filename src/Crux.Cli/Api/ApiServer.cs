@@ -1,5 +1,3 @@
-using System.CommandLine;
-using System.CommandLine.Invocation;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -10,7 +8,8 @@ namespace Crux.Cli.Api;
 
 /// <summary>Serves the routes below <c>/api/v1</c>, and limits how many requests run at once.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes, CancellationToken stopping) : IDisposable
+internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes, CancellationToken stopping)
+    : IDisposable
 {
     public const long MaxJsonBytes = 4 << 20,
         MaxUploadBytes = 4L << 30;
@@ -29,7 +28,9 @@ internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes
     public void Map(IEndpointRouteBuilder endpoints)
     {
         var api = endpoints.MapGroup(ApiRoutes.Prefix);
-        api.MapGet("/openapi.json", context => ApiResponse.SendAsync(context, StatusCodes.Status200OK, OpenApiDocument.Write(routes)));
+        api.MapGet("/openapi.json", context =>
+            ApiResponse.SendAsync(context, StatusCodes.Status200OK, OpenApiDocument.Write(routes))
+        );
         foreach (var route in routes)
             api.MapMethods(route.Path, [route.Method], context => AnswerAsync(context, route));
     }
@@ -37,8 +38,16 @@ internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes
     /// <summary>Gives a message to the framework's refusal of a path or a method.</summary>
     public static Task ExplainAsync(HttpContext context) =>
         context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed
-            ? ApiResponse.FailAsync(context, StatusCodes.Status405MethodNotAllowed, $"This route takes {context.Response.Headers.Allow}.")
-            : ApiResponse.FailAsync(context, StatusCodes.Status404NotFound, $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them.");
+            ? ApiResponse.FailAsync(
+                context,
+                StatusCodes.Status405MethodNotAllowed,
+                $"This route takes {context.Response.Headers.Allow}."
+            )
+            : ApiResponse.FailAsync(
+                context,
+                StatusCodes.Status404NotFound,
+                $"There is no such route. GET {ApiRoutes.Prefix}/openapi.json lists them."
+            );
 
     public void Dispose()
     {
@@ -86,7 +95,12 @@ internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes
         using var body = new MemoryStream();
         if (!isUpload)
             await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        return new(route, context.GetRouteValue(route.Variable ?? "") as string ?? "", context.Request.Query, body.ToArray());
+        return new(
+            route,
+            context.GetRouteValue(route.Variable ?? "") as string ?? "",
+            context.Request.Query,
+            body.ToArray()
+        );
     }
 
     private string HordeOf(HttpContext context)
@@ -106,10 +120,20 @@ internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes
     {
         var call = new ApiCall(context, target, route, values, horde);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var stream = route.IsStream(values) ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token) : null;
+        using var stream = route.IsStream(values)
+            ? await Slot.TakeAsync(_streams, TimeSpan.Zero, $"{MaxStreams} streams are open. Close one.", end.Token)
+            : null;
 
         // A view needs no connection of its own.
-        using var command = route.Kind == RouteKind.View ? null : await Slot.TakeAsync(_commands, QueueLimit, $"{MaxCommands} commands are running. Try again when one has ended.", end.Token);
+        using var command =
+            route.Kind == RouteKind.View
+                ? null
+                : await Slot.TakeAsync(
+                    _commands,
+                    QueueLimit,
+                    $"{MaxCommands} commands are running. Try again when one has ended.",
+                    end.Token
+                );
         await call.AnswerAsync(end.Token);
     }
 

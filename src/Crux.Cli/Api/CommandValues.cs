@@ -16,7 +16,14 @@ internal sealed class CommandValues : Values
 
     /// <summary>Stores the request's files.</summary>
     /// <exception cref="ApiFault">A value can't be used.</exception>
-    public static async Task<CommandValues> ReadAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, bool namesHorde, CancellationToken cancellationToken)
+    public static async Task<CommandValues> ReadAsync(
+        ApiRoute route,
+        RequestValues given,
+        RequestFolder folder,
+        Stream upload,
+        bool namesHorde,
+        CancellationToken cancellationToken
+    )
     {
         var values = new CommandValues(namesHorde);
         string? skipped = null;
@@ -24,7 +31,14 @@ internal sealed class CommandValues : Values
         {
             var texts = given.TextsOf(parameter.Name).ToList();
             foreach (var (name, content) in given.FilesOf(parameter.Name))
-                texts.Add(await folder.AddAsync(name, new MemoryStream(content), isProgram: parameter.Name == "path", cancellationToken));
+                texts.Add(
+                    await folder.AddAsync(
+                        name,
+                        new MemoryStream(content),
+                        isProgram: parameter.Name == "path",
+                        cancellationToken
+                    )
+                );
 
             // For a view, an empty filter means all.
             if (route.Kind == RouteKind.View)
@@ -35,7 +49,11 @@ internal sealed class CommandValues : Values
                 throw ApiFault.BadRequest($"'{parameter.Name}' needs '{skipped}' too.");
             if (parameter.Symbol is Argument && texts.Count == 0)
                 skipped ??= parameter.Name;
-            if (parameter.Symbol is { } symbol && texts.Count > 0 && !(parameter.Kind == ParameterKind.Flag && texts[0] == "false"))
+            if (
+                parameter.Symbol is { } symbol
+                && texts.Count > 0
+                && !(parameter.Kind == ParameterKind.Flag && texts[0] == "false")
+            )
                 values._texts[symbol] = texts;
         }
 
@@ -43,13 +61,17 @@ internal sealed class CommandValues : Values
         return values;
     }
 
-    public override T? Get<T>(Option<T> option) where T : default => (T?)(Convert<T>(option) ?? (option.HasDefaultValue ? option.GetDefaultValue() : Nothing<T>()));
+    public override T? Get<T>(Option<T> option)
+        where T : default =>
+        (T?)(Convert<T>(option) ?? (option.HasDefaultValue ? option.GetDefaultValue() : Nothing<T>()));
 
-    public override T? Get<T>(Argument<T> argument) where T : default => (T?)(Convert<T>(argument) ?? (argument.HasDefaultValue ? argument.GetDefaultValue() : Nothing<T>()));
+    public override T? Get<T>(Argument<T> argument)
+        where T : default =>
+        (T?)(Convert<T>(argument) ?? (argument.HasDefaultValue ? argument.GetDefaultValue() : Nothing<T>()));
 
     public override bool Has(Symbol symbol) => _texts.ContainsKey(symbol) || (symbol.Name == "--horde" && _namesHorde);
 
-    private static object? Nothing<T>() => typeof(T) == typeof(string[]) ? Array.Empty<string>() : default(T);
+    private static T? Nothing<T>() => Array.Empty<string>() is T none && typeof(T).IsArray ? none : default;
 
     private static string ListNameOf(RequestValues given)
     {
@@ -57,7 +79,9 @@ internal sealed class CommandValues : Values
         if (!NameRules.Holds(name))
             throw ApiFault.BadRequest($"The name of a list needs {NameRules.InWords}.");
         if (AppliedLists.HasExtension(name))
-            throw ApiFault.BadRequest($"Name the list without its file's extension: /lists/{Path.GetFileNameWithoutExtension(name)}");
+            throw ApiFault.BadRequest(
+                $"Name the list without its file's extension: /lists/{Path.GetFileNameWithoutExtension(name)}"
+            );
         if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
             throw ApiFault.BadRequest($"Give the horde in the query: /lists/{HordeNames.LocalOf(name)}?horde={horde}");
         return name;
@@ -71,7 +95,11 @@ internal sealed class CommandValues : Values
             return texts.ToArray();
         try
         {
-            return System.Convert.ChangeType(texts[0], Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T), CultureInfo.InvariantCulture);
+            return System.Convert.ChangeType(
+                texts[0],
+                Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T),
+                CultureInfo.InvariantCulture
+            );
         }
         catch (Exception problem) when (problem is OverflowException or FormatException)
         {
@@ -79,24 +107,49 @@ internal sealed class CommandValues : Values
         }
     }
 
-    private async Task AddImpliedAsync(ApiRoute route, RequestValues given, RequestFolder folder, Stream upload, CancellationToken cancellationToken)
+    private async Task AddImpliedAsync(
+        ApiRoute route,
+        RequestValues given,
+        RequestFolder folder,
+        Stream upload,
+        CancellationToken cancellationToken
+    )
     {
         var command = route.Command;
         if (route.Kind == RouteKind.Upload)
-            _texts[command.Arguments[0]] = [await folder.AddAsync(given.TextOf("filename") ?? "program", upload, isProgram: true, cancellationToken)];
+            _texts[command.Arguments[0]] =
+            [
+                await folder.AddAsync(
+                    given.TextOf("filename") ?? "program",
+                    upload,
+                    isProgram: true,
+                    cancellationToken
+                ),
+            ];
         if (route.Kind == RouteKind.List)
         {
             var name = ListNameOf(given);
             var isCompose = given.IsSet("compose");
             var source = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(given.TextOf("source")!));
-            _texts[command.Arguments[0]] = [await folder.AddAsync(isCompose ? "compose.yaml" : $"{name}.khan", source, isProgram: false, cancellationToken)];
+            _texts[command.Arguments[0]] =
+            [
+                await folder.AddAsync(
+                    isCompose ? "compose.yaml" : $"{name}.khan",
+                    source,
+                    isProgram: false,
+                    cancellationToken
+                ),
+            ];
             if (isCompose)
                 Set("--project-name", name);
         }
 
         if (route.Kind == RouteKind.Terminal)
             Set("--tty", "true");
-        if (route.Kind == RouteKind.Terminal || (route.Verb == "exec" && given.TextOf(ApiParameter.Input.Name) is not null))
+        if (
+            route.Kind == RouteKind.Terminal
+            || (route.Verb == "exec" && given.TextOf(ApiParameter.Input.Name) is not null)
+        )
             Set("--stdin", "true");
 
         void Set(string option, string text) => _texts[command.Options.Single(it => it.Name == option)] = [text];

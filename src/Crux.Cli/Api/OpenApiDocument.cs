@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Crux.Cli.Json;
 using Crux.Cli.Running;
-using Crux.Operations;
 using static Crux.Cli.Api.JsonSchemas;
 
 namespace Crux.Cli.Api;
@@ -177,13 +176,20 @@ internal sealed class OpenApiDocument
             };
         var content = new JsonObject();
         foreach (var forms in route.Forms.GroupBy(form => form.IsStream))
-            content[forms.Key ? LineStream.ContentType : JsonType] = new JsonObject { ["schema"] = AnswerOf(forms, isStream: forms.Key) };
+            content[forms.Key ? LineStream.ContentType : JsonType] = new JsonObject
+            {
+                ["schema"] = AnswerOf(forms, isStream: forms.Key),
+            };
         return new() { ["description"] = $"What 'crux {route.Verb} --json' prints.", ["content"] = content };
     }
 
     private JsonObject AnswerOf(IEnumerable<AnswerForm> forms, bool isStream)
     {
-        var answers = forms.Select(form => form.Type).Distinct().Select(type => _schemas.Of(CruxJson.InfoOf(type))).ToList();
+        var answers = forms
+            .Select(form => form.Type)
+            .Distinct()
+            .Select(type => _schemas.Of(CruxJson.InfoOf(type)))
+            .ToList();
         var schema = answers is [var one] ? one : new() { ["anyOf"] = new JsonArray([.. answers]) };
         var warnings = new JsonObject
         {

@@ -27,7 +27,12 @@ internal sealed class RequestValues
             AddTexts(Find(route, key), values.Select(value => value ?? ""));
         if (body.Length > 0)
             ReadBody(route, body);
-        if (route.Parameters.FirstOrDefault(it => it.IsRequired && TextsOf(it.Name).Count + FilesOf(it.Name).Count == 0) is { } missing)
+        if (
+            route.Parameters.FirstOrDefault(it =>
+                it.IsRequired && TextsOf(it.Name).Count + FilesOf(it.Name).Count == 0
+            ) is
+            { } missing
+        )
             throw ApiFault.BadRequest($"The request lacks '{missing.Name}'. {missing.Description}.");
     }
 

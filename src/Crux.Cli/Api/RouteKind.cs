@@ -1,6 +1,3 @@
-using Crux.Cli.Text;
-using Crux.Operations.Files;
-
 namespace Crux.Cli.Api;
 
 /// <summary>How a route takes its request.</summary>

@@ -39,7 +39,8 @@ internal sealed class TerminalSocket : IRemoteTerminal
     public static async Task ServeAsync(
         HttpContext context,
         RequestValues values,
-        ApiReply reply, Func<CancellationToken, Task<int>> run,
+        ApiReply reply,
+        Func<CancellationToken, Task<int>> run,
         CancellationToken cancellationToken
     )
     {

@@ -17,8 +17,19 @@ internal static class ViewRoutes
     public static IReadOnlyList<TaughtCommand> Create() =>
         [
             Of("access", "Who this server acts as, and whether it may change anything.", AccessView.ReadAsync),
-            Of("history", "CPU, memory, requests, errors, rollouts and crashes of a service's last hour.", HistoryView.ReadAsync, new Option<string?>("--service") { Description = "The service", Required = true }),
-            Of("overview", "The services, with counts and the first instances.", FlockViews.ReadOverviewAsync, Service, Node),
+            Of(
+                "history",
+                "CPU, memory, requests, errors, rollouts and crashes of a service's last hour.",
+                HistoryView.ReadAsync,
+                new Option<string?>("--service") { Description = "The service", Required = true }
+            ),
+            Of(
+                "overview",
+                "The services, with counts and the first instances.",
+                FlockViews.ReadOverviewAsync,
+                Service,
+                Node
+            ),
             Of("status", "The state of the node that is asked.", FlockViews.ReadStatusAsync),
             Of("hordes", "The hordes that a request can name.", FlockViews.ListHordesAsync),
             Of("doctor", "What is wrong with the flock.", FlockViews.ExamineAsync),
@@ -31,25 +42,49 @@ internal static class ViewRoutes
             Of("usage", "CPU and memory now.", FlockViews.ReadUsageAsync, Service, Node, Limit),
             Of("events", "The newest events.", FlockViews.ListEventsAsync, Service, Node, Limit),
             Of("calls", "Who calls whom.", FlockViews.ListCallsAsync, Service, Node, Limit),
-            Of("lists", "The applied lists.", FlockViews.ListListsAsync, new Option<string?>("--list") { Description = "Only this list, with its text" }),
+            Of(
+                "lists",
+                "The applied lists.",
+                FlockViews.ListListsAsync,
+                new Option<string?>("--list") { Description = "Only this list, with its text" }
+            ),
             Of("muster", "The published programs.", FlockViews.ListMusterAsync),
             Of("files", "The files in the nodes' caches.", FlockViews.ListFilesAsync),
         ];
 
-    private static TaughtCommand Of<T>(string name, string summary, Func<Session, ViewFilter, CancellationToken, Task<T>> read, params Option[] options)
+    private static TaughtCommand Of<T>(
+        string name,
+        string summary,
+        Func<Session, ViewFilter, CancellationToken, Task<T>> read,
+        params Option[] options
+    )
     {
         // The choice of hordes is the same in each.
-        var view = new TaughtCommand(name, summary, name == "hordes" ? Traits.OnlyReads : Traits.OnlyReads | Traits.InHorde);
+        var view = new TaughtCommand(
+            name,
+            summary,
+            name == "hordes" ? Traits.OnlyReads : Traits.OnlyReads | Traits.InHorde
+        );
         foreach (var option in options)
             view.Add(option);
-        view.Reads(FilterOf).Answers<T>(async (session, filter, cancellationToken) => new(await read(session, filter, cancellationToken)), (_, _, _) => { });
+        view.Reads(FilterOf)
+            .Answers<T>(
+                async (session, filter, cancellationToken) => new(await read(session, filter, cancellationToken)),
+                (_, _, _) => { }
+            );
         return view;
 
         ViewFilter FilterOf(Values values)
         {
-            return new(Find<string>("--service") ?? "", Find<string>("--node") ?? "", Find<string>("--list") ?? "", Find<int?>("--limit"));
+            return new(
+                Find<string>("--service") ?? "",
+                Find<string>("--node") ?? "",
+                Find<string>("--list") ?? "",
+                Find<int?>("--limit")
+            );
 
-            TValue? Find<TValue>(string option) => Array.Find(options, it => it.Name == option) is Option<TValue> found ? values.Get(found) : default;
+            TValue? Find<TValue>(string option) =>
+                Array.Find(options, it => it.Name == option) is Option<TValue> found ? values.Get(found) : default;
         }
     }
 }

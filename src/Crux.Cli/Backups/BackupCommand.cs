@@ -1,12 +1,10 @@
 using System.CommandLine;
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Backups.Rules;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Backups;
-using Grpc.Core;
 
 namespace Crux.Cli.Backups;
 
@@ -44,11 +42,23 @@ internal static class BackupCommand
             Arguments = { id },
             Examples = [("crux backup rm 1a2b3c4d", "such as one of a deleted service")],
         };
-        now.Reads(terminal, options, _ => default(NoRequest)).Answers(SiteSnapshots.TakeAllAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
-        status.Reads(terminal, options, _ => default(NoRequest)).Answers(SiteSnapshots.GetStateAsync, BackupStatusJson.Of, (screen, _, state) => BackupTables.Write(screen, state));
-        list.Reads(terminal, options, _ => default(NoRequest)).Answers(SiteSnapshots.ListAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
-        verify.Reads(terminal, options, _ => default(NoRequest)).Answers(SiteSnapshots.VerifyAsync, (screen, _, read) => screen.Out.WriteLine($"All data was read back, and is intact. Snapshots: {read.Snapshots}."));
-        remove.Reads(terminal, options, values => values.GetNonEmpty(id)!).Answers(SiteSnapshots.RemoveAsync, removed => SnapshotsJson.Of([removed]), WriteRemoved);
+        now.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(SiteSnapshots.TakeAllAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
+        status
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(SiteSnapshots.GetStateAsync, BackupStatusJson.Of, (screen, _, state) =>
+                BackupTables.Write(screen, state)
+            );
+        list.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(SiteSnapshots.ListAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
+        verify
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(SiteSnapshots.VerifyAsync, (screen, _, read) =>
+                screen.Out.WriteLine($"All data was read back, and is intact. Snapshots: {read.Snapshots}.")
+            );
+        remove
+            .Reads(terminal, options, values => values.GetNonEmpty(id)!)
+            .Answers(SiteSnapshots.RemoveAsync, removed => SnapshotsJson.Of([removed]), WriteRemoved);
         return new TaughtCommand("backup", "Backs up the site and its volumes to a bucket, and restores it.")
         {
             TargetCommand.Create(terminal, options),
@@ -63,5 +73,7 @@ internal static class BackupCommand
     }
 
     private static void WriteRemoved(Terminal terminal, string _, Snapshot removed) =>
-        terminal.Out.WriteLine(new Cell($"Deleted the snapshot {SnapshotList.ShortId(removed)} of {removed.Subject}.").Text);
+        terminal.Out.WriteLine(
+            new Cell($"Deleted the snapshot {SnapshotList.ShortId(removed)} of {removed.Subject}.").Text
+        );
 }

@@ -5,7 +5,6 @@ using Crux.Cli.Text;
 using Crux.Launcher.Disks;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Grpc.Core;
 
 namespace Crux.Cli.Backups;
 
@@ -14,44 +13,34 @@ internal static class BackupTables
 {
     public static void WriteSnapshots<TRequest>(Terminal terminal, TRequest _, List<Snapshot> snapshots)
     {
-        var table = new TextTable(
-                    "ID",
-                    "OF",
-                    "VOLUMES",
-                    "TAKEN",
-                    "AGE",
-                    "SIZE",
-                    "ADDED",
-                    "FROZEN",
-                    "NODE",
-                    "BY"
-                );
-                foreach (var it in snapshots)
-                {
-                    table.Add(
-                        new Cell(SnapshotList.ShortId(it), Tone.Strong),
-                        it.MissingFiles > 0 ? new Cell($"{it.Subject} (lacks files)", Tone.Warn) : it.Subject,
-                        it.Volumes.Count == 0 ? "-" : string.Join(',', it.Volumes),
-                        $"{Words.At(it.UnixMs)[..^5]}Z",
-                        BackupText.AgeOf(it.UnixMs),
-                        DiskText.Size(it.Bytes),
-                        DiskText.Size(it.AddedBytes),
-                        it.FrozenMs == 0 ? "-" : SpanText.Brief(TimeSpan.FromMilliseconds(it.FrozenMs)),
-                        it.Node,
-                        it.IsManual ? "hand"
-                            : it.IsExtra ? "extra"
-                            : "schedule"
-                    );
-                }
-                if (snapshots.Count == 0)
-                    terminal.Out.WriteLine("There is no snapshot.");
-                else
+        var table = new TextTable("ID", "OF", "VOLUMES", "TAKEN", "AGE", "SIZE", "ADDED", "FROZEN", "NODE", "BY");
+        foreach (var it in snapshots)
+        {
+            table.Add(
+                new Cell(SnapshotList.ShortId(it), Tone.Strong),
+                it.MissingFiles > 0 ? new Cell($"{it.Subject} (lacks files)", Tone.Warn) : it.Subject,
+                it.Volumes.Count == 0 ? "-" : string.Join(',', it.Volumes),
+                $"{Words.At(it.UnixMs)[..^5]}Z",
+                BackupText.AgeOf(it.UnixMs),
+                DiskText.Size(it.Bytes),
+                DiskText.Size(it.AddedBytes),
+                it.FrozenMs == 0 ? "-" : SpanText.Brief(TimeSpan.FromMilliseconds(it.FrozenMs)),
+                it.Node,
+                it.IsManual ? "hand"
+                    : it.IsExtra ? "extra"
+                    : "schedule"
+            );
+        }
+        if (snapshots.Count == 0)
+            terminal.Out.WriteLine("There is no snapshot.");
+        else
             table.Write(terminal);
     }
 
     public static void Write(Terminal terminal, BackupState state)
     {
-        var verified = state.VerifiedUnixMs == 0 ? "never verified" : $"verified {BackupText.AgeOf(state.VerifiedUnixMs)} ago";
+        var verified =
+            state.VerifiedUnixMs == 0 ? "never verified" : $"verified {BackupText.AgeOf(state.VerifiedUnixMs)} ago";
         if (state.Target is null)
             terminal.Out.WriteLine("No backup target is set. Run 'crux backup target set URL'.");
         else if (state.Target.Repository.Length > 0)

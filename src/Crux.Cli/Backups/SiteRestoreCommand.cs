@@ -11,17 +11,21 @@ internal static class SiteRestoreCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var place = new TargetOptions();
-        var id = new Option<string?>("--snapshot") { Description = "Of the site. Default: the newest", HelpName = "ID" };
+        var id = new Option<string?>("--snapshot")
+        {
+            Description = "Of the site. Default: the newest",
+            HelpName = "ID",
+        };
         var yes = new Option<bool>("--yes") { Description = "Go on after the plan without asking" };
         var unsigned = new Option<bool>("--accept-unsigned")
         {
             Description = "Also restore operators and rules whose signatures can't be checked",
         };
         var export = new Option<string?>("--export")
-            {
-                Description = "Only write group info to a new file, for 'crux info restore'",
-                HelpName = "FILE",
-            };
+        {
+            Description = "Only write group info to a new file, for 'crux info restore'",
+            HelpName = "FILE",
+        };
         var command = new TaughtCommand(
             "restore",
             "Gives a new, sealed flock a whole site from its backups. Needs the root key, and restic."
@@ -36,7 +40,19 @@ internal static class SiteRestoreCommand
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new SiteRecovery(place.Read(values)) { SnapshotId = values.GetNonEmpty(id), IsConfirmed = values.Get(yes), AcceptsUnsigned = values.Get(unsigned), ExportPath = values.GetNonEmpty(export), }).WithoutNode(when: IsExport).Answers(SiteRestore.ExportAsync, (screen, _, done) => screen.Out.WriteLine(done.Plan[0]), when: IsExport).Answers(SiteRestore.RunAsync, (screen, _, done) => screen.Out.WriteLine(done.Restored ? "The site is restored." : "The site is restored in part."));
+        command
+            .Reads(terminal, options, values => new SiteRecovery(place.Read(values))
+            {
+                SnapshotId = values.GetNonEmpty(id),
+                IsConfirmed = values.Get(yes),
+                AcceptsUnsigned = values.Get(unsigned),
+                ExportPath = values.GetNonEmpty(export),
+            })
+            .WithoutNode(when: IsExport)
+            .Answers(SiteRestore.ExportAsync, (screen, _, done) => screen.Out.WriteLine(done.Plan[0]), when: IsExport)
+            .Answers(SiteRestore.RunAsync, (screen, _, done) =>
+                screen.Out.WriteLine(done.Restored ? "The site is restored." : "The site is restored in part.")
+            );
         return command;
     }
 

@@ -1,16 +1,9 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using System.Text;
 using Crux.Backups;
-using Crux.Backups.Repository;
-using Crux.Backups.Rules;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Khan.Model;
-using Crux.Node.Security;
 using Crux.Operations;
 using Crux.Operations.Backups;
-using Google.Protobuf;
 
 namespace Crux.Cli.Backups;
 
@@ -26,7 +19,9 @@ internal static class TargetCommand
         {
             Examples = [("crux backup target rm", "until a target is set again")],
         };
-        remove.Reads(terminal, options, _ => default(NoRequest)).Answers(BackupTargets.RemoveAsync, (screen, _, _) => screen.Out.WriteLine("No backup target is set."));
+        remove
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(BackupTargets.RemoveAsync, (screen, _, _) => screen.Out.WriteLine("No backup target is set."));
         var claim = new TaughtCommand("claim", "Lets a restored site write to the target. Until then it only reads it.")
         {
             Examples = [("crux backup target claim", "when this flock replaces the original, and not for a trial")],
@@ -45,11 +40,14 @@ internal static class TargetCommand
             Examples = [("crux backup password --operator-key prod.operator", "as restic's --password-command")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, _ => default(NoRequest)).WithoutNode().Answers(BackupTargets.GetPasswordAsync, (screen, _, answer) => screen.Out.WriteLine(answer.Password));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .WithoutNode()
+            .Answers(BackupTargets.GetPasswordAsync, (screen, _, answer) => screen.Out.WriteLine(answer.Password));
         return command;
     }
 
-    private static Command CreateSet(Terminal terminal, GlobalOptions options)
+    private static TaughtCommand CreateSet(Terminal terminal, GlobalOptions options)
     {
         var place = new TargetOptions();
         var every = new Option<string>("--every")
@@ -87,12 +85,23 @@ internal static class TargetCommand
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new TargetSetting(place.Read(values), values.Get(every)!, values.Get(zone)!, values.Get(keep))).Answers(BackupTargets.SetAsync, JsonOf, Write);
+        command
+            .Reads(terminal, options, values => new TargetSetting(
+                place.Read(values),
+                values.Get(every)!,
+                values.Get(zone)!,
+                values.Get(keep)
+            ))
+            .Answers(BackupTargets.SetAsync, JsonOf, Write);
         return command;
     }
 
     private static TargetJson JsonOf(BackupState state) => new(state.Target?.Repository);
 
     private static void Write<TRequest>(Terminal terminal, TRequest _, BackupState state) =>
-        terminal.Out.WriteLine(state.IsUnclaimed ? $"{state.Target?.Repository} has the backups of another flock." : $"Backups go to {state.Target?.Repository}. Take the first with 'crux backup now'.");
+        terminal.Out.WriteLine(
+            state.IsUnclaimed
+                ? $"{state.Target?.Repository} has the backups of another flock."
+                : $"Backups go to {state.Target?.Repository}. Take the first with 'crux backup now'."
+        );
 }

@@ -1,12 +1,8 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using System.Text;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Cli.Running;
-using Crux.Node.Security;
 using Crux.Operations.Backups;
-using Google.Protobuf;
 
 namespace Crux.Cli.Backups;
 
@@ -15,9 +11,9 @@ internal sealed class TargetOptions
 {
     public Argument<string> Url { get; } =
         new Argument<string>("URL")
-            {
-                Description = "https://HOST/BUCKET[/PREFIX], or a directory that the voters share",
-            };
+        {
+            Description = "https://HOST/BUCKET[/PREFIX], or a directory that the voters share",
+        };
 
     public Option<string?> Region { get; } =
         new("--region") { Description = "The bucket's region, if it needs one", HelpName = "NAME" };

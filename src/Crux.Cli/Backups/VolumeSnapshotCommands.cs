@@ -1,13 +1,8 @@
 using System.CommandLine;
-using Crux.Backups;
-using Crux.Backups.Repository;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Contracts.Instances;
 using Crux.Operations.Backups;
 using Crux.Operations.Services;
-using Google.Protobuf;
-using Grpc.Core;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Backups;
@@ -18,18 +13,21 @@ internal static class VolumeSnapshotCommands
     public static IEnumerable<Command> Create(Terminal terminal, GlobalOptions options)
     {
         var volume = VolumeArgument();
-        var take = new TaughtCommand("snapshot",
+        var take = new TaughtCommand(
+            "snapshot",
             "Takes a snapshot of an instance's volumes now. The instance is frozen for the last pass."
         )
         {
             Arguments = { volume },
             Examples = [("crux volume snapshot db1.0.data", "before a risky change")],
         };
-        take.Reads(terminal, options, values => values.GetNonEmpty(volume)!).Answers(VolumeSnapshots.TakeAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
+        take.Reads(terminal, options, values => values.GetNonEmpty(volume)!)
+            .Answers(VolumeSnapshots.TakeAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
 
         var filter = VolumeArgument();
         filter.Arity = ArgumentArity.ZeroOrOne;
-        var list = new TaughtCommand("snapshots",
+        var list = new TaughtCommand(
+            "snapshots",
             "Lists the snapshots of volumes, from the repository itself.",
             Traits.OnlyReads
         )
@@ -37,27 +35,32 @@ internal static class VolumeSnapshotCommands
             Arguments = { filter },
             Examples = [("crux volume snapshots db1.0.data", "the oldest first")],
         };
-        list.Reads(terminal, options, values => values.GetNonEmpty(filter)).Answers(VolumeSnapshots.ListAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
+        list.Reads(terminal, options, values => values.GetNonEmpty(filter))
+            .Answers(VolumeSnapshots.ListAsync, SnapshotsJson.Of, BackupTables.WriteSnapshots);
         return [take, list, CreateRestore(terminal, options)];
     }
 
     private static Argument<string> VolumeArgument() =>
         new Argument<string>("VOLUME") { Description = "A volume or its instance: db1.0.data, db1.0" };
 
-    private static Command CreateRestore(Terminal terminal, GlobalOptions options)
+    private static TaughtCommand CreateRestore(Terminal terminal, GlobalOptions options)
     {
         var volume = VolumeArgument();
         var id = new Option<string?>("--snapshot")
-            {
-                Description = "Its id. Default: the newest of this flock",
-                HelpName = "ID",
-            };
+        {
+            Description = "Its id. Default: the newest of this flock",
+            HelpName = "ID",
+        };
         var to = new Option<string?>("--to")
-            {
-                Description = "The node. Default: the one that has the volume",
-                HelpName = "NODE",
-            };
-        var name = new Option<string?>("--as") { Description = "Give the data to another instance", HelpName = "API.INDEX" };
+        {
+            Description = "The node. Default: the one that has the volume",
+            HelpName = "NODE",
+        };
+        var name = new Option<string?>("--as")
+        {
+            Description = "Give the data to another instance",
+            HelpName = "API.INDEX",
+        };
         var lost = new Option<bool>("--lost") { Description = "The node that has the volume is gone for good" };
         var overwrite = new Option<bool>("--overwrite")
         {
@@ -78,10 +81,21 @@ internal static class VolumeSnapshotCommands
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new VolumeRecovery(values.GetNonEmpty(volume)!) { SnapshotId = values.GetNonEmpty(id), Node = values.GetNonEmpty(to), Owner = values.GetNonEmpty(name), IsLost = values.Get(lost), Overwrites = values.Get(overwrite), }).Answers(VolumeSnapshots.RestoreAsync, done => SnapshotsJson.Of([done.Snapshot]), WriteRestored);
+        command
+            .Reads(terminal, options, values => new VolumeRecovery(values.GetNonEmpty(volume)!)
+            {
+                SnapshotId = values.GetNonEmpty(id),
+                Node = values.GetNonEmpty(to),
+                Owner = values.GetNonEmpty(name),
+                IsLost = values.Get(lost),
+                Overwrites = values.Get(overwrite),
+            })
+            .Answers(VolumeSnapshots.RestoreAsync, done => SnapshotsJson.Of([done.Snapshot]), WriteRestored);
         return command;
     }
 
     private static void WriteRestored(Terminal terminal, VolumeRecovery _, RecoveredVolumes done) =>
-        terminal.Out.WriteLine(new Cell($"Restored {BackupText.Describe(done.Snapshot)} as {done.Owner} on {done.Node}.").Text);
+        terminal.Out.WriteLine(
+            new Cell($"Restored {BackupText.Describe(done.Snapshot)} as {done.Owner} on {done.Node}.").Text
+        );
 }

@@ -151,7 +151,9 @@ internal sealed class BegatCommand(GlobalOptions options)
         try
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
-            var quiet = session?.For(new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed));
+            var quiet = session?.For(
+                new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed)
+            );
             using var shared = quiet is null ? null : await FlockCache.OpenAsync(session!, quiet, cancellationToken);
             using var files = new Workspace(parsed.GetValue(_directory)!);
             var graph = BuildGraph.Read(
@@ -163,7 +165,9 @@ internal sealed class BegatCommand(GlobalOptions options)
             await using var remote = !parsed.GetValue(_remote)
                 ? null
                 : new RemoteWorkers(
-                    session!, new PlacementClient(quiet!), session!.KeyPath,
+                    session!,
+                    new PlacementClient(quiet!),
+                    session!.KeyPath,
                     parsed.GetValue(_remoteSettings) ?? [],
                     files,
                     !parsed.GetValue(_noSandbox)

@@ -1,4 +1,3 @@
-using Crux.Operations.Info;
 using System.Text;
 using Crux.Begat;
 using Crux.Begat.Storage;
@@ -7,6 +6,7 @@ using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Operations;
 using Crux.Operations.Files;
+using Crux.Operations.Info;
 using Crux.Pastiche;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -19,7 +19,9 @@ namespace Crux.Cli.Begat;
 /// what comes from here may be published, so a node must not be able to forge it.
 /// </summary>
 /// <param name="quiet">For transfers. They run side by side, and would mix their progress lines and warnings.</param>
-internal sealed class FlockCache(Session session, Session quiet, 
+internal sealed class FlockCache(
+    Session session,
+    Session quiet,
     OrderScrutiny scrutiny,
     Dictionary<string, ByteString> records
 ) : ISharedCache, IDisposable
@@ -45,12 +47,8 @@ internal sealed class FlockCache(Session session, Session quiet,
 
     private string FlockId => $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
 
-    public static async Task<FlockCache> OpenAsync(
-        Session session, Session quiet,
-        CancellationToken cancellationToken
-    )
+    public static async Task<FlockCache> OpenAsync(Session session, Session quiet, CancellationToken cancellationToken)
     {
-        
         var scrutiny = await session.Node.GetScrutinyAsync(session.KeyPath, cancellationToken);
         if (session.Node.Horde.Length > 0)
             return new FlockCache(session, quiet, scrutiny, [])
@@ -62,7 +60,8 @@ internal sealed class FlockCache(Session session, Session quiet,
             session.Node.WithinElection(cancellationToken)
         );
         return new FlockCache(
-            session, quiet,
+            session,
+            quiet,
             scrutiny,
             listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value)
         );
@@ -75,10 +74,7 @@ internal sealed class FlockCache(Session session, Session quiet,
     }
 
     public Task FetchAsync(string digest, string path, CancellationToken cancellationToken) =>
-        TryAsync(
-            () => Download.SaveAsync(quiet, ChecksumOf(digest), path, cancellationToken),
-            cancellationToken
-        );
+        TryAsync(() => Download.SaveAsync(quiet, ChecksumOf(digest), path, cancellationToken), cancellationToken);
 
     public async Task StoreAsync(
         string key,
@@ -122,8 +118,7 @@ internal sealed class FlockCache(Session session, Session quiet,
         }
     }
 
-    public OutputPublisher CreatePublisher(string folder, bool allowsOlder) =>
-        new(session, folder, allowsOlder);
+    public OutputPublisher CreatePublisher(string folder, bool allowsOlder) => new(session, folder, allowsOlder);
 
     /// <summary>Removes the oldest records beyond the limit, and the files that only they name.</summary>
     public Task TrimAsync(CancellationToken cancellationToken) =>

@@ -8,11 +8,7 @@ namespace Crux.Cli.Begat;
 /// <summary>Carries out a rule's <c>publish</c>.</summary>
 /// <param name="folder">The project's.</param>
 /// <param name="allowsOlder">Whether a build from older sources may become an api's next version.</param>
-internal sealed class OutputPublisher(
-    Session session,
-    string folder,
-    bool allowsOlder
-)
+internal sealed class OutputPublisher(Session session, string folder, bool allowsOlder)
 {
     /// <summary>Returns the new instance; null if these bytes are published already.</summary>
     /// <param name="name">An instance, or an api whose next version is taken.</param>
@@ -21,7 +17,11 @@ internal sealed class OutputPublisher(
         var checkout = await Checkout.FindAsync(folder, cancellationToken);
         if (!InstanceName.TryParse(name, out var instance, out _))
         {
-            var listed = await MusterLookup.ListAsync(session.Node, new ListMusterRequest { Api = name }, cancellationToken);
+            var listed = await MusterLookup.ListAsync(
+                session.Node,
+                new ListMusterRequest { Api = name },
+                cancellationToken
+            );
             var records = listed
                 .Select(it => it.Record)
                 .OrderByDescending(record => InstanceName.Parse(record.Instance))

@@ -86,7 +86,9 @@ internal sealed class RemoteWorkers(
             when (problem is Failure or RpcException && !cancellationToken.IsCancellationRequested)
         {
             _refusal = ReasonOf(problem);
-            session.Warn(_calls.Count > 0 ? $"Only {PlacementText.Count(_calls.Count, "worker")} started. {_refusal}" : "");
+            session.Warn(
+                _calls.Count > 0 ? $"Only {PlacementText.Count(_calls.Count, "worker")} started. {_refusal}" : ""
+            );
         }
         finally
         {

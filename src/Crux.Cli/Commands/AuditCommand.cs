@@ -3,11 +3,8 @@ using Crux.Cli.Hordes;
 using Crux.Cli.Placement;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
 using Crux.Operations;
 using Crux.Operations.Trust;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

@@ -213,7 +213,10 @@ internal sealed class ContextCommand(Terminal terminal, GlobalOptions options)
         $"{context.Host ?? context.Socket}{(context.Horde is null ? "" : $", horde {context.Horde}")}";
 
     private static void Say(CommandRun run, ContextList list, string text) =>
-        run.Answer(() => new ContextListingJson(list.Current, list.Contexts), screen => screen.Out.WriteLine(new Cell(text).Text));
+        run.Answer(
+            () => new ContextListingJson(list.Current, list.Contexts),
+            screen => screen.Out.WriteLine(new Cell(text).Text)
+        );
 
     private static void WriteTable(Terminal screen, List<NamedContext> contexts, string? current)
     {

@@ -1,10 +1,8 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
 using Crux.Operations;
 using Crux.Operations.Flock;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

@@ -2,10 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
 using Crux.Machines.Registry;
 using Crux.Operations.Flock;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

@@ -1,11 +1,8 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Monitoring;
-using Crux.Protos;
-using Grpc.Core;
 
 namespace Crux.Cli.Commands;
 

@@ -4,7 +4,6 @@ using Crux.Cli.Text;
 using Crux.Machines.Registry;
 using Crux.Operations;
 using Crux.Operations.Flock;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

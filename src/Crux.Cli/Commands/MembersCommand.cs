@@ -3,7 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Flock;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

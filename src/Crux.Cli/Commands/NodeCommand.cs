@@ -4,11 +4,9 @@ using Crux.Cli.Monitoring;
 using Crux.Cli.Placement;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
 using Crux.Operations;
 using Crux.Operations.Flock;
 using Crux.Operations.Trust;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Node.Flock;
 using Crux.Operations.Flock;
 
 namespace Crux.Cli.Commands;

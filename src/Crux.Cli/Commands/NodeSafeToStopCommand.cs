@@ -2,8 +2,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Flock;
-using Crux.Protos;
-using Crux.Store;
 using Crux.Store.Wire;
 using Grpc.Core;
 using Command = System.CommandLine.Command;
@@ -29,15 +27,14 @@ internal static class NodeSafeToStopCommand
             ],
         };
         command.Add(target);
-        command.Reads(terminal, options, values => values.GetNonEmpty(target)!)
-            .Answers(QuorumCheck.CheckAsync, Write);
+        command.Reads(terminal, options, values => values.GetNonEmpty(target)!).Answers(QuorumCheck.CheckAsync, Write);
         return command;
     }
 
     private static void Write(Terminal terminal, string _, SafeToStopJson answer)
     {
-                terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
-                foreach (var reason in answer.Reasons)
-                    Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Bad), reason);
+        terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
+        foreach (var reason in answer.Reasons)
+            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Bad), reason);
     }
 }

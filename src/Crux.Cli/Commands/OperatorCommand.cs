@@ -4,7 +4,6 @@ using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Operations;
 using Crux.Operations.Trust;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Manifests;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Node.Security;
 using Crux.Operations.Flock;
 
 namespace Crux.Cli.Commands;

@@ -1,13 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock;
-using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 using Crux.Operations.Flock;
-using Crux.Protos;
-using Google.Protobuf;
 
 namespace Crux.Cli.Commands;
 

@@ -4,6 +4,7 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Flock;
 using Crux.Protos;
+using Google.Protobuf.Collections;
 
 namespace Crux.Cli.Commands;
 
@@ -25,7 +26,7 @@ internal static class ServicesCommand
         return command;
     }
 
-    private static void Write(IReadOnlyList<Entry> entries, StewardState steward, Terminal terminal)
+    private static void Write(RepeatedField<Entry> entries, StewardState steward, Terminal terminal)
     {
         if (entries.Count == 0)
         {

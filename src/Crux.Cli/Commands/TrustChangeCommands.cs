@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Trust;
 using Crux.Operations.Trust;
 
 namespace Crux.Cli.Commands;

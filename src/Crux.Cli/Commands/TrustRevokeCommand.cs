@@ -1,11 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
 using Crux.Operations;
 using Crux.Operations.Flock;
 using Crux.Operations.Trust;
-using Crux.Protos;
 
 namespace Crux.Cli.Commands;
 

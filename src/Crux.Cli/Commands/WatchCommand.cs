@@ -2,11 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Registry;
 using Crux.Operations;
 using Crux.Operations.Flock;
 using Crux.Protos;
-using Grpc.Core;
 
 namespace Crux.Cli.Commands;
 

@@ -73,7 +73,8 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
     {
         options.ChooseContext(typed);
         // An option whose value is still missing would fail the parse, and none of a command's own is needed here.
-        var words = CommandPath.Of(typed)
+        var words = CommandPath
+            .Of(typed)
             .Split(' ')
             .Concat(
                 root.Options.Where(option => typed.GetResult(option) is { Implicit: false, Tokens.Count: 1 })

@@ -25,8 +25,13 @@ internal static class ImportCommand
             "A Compose file. Default: compose.yaml or docker-compose.yml",
             isRequired: false
         );
-        command.Reads(terminal, options, project.Read).WithoutNode().Answers(ComposeProjects.ImportAsync, ProjectReport.JsonOf, (screen, _, translation) => Write(screen, translation));
-return command;
+        command
+            .Reads(terminal, options, project.Read)
+            .WithoutNode()
+            .Answers(ComposeProjects.ImportAsync, ProjectReport.JsonOf, (screen, _, translation) =>
+                Write(screen, translation)
+            );
+        return command;
     }
 
     private static void Write(Terminal terminal, Translation translation)

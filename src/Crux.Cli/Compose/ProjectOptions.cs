@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Crux.Cli.Running;
-using Crux.Compose;
-using Crux.Khan;
 using Crux.Operations.Lists;
 
 namespace Crux.Cli.Compose;
@@ -45,5 +43,11 @@ internal sealed class ProjectOptions
     public ListOrProject Read(Values values) =>
         _whenMissing is not null && !values.Has(_path) && !values.Has(_files)
             ? throw Values.Misuse(_whenMissing)
-            : new(values.GetNonEmpty(_path), values.Get(_files) ?? [], values.Get(_name), values.Get(_profiles) ?? [], values.Get(_envFiles) ?? []);
+            : new(
+                values.GetNonEmpty(_path),
+                values.Get(_files) ?? [],
+                values.Get(_name),
+                values.Get(_profiles) ?? [],
+                values.Get(_envFiles) ?? []
+            );
 }

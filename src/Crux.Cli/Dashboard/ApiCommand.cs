@@ -69,7 +69,9 @@ internal static class ApiCommand
     }
 
     private static async Task<int> ServeAsync(
-        CommandRun run, Session session, IReadOnlyList<ApiRoute> routes,
+        CommandRun run,
+        Session session,
+        IReadOnlyList<ApiRoute> routes,
         DashboardGate gate,
         IPEndPoint address,
         CancellationToken cancellationToken

@@ -64,7 +64,9 @@ internal static class DashboardCommand
         };
 
     private static async Task<int> ServeAsync(
-        CommandRun run, Session session, IReadOnlyList<ApiRoute> routes,
+        CommandRun run,
+        Session session,
+        IReadOnlyList<ApiRoute> routes,
         IPEndPoint address,
         CancellationToken cancellationToken
     )

@@ -62,7 +62,8 @@ internal sealed class DashboardServer : IAsyncDisposable
 
     /// <exception cref="Failure">The port is not free.</exception>
     public static async Task<DashboardServer> StartAsync(
-        Session session, IReadOnlyList<ApiRoute> routes,
+        Session session,
+        IReadOnlyList<ApiRoute> routes,
         IPEndPoint address,
         DashboardGate gate,
         CancellationToken cancellationToken
@@ -75,7 +76,12 @@ internal sealed class DashboardServer : IAsyncDisposable
             node.Horde.Length > 0 && (await node.GetAuthorityAsync(cancellationToken)).Reply is var flock
                 ? $"{flock.Bloc}/{flock.Flock}"
                 : (await node.Operator.GetStatusAsync(new(), node.Within(cancellationToken))).FlockId;
-        var server = new DashboardServer(address, gate, new(session, flockId, gate.HasPages ? "dashboard" : "api"), routes);
+        var server = new DashboardServer(
+            address,
+            gate,
+            new(session, flockId, gate.HasPages ? "dashboard" : "api"),
+            routes
+        );
         try
         {
             await server._app.StartAsync(cancellationToken);
@@ -144,7 +150,11 @@ internal sealed class DashboardServer : IAsyncDisposable
         if (!request.Path.StartsWithSegments("/api", out var rest))
             return SendFileAsync(context, request.Path == "/" ? "/index.html" : request.Path.Value!);
         if (rest == "/session" && HttpMethods.IsPost(request.Method) && _gate.SignIn(request) is { } session)
-            return ApiResponse.SendAsync(context, StatusCodes.Status200OK, DashboardJson.Text(new DashboardAnswers.SignedIn(session)));
+            return ApiResponse.SendAsync(
+                context,
+                StatusCodes.Status200OK,
+                DashboardJson.Text(new DashboardAnswers.SignedIn(session))
+            );
         if (_gate.IsSignedIn(request))
         {
             return isVersioned

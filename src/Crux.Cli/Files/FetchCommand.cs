@@ -2,8 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Files;
-using Crux.Pastiche;
-using Grpc.Core;
 
 namespace Crux.Cli.Files;
 
@@ -27,8 +25,12 @@ internal static class FetchCommand
                 ("crux files fetch s3://models/m.bin --sha256 $sum --on all", "then to every node"),
             ],
         };
-        command.Reads(terminal, options, values => new UrlImport(source.Read(values, values.GetNonEmpty(url)!), values.GetNonEmpty(on))).Answers(UrlFetch.RunAsync, (screen, _, stored) => screen.Out.WriteLine(stored.Checksum));
+        command
+            .Reads(terminal, options, values => new UrlImport(
+                source.Read(values, values.GetNonEmpty(url)!),
+                values.GetNonEmpty(on)
+            ))
+            .Answers(UrlFetch.RunAsync, (screen, _, stored) => screen.Out.WriteLine(stored.Checksum));
         return command;
     }
-
 }

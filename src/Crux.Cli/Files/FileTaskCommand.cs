@@ -3,7 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Files;
 using Crux.Pastiche;
-using Grpc.Core;
 
 namespace Crux.Cli.Files;
 
@@ -11,19 +10,19 @@ namespace Crux.Cli.Files;
 internal sealed record FileTaskCommand(string Name, FileAction Action, string Description)
 {
     public static FileTaskCommand Preload { get; } =
-        new("preload", FileAction.Preload,  "Copies a file to many nodes at once.");
+        new("preload", FileAction.Preload, "Copies a file to many nodes at once.");
 
     public static FileTaskCommand Pin { get; } =
-        new("pin", FileAction.Pin,  "Protects copies of a file from eviction and removal.");
+        new("pin", FileAction.Pin, "Protects copies of a file from eviction and removal.");
 
     public static FileTaskCommand Unpin { get; } =
-        new("unpin", FileAction.Unpin,  "Lets copies of a file be evicted again.");
+        new("unpin", FileAction.Unpin, "Lets copies of a file be evicted again.");
 
     public static FileTaskCommand Verify { get; } =
-        new("verify", FileAction.Verify,  "Checks the copies of a file, and replaces damaged ones.");
+        new("verify", FileAction.Verify, "Checks the copies of a file, and replaces damaged ones.");
 
     public static FileTaskCommand Remove { get; } =
-        new("rm", FileAction.Remove,  "Deletes a file that nothing uses, or some of its copies.");
+        new("rm", FileAction.Remove, "Deletes a file that nothing uses, or some of its copies.");
 
     public Command Create(Terminal terminal, GlobalOptions options)
     {
@@ -42,7 +41,13 @@ internal sealed record FileTaskCommand(string Name, FileAction Action, string De
                 ($"crux files {Name} $sum --on 'label(gpu)'", "on some nodes"),
             ],
         };
-        command.Reads(terminal, options, values => new FileChore(Action, FilesCommand.ParseSum(values.Get(sum)!), values.GetNonEmpty(on) ?? defaultSet)).Answers(FileChores.RunAsync, (screen, _, result) => Write(result, screen));
+        command
+            .Reads(terminal, options, values => new FileChore(
+                Action,
+                FilesCommand.ParseSum(values.Get(sum)!),
+                values.GetNonEmpty(on) ?? defaultSet
+            ))
+            .Answers(FileChores.RunAsync, (screen, _, result) => Write(result, screen));
         return command;
     }
 

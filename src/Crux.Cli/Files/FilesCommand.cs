@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Files;
@@ -49,7 +48,9 @@ internal static class FilesCommand
                 ("sum=$(crux files put model.bin)", "in a script"),
             ],
         };
-        command.Reads(terminal, options, values => values.GetNonEmpty(path)!).Answers(StoredFiles.PutAsync, (screen, _, stored) => screen.Out.WriteLine(stored.Checksum));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(path)!)
+            .Answers(StoredFiles.PutAsync, (screen, _, stored) => screen.Out.WriteLine(stored.Checksum));
         return command;
     }
 
@@ -62,7 +63,14 @@ internal static class FilesCommand
             Options = { target },
             Examples = [("crux files get $sum --out model.bin", "from whichever node has it")],
         };
-        command.Reads(terminal, options, values => new FileDownload(ParseSum(values.Get(sum)!), values.GetNonEmpty(target)!)).Answers(StoredFiles.GetAsync, (screen, _, file) => screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)file.SizeBytes)} to {file.Path}."));
+        command
+            .Reads(terminal, options, values => new FileDownload(
+                ParseSum(values.Get(sum)!),
+                values.GetNonEmpty(target)!
+            ))
+            .Answers(StoredFiles.GetAsync, (screen, _, file) =>
+                screen.Out.WriteLine($"Wrote {Words.Bytes((ulong)file.SizeBytes)} to {file.Path}.")
+            );
         return command;
     }
 
@@ -80,7 +88,9 @@ internal static class FilesCommand
                 ("crux files ls --json | jq '.files[] | select(.copies < 3)'", "files with few copies"),
             ],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(StoredFiles.ListAsync, (screen, _, listing) => WriteFiles(listing, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(StoredFiles.ListAsync, (screen, _, listing) => WriteFiles(listing, screen));
         return command;
     }
 
@@ -92,7 +102,9 @@ internal static class FilesCommand
             Arguments = { sum },
             Examples = [("crux files where $sum", "ends with 1 if no node has it")],
         };
-        command.Reads(terminal, options, values => ParseSum(values.Get(sum)!)).Answers(StoredFiles.LocateAsync, FileJson.Of, (screen, _, file) => WriteHolders(file, screen));
+        command
+            .Reads(terminal, options, values => ParseSum(values.Get(sum)!))
+            .Answers(StoredFiles.LocateAsync, FileJson.Of, (screen, _, file) => WriteHolders(file, screen));
         return command;
     }
 
@@ -105,12 +117,7 @@ internal static class FilesCommand
         }
         var table = new TextTable("CHECKSUM", "SIZE", "HELD BY", "");
         foreach (var file in listing.Files)
-            table.Add(
-                file.Checksum,
-                Words.Bytes((ulong)file.SizeBytes),
-                HeldBy(file),
-                file.Pinned ? "pinned" : ""
-            );
+            table.Add(file.Checksum, Words.Bytes((ulong)file.SizeBytes), HeldBy(file), file.Pinned ? "pinned" : "");
         // A checksum that is cut or wrapped can't be copied.
         table.Write(terminal with { Width = null });
     }

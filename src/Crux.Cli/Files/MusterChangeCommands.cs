@@ -1,11 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent.Muster;
 using Crux.Operations.Files;
-using Crux.Placement.Muster;
-using Google.Protobuf;
 
 namespace Crux.Cli.Files;
 
@@ -20,7 +16,9 @@ internal static class MusterChangeCommands
             Arguments = { instance },
             Examples = [("crux muster rm galumph2_3", "its files are deleted some minutes later")],
         };
-        command.Reads(terminal, options, values => PublishCommand.ParseInstance(values.Get(instance)!)).Answers(MusterChanges.RemoveAsync, (screen, _, done) => screen.Out.WriteLine($"Removed {done.Instance}."));
+        command
+            .Reads(terminal, options, values => PublishCommand.ParseInstance(values.Get(instance)!))
+            .Answers(MusterChanges.RemoveAsync, (screen, _, done) => screen.Out.WriteLine($"Removed {done.Instance}."));
         return command;
     }
 
@@ -42,7 +40,9 @@ internal static class MusterChangeCommands
                 ("crux muster keep all --api db3", "an exception"),
             ],
         };
-        command.Reads(terminal, options, values => new RetentionChange(values.Get(count), values.GetNonEmpty(api) ?? "")).Answers(MusterChanges.KeepAsync, (screen, _, rules) => Write(rules, screen));
+        command
+            .Reads(terminal, options, values => new RetentionChange(values.Get(count), values.GetNonEmpty(api) ?? ""))
+            .Answers(MusterChanges.KeepAsync, (screen, _, rules) => Write(rules, screen));
         return command;
     }
 
@@ -58,7 +58,13 @@ internal static class MusterChangeCommands
             Examples = [("crux muster approve galumph2_4", "for an S3 key without --publish")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => PublishCommand.ParseInstance(values.Get(instance)!)).Answers(MusterChanges.ApproveAsync, done => new MusterChangeJson(done.Instance, done.Removed), (screen, _, done) => Write(done, screen));
+        command
+            .Reads(terminal, options, values => PublishCommand.ParseInstance(values.Get(instance)!))
+            .Answers(
+                MusterChanges.ApproveAsync,
+                done => new MusterChangeJson(done.Instance, done.Removed),
+                (screen, _, done) => Write(done, screen)
+            );
         return command;
     }
 
@@ -68,8 +74,7 @@ internal static class MusterChangeCommands
             terminal.Out.WriteLine($"The retention rule removed {new Cell(NameList.Brief(instances)).Text}.");
     }
 
-    private static Argument<string> InstanceArgument() =>
-        new("INSTANCE") { Description = "Such as galumph2_3" };
+    private static Argument<string> InstanceArgument() => new("INSTANCE") { Description = "Such as galumph2_3" };
 
     private static void Write(RetentionJson rules, Terminal terminal)
     {
@@ -82,7 +87,11 @@ internal static class MusterChangeCommands
 
     private static void Write(ApprovedUpload done, Terminal terminal)
     {
-        terminal.Out.WriteLine(done.IsNew ? $"Approved {done.Instance} from {new Cell(done.Publisher).Text}, {done.Checksum}." : $"An operator has signed {done.Instance} already.");
+        terminal.Out.WriteLine(
+            done.IsNew
+                ? $"Approved {done.Instance} from {new Cell(done.Publisher).Text}, {done.Checksum}."
+                : $"An operator has signed {done.Instance} already."
+        );
         WriteRemoved(done.Removed, terminal);
     }
 }

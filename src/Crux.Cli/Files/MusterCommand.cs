@@ -1,10 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent.Muster;
 using Crux.Operations.Files;
-using Crux.Pastiche;
-using Crux.Placement.Muster;
 using Crux.Protos;
 
 namespace Crux.Cli.Files;
@@ -35,12 +32,16 @@ internal static class MusterCommand
                 ("crux muster --api galumph2", "every version of one api"),
             ],
         };
-        command.Reads(terminal, options, values => new MusterFilter(values.GetNonEmpty(api), values.Get(instance) is { } name ? PublishCommand.ParseInstance(name) : null)).Answers(PublishedPrograms.ListAsync, listing => new MusterJson(listing.Records), Write);
+        command
+            .Reads(terminal, options, values => new MusterFilter(
+                values.GetNonEmpty(api),
+                values.Get(instance) is { } name ? PublishCommand.ParseInstance(name) : null
+            ))
+            .Answers(PublishedPrograms.ListAsync, listing => new MusterJson(listing.Records), Write);
         return command;
     }
 
-    private static void Write(
-        Terminal terminal, MusterFilter filter, PublishedListing listing)
+    private static void Write(Terminal terminal, MusterFilter filter, PublishedListing listing)
     {
         var (rows, files) = listing;
         if (rows.Count == 0)

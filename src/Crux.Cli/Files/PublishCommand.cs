@@ -1,11 +1,8 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Contracts.Files;
 using Crux.Operations;
 using Crux.Operations.Files;
-using Crux.Pastiche;
 
 namespace Crux.Cli.Files;
 
@@ -15,27 +12,32 @@ internal static class PublishCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var path = new Argument<string>("PATH")
-            {
-                Description =
-                    "An executable, a script, a directory, a tar(.gz) archive, a container image, or the URL of a file",
-            };
+        {
+            Description =
+                "An executable, a script, a directory, a tar(.gz) archive, a container image, or the URL of a file",
+        };
         var url = new UrlOptions();
-        var instance = new Option<string>("--as") { Description = "Its instance name: api, underscore, version", HelpName = "INSTANCE", Required = true, };
+        var instance = new Option<string>("--as")
+        {
+            Description = "Its instance name: api, underscore, version",
+            HelpName = "INSTANCE",
+            Required = true,
+        };
         var exec = new Option<string?>("--exec")
-            {
-                Description = "The program inside PATH, if there are several",
-                HelpName = "RELATIVE-PATH",
-            };
+        {
+            Description = "The program inside PATH, if there are several",
+            HelpName = "RELATIVE-PATH",
+        };
         var function = new Option<string?>("--function")
-            {
-                Description = "For a plugin, its method with [CruxService]",
-                HelpName = "Namespace.Type.Method",
-            };
+        {
+            Description = "For a plugin, its method with [CruxService]",
+            HelpName = "Namespace.Type.Method",
+        };
         var arch = new Option<string?>("--arch")
-            {
-                Description = "For an image with several architectures: x64 or arm64. Default: this machine's",
-                HelpName = "ARCH",
-            };
+        {
+            Description = "For an image with several architectures: x64 or arm64. Default: this machine's",
+            HelpName = "ARCH",
+        };
         var command = new TaughtCommand(
             "publish",
             "Stores a program on three nodes under an instance name.",
@@ -54,7 +56,17 @@ internal static class PublishCommand
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ProgramUpload(url.Read(values, values.GetNonEmpty(path)!), ParseInstance(values.Get(instance)!)) { Exec = values.GetNonEmpty(exec), Function = values.GetNonEmpty(function), Arch = values.GetNonEmpty(arch), }).Answers(ProgramPublishing.RunAsync, (screen, _, done) => Write(done, screen));
+        command
+            .Reads(terminal, options, values => new ProgramUpload(
+                url.Read(values, values.GetNonEmpty(path)!),
+                ParseInstance(values.Get(instance)!)
+            )
+            {
+                Exec = values.GetNonEmpty(exec),
+                Function = values.GetNonEmpty(function),
+                Arch = values.GetNonEmpty(arch),
+            })
+            .Answers(ProgramPublishing.RunAsync, (screen, _, done) => Write(done, screen));
         return command;
     }
 
@@ -65,17 +77,14 @@ internal static class PublishCommand
     private static void Write(PublishJson done, Terminal terminal)
     {
         terminal.Out.WriteLine(
-                    done.Created
-                        ? $"Published {done.Instance}."
-                        : $"{done.Instance} is already published with these bytes."
-                );
-                terminal.Out.WriteLine(
-                    $"  runs      {new Cell(done.Function.Length > 0 ? $"{done.Function} in {done.Exec}" : done.Exec).Text}"
-                );
-                terminal.Out.WriteLine($"  checksum  {done.Checksum}");
-                terminal.Out.WriteLine($"  size      {Words.Bytes((ulong)done.SizeBytes)}");
-                terminal.Out.WriteLine($"  held by   {new Cell(string.Join(", ", done.Holders)).Text}");
+            done.Created ? $"Published {done.Instance}." : $"{done.Instance} is already published with these bytes."
+        );
+        terminal.Out.WriteLine(
+            $"  runs      {new Cell(done.Function.Length > 0 ? $"{done.Function} in {done.Exec}" : done.Exec).Text}"
+        );
+        terminal.Out.WriteLine($"  checksum  {done.Checksum}");
+        terminal.Out.WriteLine($"  size      {Words.Bytes((ulong)done.SizeBytes)}");
+        terminal.Out.WriteLine($"  held by   {new Cell(string.Join(", ", done.Holders)).Text}");
         MusterChangeCommands.WriteRemoved(done.Removed, terminal);
     }
-
 }

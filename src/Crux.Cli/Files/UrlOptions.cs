@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
-using Crux.Contracts.Files;
 using Crux.Operations.Files;
-using Crux.Pastiche;
 
 namespace Crux.Cli.Files;
 
@@ -14,18 +12,23 @@ internal sealed class UrlOptions
 
     public Option<string?> Endpoint { get; } =
         new Option<string?>("--endpoint")
-            {
-                Description = "The server of an s3:// URL; also AWS_ENDPOINT_URL. Default: Amazon's",
-                HelpName = "URL",
-            };
+        {
+            Description = "The server of an s3:// URL; also AWS_ENDPOINT_URL. Default: Amazon's",
+            HelpName = "URL",
+        };
 
     public Option<string?> Ca { get; } =
         new Option<string?>("--ca")
-            {
-                Description = "The root certificates to trust for the URL, in PEM",
-                HelpName = "FILE",
-            };
+        {
+            Description = "The root certificates to trust for the URL, in PEM",
+            HelpName = "FILE",
+        };
 
     public UrlSource Read(Values values, string url) =>
-        new(url, values.Get(Sum) is { } sum ? FilesCommand.ParseSum(sum) : null, values.GetNonEmpty(Endpoint), values.GetNonEmpty(Ca));
+        new(
+            url,
+            values.Get(Sum) is { } sum ? FilesCommand.ParseSum(sum) : null,
+            values.GetNonEmpty(Endpoint),
+            values.GetNonEmpty(Ca)
+        );
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent.Hordes;
 using Crux.Operations.Hordes;
 
 namespace Crux.Cli.Hordes;
@@ -32,8 +31,7 @@ internal static class AssignCommand
                 ("crux node assign", "list"),
             ],
         };
-        command.Reads(terminal, options, Read)
-            .Answers(NodeAssignments.AssignAsync, Write);
+        command.Reads(terminal, options, Read).Answers(NodeAssignments.AssignAsync, Write);
         return command;
 
         AttributeAssignment Read(Values values)
@@ -49,7 +47,10 @@ internal static class AssignCommand
         var rows = answer.Nodes;
         var table = new TextTable("NODE", "ASSIGNED");
         foreach (var row in rows)
-            table.Add(row.Id, string.Join(' ', row.Attributes.Select(it => $"{it.Key}={it.Value}").DefaultIfEmpty("-")));
+            table.Add(
+                row.Id,
+                string.Join(' ', row.Attributes.Select(it => $"{it.Key}={it.Value}").DefaultIfEmpty("-"))
+            );
         if (rows.Count > 0)
             table.Write(terminal);
         else

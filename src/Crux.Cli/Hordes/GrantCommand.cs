@@ -2,10 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Intent.Hordes;
-using Crux.Machines.Flock.Authority;
 using Crux.Operations;
 using Crux.Operations.Hordes;
-using Grpc.Core;
 
 namespace Crux.Cli.Hordes;
 
@@ -27,10 +25,10 @@ internal static class GrantCommand
         };
         role.CompletionSources.Add([.. HordeFormat.Roles.Keys]);
         var key = new Option<string?>("--key")
-            {
-                Description = "The public key from 'crux operator key'; without it NAME.operator is made here",
-                HelpName = "FILE",
-            };
+        {
+            Description = "The public key from 'crux operator key'; without it NAME.operator is made here",
+            HelpName = "FILE",
+        };
         var add = new TaughtCommand("add", "Gives a key a role in a horde.")
         {
             Arguments = { name },
@@ -48,15 +46,25 @@ internal static class GrantCommand
             Examples = [("crux horde operator list --horde shop", "names and roles")],
         };
         add.NeedKey(options);
-        add.Reads(terminal, options, values => new NewGrant(ReadHolder(values), values.GetChoice(role)!, values.GetNonEmpty(key)))
-            .InHorde(grant => HordeOf(grant.Holder)).Answers(HordeOperators.AddAsync, HordeCommand.WriteNothing);
+        add.Reads(terminal, options, values => new NewGrant(
+                ReadHolder(values),
+                values.GetChoice(role)!,
+                values.GetNonEmpty(key)
+            ))
+            .InHorde(grant => HordeOf(grant.Holder))
+            .Answers(HordeOperators.AddAsync, HordeCommand.WriteNothing);
         remove.NeedKey(options);
-        remove.Reads(terminal, options, ReadHolder).InHorde(HordeOf).Answers(HordeOperators.RemoveAsync, HordeCommand.WriteNothing);
+        remove
+            .Reads(terminal, options, ReadHolder)
+            .InHorde(HordeOf)
+            .Answers(HordeOperators.RemoveAsync, HordeCommand.WriteNothing);
         list.Reads(terminal, options, _ => default(NoRequest)).Answers(HordeOperators.ListAsync, WriteList);
         return new TaughtCommand("operator", "Manages the operators of hordes.", Traits.InHorde) { add, remove, list };
 
         GrantHolder ReadHolder(Values values) =>
-            values.Get(all) && values.Has(options.Horde) ? throw Values.Misuse("Give either --horde or --all-hordes.") : new(values.Get(name)!, values.Get(all));
+            values.Get(all) && values.Has(options.Horde)
+                ? throw Values.Misuse("Give either --horde or --all-hordes.")
+                : new(values.Get(name)!, values.Get(all));
     }
 
     private static string? HordeOf(GrantHolder holder) => holder.IsOfAllHordes ? "" : null;

@@ -1,7 +1,5 @@
 using Crux.Cli.Text;
-using Crux.Hordes;
 using Crux.Operations.Trust;
-using Grpc.Core;
 
 namespace Crux.Cli.Hordes;
 
@@ -19,15 +17,17 @@ internal static class HordeAuditTable
     public static TextTable TableOf(IReadOnlyList<HordeActionJson> actions)
     {
         var table = new TextTable("TAKEN", "HORDE", "NODE", "OPERATOR", "WHAT");
-        actions.ToList().ForEach(it =>
-            table.Add(
-                it.TakenAt,
-                it.Horde.Length > 0 ? it.Horde : "-",
-                it.Node,
-                new Cell(it.Operator, Tone.Strong),
-                it.What
-            )
-        );
+        actions
+            .ToList()
+            .ForEach(it =>
+                table.Add(
+                    it.TakenAt,
+                    it.Horde.Length > 0 ? it.Horde : "-",
+                    it.Node,
+                    new Cell(it.Operator, Tone.Strong),
+                    it.What
+                )
+            );
         return table;
     }
 }

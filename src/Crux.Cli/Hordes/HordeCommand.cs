@@ -4,8 +4,6 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Hordes;
 using Crux.Operations.Lists;
-using Crux.Placement;
-using Grpc.Core;
 
 namespace Crux.Cli.Hordes;
 
@@ -27,7 +25,7 @@ internal static class HordeCommand
     /// <summary>The operations that change a horde report what they did.</summary>
     public static void WriteNothing<TRequest>(Terminal terminal, TRequest request, HordeChangeJson answer) { }
 
-    private static Command CreateChange(Terminal terminal, GlobalOptions options, bool isNew)
+    private static TaughtCommand CreateChange(Terminal terminal, GlobalOptions options, bool isNew)
     {
         var name = new Argument<string>("NAME") { Description = "The horde" };
         var command = isNew
@@ -51,12 +49,13 @@ internal static class HordeCommand
         var settings = new SettingsOptions(command, isNew);
         command.Add(options.AllowStop);
         command.NeedKey(options);
-        command.Reads(terminal, options, values => settings.Read(values, values.Get(name)!))
+        command
+            .Reads(terminal, options, values => settings.Read(values, values.Get(name)!))
             .Answers<HordeChangeJson>(isNew ? HordeEditing.CreateAsync : HordeEditing.SetAsync, WriteNothing);
         return command;
     }
 
-    private static Command CreateDelete(Terminal terminal, GlobalOptions options)
+    private static TaughtCommand CreateDelete(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("NAME") { Description = "The horde" };
         var command = new TaughtCommand(
@@ -68,12 +67,11 @@ internal static class HordeCommand
             Examples = [("crux horde delete test", "after its lists")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => values.Get(name)!)
-            .Answers(HordeEditing.DeleteAsync, WriteNothing);
+        command.Reads(terminal, options, values => values.Get(name)!).Answers(HordeEditing.DeleteAsync, WriteNothing);
         return command;
     }
 
-    private static Command CreateShow(Terminal terminal, GlobalOptions options)
+    private static TaughtCommand CreateShow(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string?>("NAME")
         {
@@ -89,16 +87,23 @@ internal static class HordeCommand
             Arguments = { name },
             Examples = [("crux horde show shop", "also what breaks a rule")],
         };
-        command.Reads(terminal, options, values => values.Get(name))
-            .InHorde(horde => horde).Answers((session, _, token) => HordeOverview.ShowAsync(session, default, token), (screen, _, shown) => WriteOne(screen, shown));
+        command
+            .Reads(terminal, options, values => values.Get(name))
+            .InHorde(horde => horde)
+            .Answers(
+                (session, _, token) => HordeOverview.ShowAsync(session, default, token),
+                (screen, _, shown) => WriteOne(screen, shown)
+            );
         return command;
     }
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists the hordes.", Traits.OnlyReads) { Examples = [("crux horde list", "with nodes and quotas")] };
-        command.Reads(terminal, options, _ => default(NoRequest))
-            .Answers(HordeOverview.ListAsync, WriteList);
+        var command = new TaughtCommand("list", "Lists the hordes.", Traits.OnlyReads)
+        {
+            Examples = [("crux horde list", "with nodes and quotas")],
+        };
+        command.Reads(terminal, options, _ => default(NoRequest)).Answers(HordeOverview.ListAsync, WriteList);
         return command;
     }
 
@@ -123,15 +128,15 @@ internal static class HordeCommand
 
     private static void WriteOne(Terminal terminal, HordeShownJson shown)
     {
-                terminal.Out.WriteLine(new Cell(shown.Horde.Name, Tone.Strong).For(terminal));
-                Line("set", [shown.Horde.Set + (shown.Horde.Exclusive ? " (exclusive)" : "")]);
-                Line("nodes", shown.Nodes.DefaultIfEmpty("none"));
-                Line("publishers", shown.Horde.Publishers.DefaultIfEmpty("any"));
-                foreach (var mode in shown.Horde.Rules.GroupBy(it => it.Value, it => it.Key))
-                    Line(mode.Key, mode);
-                shown.Admission?.Write(terminal, isChange: false);
+        terminal.Out.WriteLine(new Cell(shown.Horde.Name, Tone.Strong).For(terminal));
+        Line("set", [shown.Horde.Set + (shown.Horde.Exclusive ? " (exclusive)" : "")]);
+        Line("nodes", shown.Nodes.DefaultIfEmpty("none"));
+        Line("publishers", shown.Horde.Publishers.DefaultIfEmpty("any"));
+        foreach (var mode in shown.Horde.Rules.GroupBy(it => it.Value, it => it.Key))
+            Line(mode.Key, mode);
+        shown.Admission?.Write(terminal, isChange: false);
 
-                void Line(string title, IEnumerable<string> words) =>
-                    terminal.Out.WriteLine($"  {title, -12}{new Cell(string.Join(", ", words)).Text}");
+        void Line(string title, IEnumerable<string> words) =>
+            terminal.Out.WriteLine($"  {title, -12}{new Cell(string.Join(", ", words)).Text}");
     }
 }

@@ -1,15 +1,10 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Hordes;
-using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
 using Crux.Operations;
 using Crux.Operations.Hordes;
-using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Cli.Hordes;
 
@@ -20,7 +15,10 @@ internal sealed class PeerCommand
     {
         Description = "What this horde calls the peer, as in crux://NAME/API",
     };
-    private readonly Argument<string> _file = new Argument<string>("FILE") { Description = "The invitation; - for standard input" };
+    private readonly Argument<string> _file = new Argument<string>("FILE")
+    {
+        Description = "The invitation; - for standard input",
+    };
     private readonly Option<string[]> _exports = new("--export")
     {
         Description = "All apis that the peer may call, or 'none'",
@@ -31,7 +29,11 @@ internal sealed class PeerCommand
         Description = "All apis for which the peer is called while this horde offers no instance, or 'none'",
         HelpName = "API,...",
     };
-    private readonly Option<string?> _out = new Option<string?>("--out") { Description = "Default: NAME.invitation", HelpName = "FILE" };
+    private readonly Option<string?> _out = new Option<string?>("--out")
+    {
+        Description = "Default: NAME.invitation",
+        HelpName = "FILE",
+    };
     private readonly Option<string> _expires = new("--expires")
     {
         Description = "How long it can be accepted, up to 7d",
@@ -85,7 +87,11 @@ internal sealed class PeerCommand
             CreateList(terminal, options),
         };
 
-        Command Changing<TRequest>(Func<Values, TRequest> read, Func<Session, TRequest, CancellationToken, Task<Outcome<HordeChangeJson>>> operation, TaughtCommand command)
+        Command Changing<TRequest>(
+            Func<Values, TRequest> read,
+            Func<Session, TRequest, CancellationToken, Task<Outcome<HordeChangeJson>>> operation,
+            TaughtCommand command
+        )
         {
             command.Arguments.Insert(0, _name);
             command.NeedKey(options);
@@ -94,15 +100,22 @@ internal sealed class PeerCommand
         }
     }
 
-    private PeerTerms ReadTerms(Values values) => new(values.Get(_name)!, ReadApis(values, _exports), ReadApis(values, _failover));
+    private PeerTerms ReadTerms(Values values) =>
+        new(values.Get(_name)!, ReadApis(values, _exports), ReadApis(values, _failover));
 
     private static string[]? ReadApis(Values values, Option<string[]> option) =>
-        !values.Has(option) ? null : HordeClient.Split(values.Get(option)) is not ["none"] and var named ? named : [];
+        !values.Has(option) ? null
+        : HordeClient.Split(values.Get(option)) is not ["none"] and var named ? named
+        : [];
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists the peers, and asks each what it exports.", Traits.OnlyReads) { Examples = [("crux horde peer list --horde shop", "with their state")] };
-        command.Reads(terminal, options, _ => default(NoRequest))
+        var command = new TaughtCommand("list", "Lists the peers, and asks each what it exports.", Traits.OnlyReads)
+        {
+            Examples = [("crux horde peer list --horde shop", "with their state")],
+        };
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
             .Answers(HordePeerings.ListAsync, listing => listing.Peers, WriteList);
         return command;
     }

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Globalization;
 using Crux.Cli.Running;
 using Crux.Intent.Hordes;
-using Crux.Khan;
 using Crux.Operations.Hordes;
 
 namespace Crux.Cli.Hordes;
@@ -69,5 +67,6 @@ internal sealed class SettingsOptions
             values.Get(_memory),
             values.Get(_instances),
             HordeClient.Split(values.Get(_publishers)),
-            _modes.ToDictionary(it => it.Key, it => HordeClient.Split(values.Get(it.Value))));
+            _modes.ToDictionary(it => it.Key, it => HordeClient.Split(values.Get(it.Value)))
+        );
 }

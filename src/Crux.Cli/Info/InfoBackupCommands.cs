@@ -1,11 +1,7 @@
 using System.CommandLine;
-using Crux.Backups.Rules;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Node.Security;
 using Crux.Operations.Backups;
-using Crux.Plumbing;
-using Crux.Store;
 using Crux.Store.Recovery;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -40,7 +36,17 @@ internal static class InfoBackupCommands
                 ("crux info backup rest.backup --salvage", "after most keepers are lost"),
             ],
         };
-        command.Reads(terminal, options, values => new InfoExport(values.GetNonEmpty(file)!, values.Get(salvage), values.Get(force))).Answers(InfoExports.WriteAsync, (screen, export, backup) => screen.Out.WriteLine($"Wrote {InfoExports.CountOf(backup)} at revision {backup.Revision} to {export.Path}."));
+        command
+            .Reads(terminal, options, values => new InfoExport(
+                values.GetNonEmpty(file)!,
+                values.Get(salvage),
+                values.Get(force)
+            ))
+            .Answers(InfoExports.WriteAsync, (screen, export, backup) =>
+                screen.Out.WriteLine(
+                    $"Wrote {InfoExports.CountOf(backup)} at revision {backup.Revision} to {export.Path}."
+                )
+            );
         return command;
     }
 
@@ -59,7 +65,10 @@ internal static class InfoBackupCommands
         {
             Description = "Run the backup's lists and unfinished jobs at once, and stop all else",
         };
-        var command = new TaughtCommand("restore", "Replaces group info with a backup. Needs the root key, and no keeper.")
+        var command = new TaughtCommand(
+            "restore",
+            "Replaces group info with a backup. Needs the root key, and no keeper."
+        )
         {
             Arguments = { file },
             Options = { force, hold, noHold },
@@ -71,8 +80,13 @@ internal static class InfoBackupCommands
         };
         command.NeedKey(options);
         // The operation reports the restore at once, because it then waits for the keepers.
-        command.Reads(terminal, options, values => values.Get(hold) && values.Get(noHold) ? throw Values.Misuse("--hold and --no-hold exclude each other. Leave one out.") : new InfoReplacement(values.GetNonEmpty(file)!, values.Get(force), !values.Get(noHold))).Answers(InfoRestoration.RunAsync, (_, _, _) => { });
+        command
+            .Reads(terminal, options, values =>
+                values.Get(hold) && values.Get(noHold)
+                    ? throw Values.Misuse("--hold and --no-hold exclude each other. Leave one out.")
+                    : new InfoReplacement(values.GetNonEmpty(file)!, values.Get(force), !values.Get(noHold))
+            )
+            .Answers(InfoRestoration.RunAsync, (_, _, _) => { });
         return command;
     }
-
 }

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Node.Security;
-using Crux.Store.Wire;
 using Grpc.Core;
 using Command = System.CommandLine.Command;
 
@@ -29,5 +27,4 @@ internal static class InfoCommand
 
     public static Argument<string> KeyArgument() =>
         new Argument<string>("KEY") { Description = "The key, such as shop/motd" };
-
 }

@@ -3,8 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Info;
-using Crux.Store;
-using Crux.Store.Wire;
 using Google.Protobuf;
 using Command = System.CommandLine.Command;
 
@@ -35,7 +33,13 @@ internal static class InfoKeeperCommands
                 ("crux info keepers --auto", "1, 3 or 5, spread over racks"),
             ],
         };
-        command.Reads(terminal, options, values => new KeeperSelection(values.Get(add) ?? [], values.Get(remove) ?? [], values.Get(auto))).Answers(InfoKeepers.ChooseAsync, (screen, _, status) => InfoStatusCommand.Print(status, screen));
+        command
+            .Reads(terminal, options, values => new KeeperSelection(
+                values.Get(add) ?? [],
+                values.Get(remove) ?? [],
+                values.Get(auto)
+            ))
+            .Answers(InfoKeepers.ChooseAsync, (screen, _, status) => InfoStatusCommand.Print(status, screen));
         return command;
     }
 
@@ -48,7 +52,9 @@ internal static class InfoKeeperCommands
         {
             Examples = [("crux info check", "keepers also do this every hour")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(InfoKeepers.CheckAsync, (screen, _, check) => Write(check, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(InfoKeepers.CheckAsync, (screen, _, check) => Write(check, screen));
         return command;
     }
 
@@ -57,7 +63,12 @@ internal static class InfoKeeperCommands
         var table = new TextTable("KEEPER", "LOG");
         foreach (var it in check.Keepers)
         {
-            table.Add(it.Name, it.State == "intact" ? new Cell(it.State, Tone.Good) : new Cell($"{it.State}: {it.Damage ?? "no answer, or no log"}", Tone.Warn));
+            table.Add(
+                it.Name,
+                it.State == "intact"
+                    ? new Cell(it.State, Tone.Good)
+                    : new Cell($"{it.State}: {it.Damage ?? "no answer, or no log"}", Tone.Warn)
+            );
         }
 
         table.Write(terminal);

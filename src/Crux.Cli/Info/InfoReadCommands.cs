@@ -4,7 +4,6 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Info;
 using Crux.Store.Wire;
-using Grpc.Core;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;
@@ -16,10 +15,10 @@ internal static class InfoReadCommands
     {
         var key = InfoCommand.KeyArgument();
         var file = new Option<string?>("--out")
-            {
-                Description = "Write the value's exact bytes to this file",
-                HelpName = "FILE",
-            };
+        {
+            Description = "Write the value's exact bytes to this file",
+            HelpName = "FILE",
+        };
         var command = new TaughtCommand(
             "get",
             "Prints the value of a key. Exit code 1 if there is no such key.",
@@ -34,7 +33,9 @@ internal static class InfoReadCommands
         };
         command.Add(key);
         command.Add(file);
-        command.Reads(terminal, options, values => new InfoQuery(values.GetNonEmpty(key)!, values.GetNonEmpty(file))).Answers(InfoReads.GetAsync, InfoEntryJson.Of, Write);
+        command
+            .Reads(terminal, options, values => new InfoQuery(values.GetNonEmpty(key)!, values.GetNonEmpty(file)))
+            .Answers(InfoReads.GetAsync, InfoEntryJson.Of, Write);
         return command;
     }
 
@@ -50,7 +51,13 @@ internal static class InfoReadCommands
             Examples = [("crux info list", "every key"), ("crux info list shop/ --json", "with whole values")],
         };
         command.Add(prefix);
-        command.Reads(terminal, options, values => values.Get(prefix) ?? "").Answers(InfoReads.ListAsync, listing => new InfoListJson(listing.Revision, [.. listing.Items.Select(InfoEntryJson.Of)]), (screen, _, listing) => Print(listing, screen));
+        command
+            .Reads(terminal, options, values => values.Get(prefix) ?? "")
+            .Answers(
+                InfoReads.ListAsync,
+                listing => new InfoListJson(listing.Revision, [.. listing.Items.Select(InfoEntryJson.Of)]),
+                (screen, _, listing) => Print(listing, screen)
+            );
         return command;
     }
 
@@ -76,7 +83,14 @@ internal static class InfoReadCommands
         };
         command.Add(prefix);
         command.Add(from);
-        command.Reads(terminal, options, values => new InfoWatchStart(values.Get(prefix) ?? "", values.Get(from))).Streams<WatchedWrite, InfoChangeJson>(InfoReads.WatchAsync, it => InfoChangeJson.Of(it.Revision, it.Write), (screen, _, it) => Print(it, screen), isEndless: _ => true);
+        command
+            .Reads(terminal, options, values => new InfoWatchStart(values.Get(prefix) ?? "", values.Get(from)))
+            .Streams<WatchedWrite, InfoChangeJson>(
+                InfoReads.WatchAsync,
+                it => InfoChangeJson.Of(it.Revision, it.Write),
+                (screen, _, it) => Print(it, screen),
+                isEndless: _ => true
+            );
         return command;
     }
 
@@ -120,6 +134,10 @@ internal static class InfoReadCommands
     private static void Print(WatchedWrite change, Terminal terminal)
     {
         var (revision, write) = change;
-        terminal.Out.WriteLine(write.HasValue ? $"{revision}  put     {write.Key}  {ValuePreview.Of(write.Value).For(terminal)}" : $"{revision}  delete  {write.Key}");
+        terminal.Out.WriteLine(
+            write.HasValue
+                ? $"{revision}  put     {write.Key}  {ValuePreview.Of(write.Value).For(terminal)}"
+                : $"{revision}  delete  {write.Key}"
+        );
     }
 }

@@ -3,7 +3,6 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Info;
 using Crux.Store;
-using Crux.Store.Wire;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;
@@ -25,7 +24,9 @@ internal static class InfoStatusCommand
                 ("crux info status --json | jq -r .leader", "the node that leads the keepers"),
             ],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(InfoStoreStatus.GetAsync, (screen, _, status) => Print(status, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(InfoStoreStatus.GetAsync, (screen, _, status) => Print(status, screen));
         return command;
     }
 

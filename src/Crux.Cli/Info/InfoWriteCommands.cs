@@ -1,11 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Info;
 using Crux.Store;
-using Crux.Store.Wire;
-using Google.Protobuf;
 using Grpc.Core;
 using Command = System.CommandLine.Command;
 
@@ -37,7 +34,19 @@ internal static class InfoWriteCommands
         command.Add(file);
         command.Add(revision);
         command.Add(force);
-        command.Reads(terminal, options, values => values.Has(value) == values.Has(file) ? throw Values.Misuse("Give either a VALUE or --file FILE") : new InfoPut(new(values.GetNonEmpty(key)!, values.Get(revision), values.Get(force)), values.Get(value), values.GetNonEmpty(file))).Answers(InfoWrites.PutAsync, JsonOf, (screen, put, result) => Write(result, $"Stored {put.Target.Key}", screen));
+        command
+            .Reads(terminal, options, values =>
+                values.Has(value) == values.Has(file)
+                    ? throw Values.Misuse("Give either a VALUE or --file FILE")
+                    : new InfoPut(
+                        new(values.GetNonEmpty(key)!, values.Get(revision), values.Get(force)),
+                        values.Get(value),
+                        values.GetNonEmpty(file)
+                    )
+            )
+            .Answers(InfoWrites.PutAsync, JsonOf, (screen, put, result) =>
+                Write(result, $"Stored {put.Target.Key}", screen)
+            );
         return command;
     }
 
@@ -59,7 +68,15 @@ internal static class InfoWriteCommands
         command.Add(key);
         command.Add(revision);
         command.Add(force);
-        command.Reads(terminal, options, values => new InfoWriteTarget(values.GetNonEmpty(key)!, values.Get(revision), values.Get(force))).Answers(InfoWrites.DeleteAsync, JsonOf, (screen, target, result) => Write(result, $"Deleted {target.Key}", screen));
+        command
+            .Reads(terminal, options, values => new InfoWriteTarget(
+                values.GetNonEmpty(key)!,
+                values.Get(revision),
+                values.Get(force)
+            ))
+            .Answers(InfoWrites.DeleteAsync, JsonOf, (screen, target, result) =>
+                Write(result, $"Deleted {target.Key}", screen)
+            );
         return command;
     }
 
@@ -88,7 +105,14 @@ internal static class InfoWriteCommands
         command.Add(puts);
         command.Add(deletes);
         command.Add(force);
-        command.Reads(terminal, options, values => new InfoChangeSet(values.Get(conditions) ?? [], values.Get(puts) ?? [], values.Get(deletes) ?? [], values.Get(force))).Answers(InfoWrites.TransactAsync, JsonOf, (screen, _, result) => Write(result, "Committed", screen));
+        command
+            .Reads(terminal, options, values => new InfoChangeSet(
+                values.Get(conditions) ?? [],
+                values.Get(puts) ?? [],
+                values.Get(deletes) ?? [],
+                values.Get(force)
+            ))
+            .Answers(InfoWrites.TransactAsync, JsonOf, (screen, _, result) => Write(result, "Committed", screen));
         return command;
     }
 
@@ -105,5 +129,9 @@ internal static class InfoWriteCommands
     private static InfoOutcomeJson JsonOf(InfoWriteResult result) => new(result.Unmet is null, result.Revision);
 
     private static void Write(InfoWriteResult result, string done, Terminal terminal) =>
-        terminal.Out.WriteLine(result.Unmet is null ? $"{done} at revision {result.Revision}." : $"Nothing was changed, because {result.Unmet}. See 'crux info list'.");
+        terminal.Out.WriteLine(
+            result.Unmet is null
+                ? $"{done} at revision {result.Revision}."
+                : $"Nothing was changed, because {result.Unmet}. See 'crux info list'."
+        );
 }

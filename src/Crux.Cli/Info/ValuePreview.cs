@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Info;

@@ -39,19 +39,33 @@ internal static class CertificateCommands
             Options = { key },
             Examples = [("crux ingress cert put chain.pem --key key.pem", "also a wildcard; run it again to renew")],
         };
-        command.Reads(terminal, options, values => new CertificatePaths(values.GetNonEmpty(chain)!, values.Get(key))).Answers(IngressCertificates.PutAsync, CertificateJson.Of, (screen, _, state) => Write(screen, $"Stored the certificate for {NamesOf(state)}. It is valid until {RouteTables.DayOf(state.NotAfterUnixMs)}."));
+        command
+            .Reads(terminal, options, values => new CertificatePaths(values.GetNonEmpty(chain)!, values.Get(key)))
+            .Answers(IngressCertificates.PutAsync, CertificateJson.Of, (screen, _, state) =>
+                Write(
+                    screen,
+                    $"Stored the certificate for {NamesOf(state)}. It is valid until {RouteTables.DayOf(state.NotAfterUnixMs)}."
+                )
+            );
         return command;
     }
 
     private static TaughtCommand CreateRemove(Terminal terminal, GlobalOptions options)
     {
-        var host = new Argument<string>("NAME") { Description = "The certificate's first name, as 'crux ingress' lists it" };
+        var host = new Argument<string>("NAME")
+        {
+            Description = "The certificate's first name, as 'crux ingress' lists it",
+        };
         var command = new TaughtCommand("rm", "Removes a certificate that was put.")
         {
             Arguments = { host },
             Examples = [("crux ingress cert rm shop.example", "one is ordered instead")],
         };
-        command.Reads(terminal, options, values => values.GetNonEmpty(host)!).Answers(IngressCertificates.RemoveAsync, CertificateJson.Of, (screen, _, state) => Write(screen, $"Removed the certificate for {NamesOf(state)}."));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(host)!)
+            .Answers(IngressCertificates.RemoveAsync, CertificateJson.Of, (screen, _, state) =>
+                Write(screen, $"Removed the certificate for {NamesOf(state)}.")
+            );
         return command;
     }
 
@@ -66,7 +80,11 @@ internal static class CertificateCommands
             Arguments = { host },
             Examples = [("crux ingress cert renew shop.example", "after a failure, or if its key has leaked")],
         };
-        command.Reads(terminal, options, values => values.GetNonEmpty(host)!).Answers(IngressCertificates.RenewAsync, CertificateJson.Of, (screen, _, state) => WriteRenewal(screen, state));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(host)!)
+            .Answers(IngressCertificates.RenewAsync, CertificateJson.Of, (screen, _, state) =>
+                WriteRenewal(screen, state)
+            );
         return command;
     }
 
@@ -74,7 +92,10 @@ internal static class CertificateCommands
 
     private static void WriteRenewal(Terminal terminal, CertificateState state)
     {
-        var when = state.NextTryUnixMs > DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() ? $"at {Words.At(state.NextTryUnixMs)}, because of the authority's rate limits" : "now";
+        var when =
+            state.NextTryUnixMs > DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+                ? $"at {Words.At(state.NextTryUnixMs)}, because of the authority's rate limits"
+                : "now";
         Write(terminal, $"A certificate for {NamesOf(state)} will be ordered {when}. See 'crux ingress'.");
     }
 

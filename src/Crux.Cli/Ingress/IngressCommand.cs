@@ -20,7 +20,9 @@ internal static class IngressCommand
         {
             Examples = [("crux ingress ca > flock.pem", "for curl --cacert, or a browser")],
         };
-        authority.Reads(terminal, options, _ => default(NoRequest)).Answers(IngressCertificates.GetAuthorityAsync, (screen, _, root) => screen.Out.Write(root.Pem));
+        authority
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(IngressCertificates.GetAuthorityAsync, (screen, _, root) => screen.Out.Write(root.Pem));
         var command = new TaughtCommand(
             "ingress",
             "Shows the routes with their instances and certificates, and the nodes that serve them.",
@@ -30,7 +32,9 @@ internal static class IngressCommand
             Subcommands = { authority, CertificateCommands.Create(terminal, options) },
             Examples = [("crux ingress", "also why an order fails"), ("crux logs --access -f", "the requests")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(IngressRoutes.ShowAsync, RoutesJson.Of, (screen, _, overview) => Write(screen, overview));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(IngressRoutes.ShowAsync, RoutesJson.Of, (screen, _, overview) => Write(screen, overview));
         return command;
     }
 

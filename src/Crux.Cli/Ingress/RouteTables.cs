@@ -1,7 +1,6 @@
 using Crux.Cli.Text;
 using Crux.Ingress;
 using Crux.Operations;
-using Grpc.Core;
 
 namespace Crux.Cli.Ingress;
 

@@ -1,5 +1,3 @@
-using Crux.Operations;
-
 namespace Crux.Cli.Json;
 
 /// <summary>What is wrong and what to do, with the exit code.</summary>

@@ -23,10 +23,12 @@ internal static class ManifestCommand
             ManifestWriteCommands.CreateDelete(terminal, options),
         };
 
-    public static Argument<string> AppArgument() => new("APP") { Description = "The application's api name, such as shop4" };
+    public static Argument<string> AppArgument() =>
+        new("APP") { Description = "The application's api name, such as shop4" };
 
     /// <exception cref="Failure">It is no name.</exception>
     public static string GetApp(this Values values, Argument<string> app) =>
-        values.Get(app) is { } name && NameRules.Holds(name) ? name : throw Values.Misuse($"The first argument must be the application's name, with {NameRules.InWords}");
-
+        values.Get(app) is { } name && NameRules.Holds(name)
+            ? name
+            : throw Values.Misuse($"The first argument must be the application's name, with {NameRules.InWords}");
 }

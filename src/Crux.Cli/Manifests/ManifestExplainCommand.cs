@@ -21,7 +21,9 @@ internal static class ManifestExplainCommand
             Arguments = { app, argument },
             Examples = [("crux manifest explain shop4 Db:Host", "why did my change have no effect?")],
         };
-        command.Reads(terminal, options, values => new SettingQuery(values.GetApp(app), values.GetNonEmpty(argument)!)).Answers(SettingOrigins.ExplainAsync, (screen, _, origin) => Print(origin, screen));
+        command
+            .Reads(terminal, options, values => new SettingQuery(values.GetApp(app), values.GetNonEmpty(argument)!))
+            .Answers(SettingOrigins.ExplainAsync, (screen, _, origin) => Print(origin, screen));
         return command;
     }
 

@@ -31,7 +31,18 @@ internal static class ManifestReadCommands
                 ("crux manifest get shop4 copies", "just the value"),
             ],
         };
-        command.Reads(terminal, options, values => new ManifestSelection(values.GetApp(app), values.Get(version), values.GetNonEmpty(key))).Answers(ManifestReads.GetAsync, (screen, _, manifest) => Print(manifest, screen), when: it => it.Key is null).Answers(ManifestReads.GetValueAsync, (screen, _, setting) => Print(setting.Value, screen));
+        command
+            .Reads(terminal, options, values => new ManifestSelection(
+                values.GetApp(app),
+                values.Get(version),
+                values.GetNonEmpty(key)
+            ))
+            .Answers(
+                ManifestReads.GetAsync,
+                (screen, _, manifest) => Print(manifest, screen),
+                when: it => it.Key is null
+            )
+            .Answers(ManifestReads.GetValueAsync, (screen, _, setting) => Print(setting.Value, screen));
         return command;
     }
 
@@ -55,7 +66,17 @@ internal static class ManifestReadCommands
             Options = { format, version },
             Examples = [("crux manifest export shop4 --format yaml > shop4.yaml", "to edit and import")],
         };
-        command.Reads(terminal, options, values => (Manifest: new ManifestSelection(values.GetApp(app), values.Get(version)), Format: values.GetChoice(format)!)).Answers((session, export, token) => ManifestReads.GetAsync(session, export.Manifest, token), (screen, export, manifest) => Export(manifest, export.Format, screen));
+        command
+            .Reads(terminal, options, values =>
+                (
+                    Manifest: new ManifestSelection(values.GetApp(app), values.Get(version)),
+                    Format: values.GetChoice(format)!
+                )
+            )
+            .Answers(
+                (session, export, token) => ManifestReads.GetAsync(session, export.Manifest, token),
+                (screen, export, manifest) => Export(manifest, export.Format, screen)
+            );
         return command;
     }
 
@@ -71,7 +92,9 @@ internal static class ManifestReadCommands
             Arguments = { app },
             Examples = [("crux manifest history shop4", "the newest comes last")],
         };
-        command.Reads(terminal, options, values => values.GetApp(app)).Answers(ManifestReads.GetHistoryAsync, (screen, _, history) => Print(history, screen));
+        command
+            .Reads(terminal, options, values => values.GetApp(app))
+            .Answers(ManifestReads.GetHistoryAsync, (screen, _, history) => Print(history, screen));
         return command;
     }
 
@@ -81,7 +104,9 @@ internal static class ManifestReadCommands
         {
             Examples = [("crux manifest list", "with their versions")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(ManifestReads.ListAsync, (screen, _, list) => Print(list, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(ManifestReads.ListAsync, (screen, _, list) => Print(list, screen));
         return command;
     }
 
@@ -114,7 +139,9 @@ internal static class ManifestReadCommands
     {
         foreach (var it in history.Versions)
         {
-            terminal.Out.WriteLine($"{new Cell($"version {it.Version}", Tone.Strong).For(terminal)}  {it.ChangedAt}  by {it.Operator}");
+            terminal.Out.WriteLine(
+                $"{new Cell($"version {it.Version}", Tone.Strong).For(terminal)}  {it.ChangedAt}  by {it.Operator}"
+            );
             ManifestText.Print(it.Changes, terminal);
         }
     }
@@ -124,7 +151,13 @@ internal static class ManifestReadCommands
         var table = new TextTable("APP", "VERSION", "VALUES", "SECRETS", "CHANGED");
         foreach (var it in list.Manifests)
         {
-            table.Add(new Cell(it.App, Tone.Strong), $"{it.Version}", $"{it.Values.Count}", $"{it.Secrets.Count}", it.ChangedAt);
+            table.Add(
+                new Cell(it.App, Tone.Strong),
+                $"{it.Version}",
+                $"{it.Values.Count}",
+                $"{it.Secrets.Count}",
+                it.ChangedAt
+            );
         }
 
         if (list.Manifests.Count > 0)

@@ -39,6 +39,10 @@ internal static class ManifestText
     public static void WriteChange<TRequest>(Terminal terminal, TRequest _, ManifestChangeJson change)
     {
         Print(change.Changes, terminal);
-        terminal.Out.WriteLine(change.Changed ? $"The manifest of {change.App} is now at version {change.Version}." : $"The manifest of {change.App} is unchanged.");
+        terminal.Out.WriteLine(
+            change.Changed
+                ? $"The manifest of {change.App} is now at version {change.Version}."
+                : $"The manifest of {change.App} is unchanged."
+        );
     }
 }

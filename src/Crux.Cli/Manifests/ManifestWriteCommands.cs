@@ -26,7 +26,9 @@ internal static class ManifestWriteCommands
             Examples = [("crux manifest set shop4 copies=3 Db:Host=10.0.0.9", "for passwords, use 'crux secret set'")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ManifestValues(values.GetApp(app), ReadPairs(values.Get(pairs)!))).Answers(ManifestWrites.SetAsync, ManifestText.WriteChange);
+        command
+            .Reads(terminal, options, values => new ManifestValues(values.GetApp(app), ReadPairs(values.Get(pairs)!)))
+            .Answers(ManifestWrites.SetAsync, ManifestText.WriteChange);
         return command;
     }
 
@@ -48,21 +50,19 @@ internal static class ManifestWriteCommands
             Examples = [("crux manifest unset shop4 Db:Host", "earlier versions keep it")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ManifestKeyRemoval(values.GetApp(app), values.Get(keys)!)).Answers(ManifestWrites.UnsetAsync, ManifestText.WriteChange);
+        command
+            .Reads(terminal, options, values => new ManifestKeyRemoval(values.GetApp(app), values.Get(keys)!))
+            .Answers(ManifestWrites.UnsetAsync, ManifestText.WriteChange);
         return command;
     }
 
     public static Command CreateImport(Terminal terminal, GlobalOptions options)
     {
         var file = new Argument<string>("FILE")
-            {
-                Description =
-                    "A JSON, YAML, .env, TOML, INI or .properties file, s3://BUCKET/KEY, or - for standard input",
-            };
-        var format = new Option<string?>("--format")
         {
-            Description = "Default: by the file's name",
+            Description = "A JSON, YAML, .env, TOML, INI or .properties file, s3://BUCKET/KEY, or - for standard input",
         };
+        var format = new Option<string?>("--format") { Description = "Default: by the file's name" };
         format.CompletionSources.Add(SettingsFile.ImportFormats);
         var document = new Option<int?>("--document")
         {
@@ -70,10 +70,10 @@ internal static class ManifestWriteCommands
             HelpName = "N",
         };
         var endpoint = new Option<string?>("--endpoint")
-            {
-                Description = "The S3 server; also AWS_ENDPOINT_URL. Default: Amazon's",
-                HelpName = "URL",
-            };
+        {
+            Description = "The S3 server; also AWS_ENDPOINT_URL. Default: Amazon's",
+            HelpName = "URL",
+        };
         var replace = new Option<bool>("--replace")
         {
             Description = "Remove the values that the file does not have. Secrets stay",
@@ -95,7 +95,16 @@ internal static class ManifestWriteCommands
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ManifestImport(values.GetApp(app), values.GetNonEmpty(file)!) { Format = values.GetChoice(format), Document = values.Get(document), Endpoint = values.GetNonEmpty(endpoint), Replaces = values.Get(replace), }).WithoutNode().Answers(ManifestWrites.ImportAsync, ManifestText.WriteChange);
+        command
+            .Reads(terminal, options, values => new ManifestImport(values.GetApp(app), values.GetNonEmpty(file)!)
+            {
+                Format = values.GetChoice(format),
+                Document = values.Get(document),
+                Endpoint = values.GetNonEmpty(endpoint),
+                Replaces = values.Get(replace),
+            })
+            .WithoutNode()
+            .Answers(ManifestWrites.ImportAsync, ManifestText.WriteChange);
         return command;
     }
 
@@ -122,7 +131,9 @@ internal static class ManifestWriteCommands
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ManifestSelection(values.GetApp(app), values.Get(version))).Answers(ManifestWrites.RevertAsync, ManifestText.WriteChange);
+        command
+            .Reads(terminal, options, values => new ManifestSelection(values.GetApp(app), values.Get(version)))
+            .Answers(ManifestWrites.RevertAsync, ManifestText.WriteChange);
         return command;
     }
 
@@ -130,13 +141,21 @@ internal static class ManifestWriteCommands
     {
         var force = new Option<bool>("--force") { Description = "Confirm it; only a backup brings the manifest back" };
         var app = ManifestCommand.AppArgument();
-        var command = new TaughtCommand("delete", "Deletes a manifest with its history and its secrets.", Traits.ChangesNamed)
+        var command = new TaughtCommand(
+            "delete",
+            "Deletes a manifest with its history and its secrets.",
+            Traits.ChangesNamed
+        )
         {
             Arguments = { app },
             Options = { force },
             Examples = [("crux manifest delete shop3 --force", "after the application is retired")],
         };
-        command.Reads(terminal, options, values => new ManifestRemoval(values.GetApp(app), values.Get(force))).Answers(ManifestWrites.DeleteAsync, (screen, removal, _) => screen.Out.WriteLine($"Deleted the manifest of {removal.App}."));
+        command
+            .Reads(terminal, options, values => new ManifestRemoval(values.GetApp(app), values.Get(force)))
+            .Answers(ManifestWrites.DeleteAsync, (screen, removal, _) =>
+                screen.Out.WriteLine($"Deleted the manifest of {removal.App}.")
+            );
         return command;
     }
 
@@ -159,5 +178,4 @@ internal static class ManifestWriteCommands
             ? throw new Failure(ExitCode.Usage, $"The key '{twice}' is given twice. Keys ignore case.")
             : settings;
     }
-
 }

@@ -1,14 +1,10 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Documents;
-using Crux.Node.Security;
 using Crux.Operations;
 using Crux.Operations.Files;
 using Crux.Operations.Hordes;
 using Crux.Operations.Manifests;
-using Crux.Store.Secrets;
-using Crux.Store.Wire;
 using Google.Protobuf;
 using Command = System.CommandLine.Command;
 
@@ -23,10 +19,10 @@ internal static class SecretCommands
         // Takes a value that was given by mistake, which the parser's own error would print.
         var stray = new Argument<string[]>("VALUE") { Hidden = true };
         var file = new Option<string?>("--file")
-            {
-                Description = "Read the secret from this file. Default: standard input",
-                HelpName = "FILE",
-            };
+        {
+            Description = "Read the secret from this file. Default: standard input",
+            HelpName = "FILE",
+        };
         var app = ManifestCommand.AppArgument();
         var command = new TaughtCommand(
             "set",
@@ -48,9 +44,15 @@ internal static class SecretCommands
 
         SecretEntry ReadSet(Values values)
         {
-            var entry = new SecretEntry(values.GetApp(app), values.Get(key)!, values.GetNonEmpty(file) ?? TextInput.StandardInput);
+            var entry = new SecretEntry(
+                values.GetApp(app),
+                values.Get(key)!,
+                values.GetNonEmpty(file) ?? TextInput.StandardInput
+            );
             return values.Get(stray) is { Length: > 0 } || entry.Key.Contains('=', StringComparison.Ordinal)
-                ? throw Values.Misuse("Give only APP and KEY. Other users can read a command line, so the secret comes from standard input or --file FILE.")
+                ? throw Values.Misuse(
+                    "Give only APP and KEY. Other users can read a command line, so the secret comes from standard input or --file FILE."
+                )
                 : entry;
         }
     }
@@ -93,7 +95,18 @@ internal static class SecretCommands
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new SecretReaders(values.GetApp(app), values.Get(nodes) ?? [], HordeClient.Split(values.Get(services))) { IsAll = values.Get(all), Removes = values.Get(remove), IsForced = values.Get(force), }).Answers(AppSecrets.AllowAsync, ManifestText.WriteChange);
+        command
+            .Reads(terminal, options, values => new SecretReaders(
+                values.GetApp(app),
+                values.Get(nodes) ?? [],
+                HordeClient.Split(values.Get(services))
+            )
+            {
+                IsAll = values.Get(all),
+                Removes = values.Get(remove),
+                IsForced = values.Get(force),
+            })
+            .Answers(AppSecrets.AllowAsync, ManifestText.WriteChange);
         return command;
     }
 
@@ -107,14 +120,26 @@ internal static class SecretCommands
             Examples = [("crux secret unlock --operator-key prod.operator", "when 'crux doctor' says secrets-locked")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(SecretUnlocking.RunAsync, (screen, _, result) => screen.Out.WriteLine($"Unlocked {result.Unlocked} of {result.Stored} stored secrets."));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(SecretUnlocking.RunAsync, (screen, _, result) =>
+                screen.Out.WriteLine($"Unlocked {result.Unlocked} of {result.Stored} stored secrets.")
+            );
         return command;
     }
 
-    private static async Task<int> SetAsync(Session session, SecretEntry entry, IReply reply, CancellationToken cancellationToken)
+    private static async Task<int> SetAsync(
+        Session session,
+        SecretEntry entry,
+        IReply reply,
+        CancellationToken cancellationToken
+    )
     {
         if (entry.Path == TextInput.StandardInput && reply is CommandRun { Terminal.IsTyped: true } run)
-            entry = entry with { Text = await HiddenPrompt.ReadAsync(run.Terminal, "Secret (not shown): ", cancellationToken) };
+            entry = entry with
+            {
+                Text = await HiddenPrompt.ReadAsync(run.Terminal, "Secret (not shown): ", cancellationToken),
+            };
 
         var outcome = await AppSecrets.SetAsync(session, entry, cancellationToken);
         reply.Answer(() => outcome.Value, screen => ManifestText.WriteChange(screen, entry, outcome.Value));

@@ -76,13 +76,18 @@ internal static class BundleCommand
             (parsed, token) =>
             {
                 var run = new CommandRun(terminal, options, parsed);
-                RunCommandLine ask = (words, screen, end) => runCommand([.. words, .. run.ConnectionArguments, "--json"], screen, end);
+                RunCommandLine ask = (words, screen, end) =>
+                    runCommand([.. words, .. run.ConnectionArguments, "--json"], screen, end);
                 return run.AskAsync(
-                    (session, stop) => WriteAsync(run, session,
+                    (session, stop) =>
+                        WriteAsync(
+                            run,
+                            session,
                             Path.GetFullPath(
                                 parsed.GetValue(path) ?? $"crux-bundle-{DateTime.UtcNow:yyyyMMdd-HHmmss}.tar.gz"
                             ),
-                            ask, stop
+                            ask,
+                            stop
                         ),
                     token
                 );
@@ -150,7 +155,10 @@ internal static class BundleCommand
         }.ToJsonString(Form);
         try
         {
-            var log = await new MonitorClient(session, session.Node).Calls.GetDaemonLogAsync(new(), session.Node.Within(cancellationToken));
+            var log = await new MonitorClient(session, session.Node).Calls.GetDaemonLogAsync(
+                new(),
+                session.Node.Within(cancellationToken)
+            );
             files["fulcrum.log"] = string.Join('\n', log.Lines.Select(BundleFilter.Clean));
         }
         catch (RpcException problem)
@@ -163,7 +171,8 @@ internal static class BundleCommand
             var name = string.Join('-', words.TakeWhile(word => word[0] != '-')) + ".json";
             progress.Show($"Collecting {name}");
             await using var output = new StringWriter();
-            await ask(words,
+            await ask(
+                words,
                 new Terminal
                 {
                     Out = output,

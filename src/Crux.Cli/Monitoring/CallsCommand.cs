@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Monitoring;
 using Crux.Operations;
 using Crux.Operations.Monitoring;
 
@@ -28,7 +27,12 @@ internal static class CallsCommand
             Options = { limit },
             Examples = [("crux calls galumph2", "its callers, and whom it calls")],
         };
-        command.Reads(terminal, options, values => new SurveyScope(values.Get(service) ?? "", Nodes: null, LimitOption.Read(values, limit)))
+        command
+            .Reads(terminal, options, values => new SurveyScope(
+                values.Get(service) ?? "",
+                Nodes: null,
+                LimitOption.Read(values, limit)
+            ))
             .Answers(FlockCalls.CountAsync, Write);
         return command;
     }
@@ -36,31 +40,31 @@ internal static class CallsCommand
     private static void Write(Terminal terminal, SurveyScope _, FlockCallsJson reply)
     {
         var calls = reply.Calls;
-                var table = new TextTable("FROM", "TO", "OUTCOME", "COUNT", "LAST", "METHOD");
-                foreach (var it in calls)
-                {
-                    var tone = it.Outcome switch
-                    {
-                        "allowed" => Tone.Good,
-                        "passed" => Tone.Warn,
-                        _ => Tone.Bad,
-                    };
-                    table.Add(
-                        new Cell(it.From, Tone.Strong),
-                        it.To,
-                        new Cell(it.Outcome, tone),
-                        Words.Number(it.Count),
-                        it.LastAt[..^5] + "Z",
-                        it.Method
-                    );
-                }
-                if (calls.Count > 0)
-                    table.Write(terminal);
-                if (calls.Count == 0 || reply.Truncated)
-                    terminal.Out.WriteLine(
-                        reply.Truncated
-                            ? "There are more; raise --limit."
-                            : "No matching call was reported since the nodes started."
-                    );
+        var table = new TextTable("FROM", "TO", "OUTCOME", "COUNT", "LAST", "METHOD");
+        foreach (var it in calls)
+        {
+            var tone = it.Outcome switch
+            {
+                "allowed" => Tone.Good,
+                "passed" => Tone.Warn,
+                _ => Tone.Bad,
+            };
+            table.Add(
+                new Cell(it.From, Tone.Strong),
+                it.To,
+                new Cell(it.Outcome, tone),
+                Words.Number(it.Count),
+                it.LastAt[..^5] + "Z",
+                it.Method
+            );
+        }
+        if (calls.Count > 0)
+            table.Write(terminal);
+        if (calls.Count == 0 || reply.Truncated)
+            terminal.Out.WriteLine(
+                reply.Truncated
+                    ? "There are more; raise --limit."
+                    : "No matching call was reported since the nodes started."
+            );
     }
 }

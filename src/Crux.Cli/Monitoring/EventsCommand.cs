@@ -2,8 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Monitoring;
-using Crux.Monitoring.Surveys;
 using Crux.Operations.Monitoring;
 
 namespace Crux.Cli.Monitoring;
@@ -38,12 +36,28 @@ internal static class EventsCommand
                 ("crux events web1 -f", "follow one service"),
             ],
         };
-        command.Reads(terminal, options, values => (Scope: Read(values), Follows: values.Get(follow)))
-            .Answers((session, it, token) => FlockEvents.ListAsync(session, it.Scope, token), (screen, _, reply) => WriteAll(screen, reply), when: it => !it.Follows)
-            .Streams<FlockEventJson, FlockEventJson>((session, it, tell, token) => FlockEvents.FollowAsync(session, it.Scope, tell, token), happened => happened, (screen, _, happened) => Write(screen, happened), isEndless: _ => true);
+        command
+            .Reads(terminal, options, values => (Scope: Read(values), Follows: values.Get(follow)))
+            .Answers(
+                (session, it, token) => FlockEvents.ListAsync(session, it.Scope, token),
+                (screen, _, reply) => WriteAll(screen, reply),
+                when: it => !it.Follows
+            )
+            .Streams<FlockEventJson, FlockEventJson>(
+                (session, it, tell, token) => FlockEvents.FollowAsync(session, it.Scope, tell, token),
+                happened => happened,
+                (screen, _, happened) => Write(screen, happened),
+                isEndless: _ => true
+            );
         return command;
 
-        SurveyScope Read(Values values) => new(values.Get(service) ?? "", values.GetNonEmpty(on), LimitOption.Read(values, limit), SinceOption.Read(values.Get(since)));
+        SurveyScope Read(Values values) =>
+            new(
+                values.Get(service) ?? "",
+                values.GetNonEmpty(on),
+                LimitOption.Read(values, limit),
+                SinceOption.Read(values.Get(since))
+            );
     }
 
     private static void Write(Terminal terminal, FlockEventJson it) =>
@@ -57,10 +71,8 @@ internal static class EventsCommand
     private static void WriteAll(Terminal terminal, FlockEventsJson reply)
     {
         var events = reply.Events;
-                if (events.Count == 0 || reply.Truncated)
-                    terminal.Out.WriteLine(
-                        reply.Truncated ? "There are older events; raise --limit." : "No event matches."
-                    );
-                events.ForEach(happened => Write(terminal, happened));
+        if (events.Count == 0 || reply.Truncated)
+            terminal.Out.WriteLine(reply.Truncated ? "There are older events; raise --limit." : "No event matches.");
+        events.ForEach(happened => Write(terminal, happened));
     }
 }

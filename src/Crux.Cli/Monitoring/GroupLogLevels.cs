@@ -2,7 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Monitoring;
 using Crux.Operations;
 using Crux.Operations.Monitoring;
 using Crux.Operations.Services;
@@ -13,10 +12,10 @@ namespace Crux.Cli.Monitoring;
 internal sealed class GroupLogLevels
 {
     private readonly Option<string?> _service = new Option<string?>("--service")
-        {
-            Description = "The instances of this service, instead of the daemon",
-            HelpName = "API",
-        };
+    {
+        Description = "The instances of this service, instead of the daemon",
+        HelpName = "API",
+    };
     private readonly Option<string?> _on = NodeSetOption.Create("On these nodes");
 
     public GroupLogLevels(Command command)
@@ -25,7 +24,8 @@ internal sealed class GroupLogLevels
         command.Add(_on);
     }
 
-    public LogLevelQuery Read(Values values, Protos.SetLogLevelRequest? setting) => new(setting, values.GetNonEmpty(_service), values.GetNonEmpty(_on));
+    public LogLevelQuery Read(Values values, Protos.SetLogLevelRequest? setting) =>
+        new(setting, values.GetNonEmpty(_service), values.GetNonEmpty(_on));
 
     public static void Write(Terminal terminal, LogLevelQuery query, GroupLevelsJson reply)
     {

@@ -1,12 +1,10 @@
 using System.CommandLine;
-using System.Text.Json;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Crux.Operations.Monitoring;
-using Grpc.Core;
 
 namespace Crux.Cli.Monitoring;
 
@@ -40,8 +38,11 @@ internal static class NodeDiskCommand
                 ("crux node disk n2 --prune", "volumes and running instances stay"),
             ],
         };
-        command.Reads(terminal, options, values => new DiskQuery(values.Get(name), values.Get(prune)))
-            .Answers(DiskMeasurement.MeasureAsync, NodeDiskJson.Of, (screen, _, disk) => Write(screen, disk.Reply, disk.IsPruned));
+        command
+            .Reads(terminal, options, values => new DiskQuery(values.Get(name), values.Get(prune)))
+            .Answers(DiskMeasurement.MeasureAsync, NodeDiskJson.Of, (screen, _, disk) =>
+                Write(screen, disk.Reply, disk.IsPruned)
+            );
         return command;
     }
 

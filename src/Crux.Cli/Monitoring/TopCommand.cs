@@ -2,7 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Monitoring;
 using Crux.Operations.Monitoring;
 
 namespace Crux.Cli.Monitoring;
@@ -41,17 +40,34 @@ internal static class TopCommand
                 ("crux top --nodes", "of the machines"),
             ],
         };
-        command.Reads(terminal, options, values => (Query: Read(values).Check(), Watches: values.Get(watch)))
-            .Answers((session, it, token) => ResourceUsage.MeasureAsync(session, it.Query, token), (screen, it, top) => Write(screen, top, it.Query.OfNodes), when: it => !it.Watches)
-            .Streams<TopSample, TopJson>((session, it, tell, token) => ResourceUsage.WatchAsync(session, it.Query, tell, token), sample => sample.Top, (screen, it, sample) => WriteAgain(screen, sample, it.Query.OfNodes), isEndless: _ => true);
+        command
+            .Reads(terminal, options, values => (Query: Read(values).Check(), Watches: values.Get(watch)))
+            .Answers(
+                (session, it, token) => ResourceUsage.MeasureAsync(session, it.Query, token),
+                (screen, it, top) => Write(screen, top, it.Query.OfNodes),
+                when: it => !it.Watches
+            )
+            .Streams<TopSample, TopJson>(
+                (session, it, tell, token) => ResourceUsage.WatchAsync(session, it.Query, tell, token),
+                sample => sample.Top,
+                (screen, it, sample) => WriteAgain(screen, sample, it.Query.OfNodes),
+                isEndless: _ => true
+            );
         return command;
 
-        UsageQuery Read(Values values) => new(new(values.Get(service) ?? "", values.GetNonEmpty(on), LimitOption.Read(values, limit)), values.GetChoice(sort) == "memory", values.Get(nodes));
+        UsageQuery Read(Values values) =>
+            new(
+                new(values.Get(service) ?? "", values.GetNonEmpty(on), LimitOption.Read(values, limit)),
+                values.GetChoice(sort) == "memory",
+                values.Get(nodes)
+            );
     }
 
     private static void WriteAgain(Terminal terminal, TopSample sample, bool ofNodes)
     {
-        terminal.Out.Write(terminal.Width is not null && terminal.Variable("TERM") is not (null or "dumb") ? "\e[H\e[J" : "\n");
+        terminal.Out.Write(
+            terminal.Width is not null && terminal.Variable("TERM") is not (null or "dumb") ? "\e[H\e[J" : "\n"
+        );
         Write(terminal, sample.Top, ofNodes);
         foreach (var warning in sample.Warnings.Where(text => text.Length > 0))
             Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), warning);

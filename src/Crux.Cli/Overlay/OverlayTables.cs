@@ -11,30 +11,30 @@ namespace Crux.Cli.Overlay;
 internal static class OverlayTables
 {
     public static void Write(Terminal terminal, OverlayStatus status)
-            {
-                if (OverlayRules.Read(status.Rollout.Order) is not { } order)
-                {
-                    terminal.Out.WriteLine(OverlayText.NeverUpdated);
-                    return;
-                }
-                var table = new TextTable("NODE", "VERSION", "STATE", "");
-                foreach (var node in status.Nodes.OrderBy(it => it.Name, NaturalOrder.Instance))
-                    table.Add(
-                        new Cell(node.Name, Tone.Strong),
-                        node.Version.Length > 0 ? node.Version : "-",
-                        new Cell(OverlayText.WordFor(node.Stage), ToneOf(node.Stage)),
-                        node.Reason
-                    );
-                table.Write(terminal);
-                terminal.Out.WriteLine(
-                    $"The update to {OverlayRules.NameOf(order)} is {OverlayText.WordFor(OverlayText.PhaseOf(status))}: {OverlayText.DoneIn(status)} of {status.Nodes.Count} nodes run it."
-                );
-                if (OverlayText.FailedOf(status) is not { LastOutput.Length: > 0 } failed)
-                    return;
-                terminal.Out.WriteLine(new Cell($"Its last output on {failed.Name}:").Text);
-                foreach (var line in failed.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-                    terminal.Out.WriteLine($"  | {Words.Printable(line)}");
-            }
+    {
+        if (OverlayRules.Read(status.Rollout.Order) is not { } order)
+        {
+            terminal.Out.WriteLine(OverlayText.NeverUpdated);
+            return;
+        }
+        var table = new TextTable("NODE", "VERSION", "STATE", "");
+        foreach (var node in status.Nodes.OrderBy(it => it.Name, NaturalOrder.Instance))
+            table.Add(
+                new Cell(node.Name, Tone.Strong),
+                node.Version.Length > 0 ? node.Version : "-",
+                new Cell(OverlayText.WordFor(node.Stage), ToneOf(node.Stage)),
+                node.Reason
+            );
+        table.Write(terminal);
+        terminal.Out.WriteLine(
+            $"The update to {OverlayRules.NameOf(order)} is {OverlayText.WordFor(OverlayText.PhaseOf(status))}: {OverlayText.DoneIn(status)} of {status.Nodes.Count} nodes run it."
+        );
+        if (OverlayText.FailedOf(status) is not { LastOutput.Length: > 0 } failed)
+            return;
+        terminal.Out.WriteLine(new Cell($"Its last output on {failed.Name}:").Text);
+        foreach (var line in failed.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            terminal.Out.WriteLine($"  | {Words.Printable(line)}");
+    }
 
     /// <summary>For an order, which the operation has reported itself.</summary>
     public static void WriteAfterWait(Terminal terminal, WaitChoice wait, OverlayStatus status)

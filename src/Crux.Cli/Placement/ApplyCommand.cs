@@ -2,12 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Compose;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Operations.Lists;
-using Crux.Placement;
-using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
@@ -41,7 +37,12 @@ internal static class ApplyCommand
         var flags = new ChangeFlags(command);
         waiting.AddTo(command);
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new ApplyListRequest(project.Read(values), new(flags.Read(values), new(values.Get(revision), values.GetNonEmpty(plan)), waiting.Read(values)))).AnswersChange(ListChanges.ApplyAsync);
+        command
+            .Reads(terminal, options, values => new ApplyListRequest(
+                project.Read(values),
+                new(flags.Read(values), new(values.Get(revision), values.GetNonEmpty(plan)), waiting.Read(values))
+            ))
+            .AnswersChange(ListChanges.ApplyAsync);
         return command;
     }
 }

@@ -1,20 +1,19 @@
-using System.CommandLine;
-using System.Diagnostics;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Crux.Placement;
 using Crux.Scheduling;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 
 /// <summary>The answer of each command that changes intent and can wait.</summary>
 internal static class ChangeAnswer
 {
-    public static Binding<TRequest> AnswersChange<TRequest>(this Binding<TRequest> binding, Func<Session, TRequest, CancellationToken, Task<Outcome<ChangeResult>>> operation, Func<TRequest, bool>? when = null) =>
-        binding.Answers(operation, ChangeJson.Of, (terminal, _, change) => Write(terminal, change), when);
+    public static Binding<TRequest> AnswersChange<TRequest>(
+        this Binding<TRequest> binding,
+        Func<Session, TRequest, CancellationToken, Task<Outcome<ChangeResult>>> operation,
+        Func<TRequest, bool>? when = null
+    ) => binding.Answers(operation, ChangeJson.Of, (terminal, _, change) => Write(terminal, change), when);
 
     // The operation has reported the change itself, before it began to wait.
     private static void Write(Terminal terminal, ChangeResult change)
@@ -25,7 +24,9 @@ internal static class ChangeAnswer
         foreach (var (service, output) in failedFirst.Take(Waiting.MaxServicesShown))
             RolloutTables.Write(terminal, service, output);
         if (rollouts.Count > Waiting.MaxServicesShown)
-            terminal.Out.WriteLine($"'crux update status' shows the other {rollouts.Count - Waiting.MaxServicesShown} updates.");
+            terminal.Out.WriteLine(
+                $"'crux update status' shows the other {rollouts.Count - Waiting.MaxServicesShown} updates."
+            );
         if (verdict.ShowsInstances)
             WriteInstances(terminal, state);
         if (verdict.Crashed is { } crashed)

@@ -5,8 +5,6 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
@@ -31,7 +29,13 @@ internal static class ChangeCommands
         var revision = ConditionOptions.Revision();
         command.Add(revision);
         waiting.AddTo(command);
-        command.Reads(terminal, options, values => new DeleteListRequest(project.Read(values), values.Get(revision), waiting.Read(values))).AnswersChange(ListChanges.DeleteAsync);
+        command
+            .Reads(terminal, options, values => new DeleteListRequest(
+                project.Read(values),
+                values.Get(revision),
+                waiting.Read(values)
+            ))
+            .AnswersChange(ListChanges.DeleteAsync);
         return command;
     }
 
@@ -50,7 +54,9 @@ internal static class ChangeCommands
             Examples = [("crux restart web1 --wait", "each new one serves before an old one stops")],
         };
         waiting.AddTo(command);
-        command.Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(service)!, waiting.Read(values))).AnswersChange(ServiceChanges.RestartAsync);
+        command
+            .Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(service)!, waiting.Read(values)))
+            .AnswersChange(ServiceChanges.RestartAsync);
         return command;
     }
 
@@ -93,7 +99,13 @@ internal static class ChangeCommands
             ],
         };
         waiting.AddTo(command);
-        command.Reads(terminal, options, values => new NodeDrainRequest(values.GetNonEmpty(node)!, values.Get(moves), waiting.Read(values))).AnswersChange(NodeDrains.DrainAsync);
+        command
+            .Reads(terminal, options, values => new NodeDrainRequest(
+                values.GetNonEmpty(node)!,
+                values.Get(moves),
+                waiting.Read(values)
+            ))
+            .AnswersChange(NodeDrains.DrainAsync);
         return command;
     }
 
@@ -105,13 +117,20 @@ internal static class ChangeCommands
             Arguments = { node },
             Examples = [("crux node undrain n2", "then 'crux rebalance' moves work back")],
         };
-        command.Reads(terminal, options, values => values.GetNonEmpty(node)!).Answers(NodeDrains.UndrainAsync, (screen, name, change) => screen.Out.WriteLine(change.Changed ? $"{name} takes instances again. 'crux rebalance' moves some to it." : $"{name} was not draining."));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(node)!)
+            .Answers(NodeDrains.UndrainAsync, (screen, name, change) =>
+                screen.Out.WriteLine(
+                    change.Changed
+                        ? $"{name} takes instances again. 'crux rebalance' moves some to it."
+                        : $"{name} was not draining."
+                )
+            );
         return command;
     }
 
     public static Argument<string> ServiceArgument() =>
         new Argument<string>("SERVICE") { Description = "A service, as its list names it" };
 
-    private static Argument<string> NodeArgument() =>
-        new Argument<string>("NODE") { Description = NodeNames.InWords };
+    private static Argument<string> NodeArgument() => new Argument<string>("NODE") { Description = NodeNames.InWords };
 }

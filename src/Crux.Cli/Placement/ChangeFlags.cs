@@ -2,14 +2,15 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Intent.Snapshots;
 using Crux.Operations.Lists;
-using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 
 /// <summary>The options with which an operator overrides an <see cref="Objection"/> to a list.</summary>
 internal sealed class ChangeFlags
 {
-    private readonly Option<bool> _switchVolumes = SwitchVolumes, _removeOrphans = RemoveOrphans, _pull = Pull;
+    private readonly Option<bool> _switchVolumes = SwitchVolumes,
+        _removeOrphans = RemoveOrphans,
+        _pull = Pull;
 
     /// <summary>Adds all of them to the command.</summary>
     public ChangeFlags(Command command)
@@ -31,5 +32,6 @@ internal sealed class ChangeFlags
     private static Option<bool> Pull =>
         new(Objection.Pull) { Description = "Give services with storage the images that their tags name now" };
 
-    public ListOverrides Read(Values values) => new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull));
+    public ListOverrides Read(Values values) =>
+        new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull));
 }

@@ -1,13 +1,7 @@
-using Crux.Backups;
-using Crux.Backups.Volumes;
 using Crux.Cli.Text;
-using Crux.Documents;
 using Crux.Khan;
-using Crux.Machines.Flock.Authority;
 using Crux.Operations.Services;
-using Crux.Placement;
 using Crux.Placement.Commands;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 

@@ -1,9 +1,5 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using Crux.Intent;
 using Crux.Operations.Lists;
-using Crux.Placement;
-using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 
@@ -11,12 +7,16 @@ namespace Crux.Cli.Placement;
 internal static class ConditionOptions
 {
     public static Option<long?> Revision() =>
-        new("--if-revision") { Description = "Only if the applied list has this revision; 0 for no list", HelpName = "N" };
+        new("--if-revision")
+        {
+            Description = "Only if the applied list has this revision; 0 for no list",
+            HelpName = "N",
+        };
 
     public static Option<string?> Plan() =>
         new Option<string?>("--if-plan")
-            {
-                Description = "Only if nothing has changed since the plan with this planId in its JSON",
-                HelpName = "ID",
-            };
+        {
+            Description = "Only if nothing has changed since the plan with this planId in its JSON",
+            HelpName = "ID",
+        };
 }

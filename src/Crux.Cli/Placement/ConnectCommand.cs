@@ -1,11 +1,7 @@
 using System.CommandLine;
-using System.Net.Sockets;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Gateway;
 using Crux.Operations.Services;
-using Crux.Picket.Proxy;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 
@@ -35,9 +31,13 @@ internal static class ConnectCommand
             .Reads(terminal, options, values => (Name: values.GetNonEmpty(name)!, Listen: values.Get(listen)!))
             .Serves()
             .Streams<ConnectJson, ConnectJson>(
-                (session, request, opened, stop) => LocalPort.ServeAsync(session, request.Name, request.Listen, opened, stop),
+                (session, request, opened, stop) =>
+                    LocalPort.ServeAsync(session, request.Name, request.Listen, opened, stop),
                 port => port,
-                (screen, request, port) => screen.Out.WriteLine($"{port.Address} leads to {request.Name}, for this user and root. Ctrl-C ends it."),
+                (screen, request, port) =>
+                    screen.Out.WriteLine(
+                        $"{port.Address} leads to {request.Name}, for this user and root. Ctrl-C ends it."
+                    ),
                 isEndless: _ => true
             );
         return command;

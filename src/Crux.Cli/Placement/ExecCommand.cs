@@ -4,8 +4,6 @@ using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Google.Protobuf;
 
@@ -19,8 +17,9 @@ internal static class ExecCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("SERVICE")
-            {
-                Description = "One instance as 'crux ps' shows it, or a service for its first: web1.2, web1", };
+        {
+            Description = "One instance as 'crux ps' shows it, or a service for its first: web1.2, web1",
+        };
         var arguments = new Argument<string[]>("COMMAND")
         {
             Description = "After --: a program and its arguments. No shell reads them",
@@ -46,39 +45,68 @@ internal static class ExecCommand
         };
         command.NeedKey(options);
         command
-            .Reads(terminal, options, values => new ExecOrder(values.GetNonEmpty(name)!, values.Get(arguments)!) { Node = values.Get(node) ?? "", HasInput = values.Get(stdin), HasTerminal = values.Get(tty) })
+            .Reads(terminal, options, values => new ExecOrder(values.GetNonEmpty(name)!, values.Get(arguments)!)
+            {
+                Node = values.Get(node) ?? "",
+                HasInput = values.Get(stdin),
+                HasTerminal = values.Get(tty),
+            })
             .Tells<ExecJson>(RunAsync, isEndless: _ => false);
         return command;
     }
 
-    private static async Task<int> RunAsync(Session session, ExecOrder order, IReply reply, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        Session session,
+        ExecOrder order,
+        IReply reply,
+        CancellationToken cancellationToken
+    )
     {
         if (Array.Find([order.Instance, order.Command[0]], word => word.StartsWith('-')) is { } unknown)
             throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec'. {Example}");
         var code = reply is CommandRun run
             ? await RunHereAsync(session, order, run, cancellationToken)
-            : await InstanceExec.RunAsync(session, order, reply.RemoteTerminal, part => Show(reply, part), cancellationToken);
+            : await InstanceExec.RunAsync(
+                session,
+                order,
+                reply.RemoteTerminal,
+                part => Show(reply, part),
+                cancellationToken
+            );
         reply.Tell(() => new ExecJson("", "", code), _ => { });
         return code;
     }
 
-    private static async Task<int> RunHereAsync(Session session, ExecOrder order, CommandRun run, CancellationToken cancellationToken)
+    private static async Task<int> RunHereAsync(
+        Session session,
+        ExecOrder order,
+        CommandRun run,
+        CancellationToken cancellationToken
+    )
     {
         var terminal = run.Terminal;
 
         // The parser reads "-ix" as "-i" and a further word.
         var fromDashes = run.Parsed.Tokens.SkipWhile(token => token.Value != "--").Count();
         if (fromDashes > 0 && fromDashes - 1 < order.Command.Count)
-            throw new Failure(ExitCode.Usage, $"Before the --, give only the name and the options of 'crux exec'. {Example}");
+            throw new Failure(
+                ExitCode.Usage,
+                $"Before the --, give only the name and the options of 'crux exec'. {Example}"
+            );
         if (order is { HasTerminal: true, HasInput: true } && (!terminal.IsTyped || run.IsJson))
-            throw new Failure(ExitCode.Usage, "-it needs a terminal as standard input, and no --json. For a pipe or a file, use only -i.");
+            throw new Failure(
+                ExitCode.Usage,
+                "-it needs a terminal as standard input, and no --json. For a pipe or a file, use only -i."
+            );
 
-        await using Stream output = terminal.OpenOutput(), error = terminal.OpenError();
+        await using Stream output = terminal.OpenOutput(),
+            error = terminal.OpenError();
         using var keyboard = order.HasTerminal ? new ExecTerminal(order.HasInput, terminal.Variable("TERM")) : null;
         var running = InstanceExec.RunAsync(session, order, keyboard, Write, cancellationToken);
         return await Task.WhenAny(running, terminal.ReaderLeaves()) == running ? await running : ExitCode.Ok;
 
-        void Write(ExecOutput part) => run.Tell(() => JsonOf(part), _ => BytesOf(part).WriteTo(part.HasError ? error : output));
+        void Write(ExecOutput part) =>
+            run.Tell(() => JsonOf(part), _ => BytesOf(part).WriteTo(part.HasError ? error : output));
     }
 
     private static void Show(IReply reply, ExecOutput part)

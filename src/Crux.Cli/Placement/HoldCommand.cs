@@ -1,11 +1,8 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Crux.Placement;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
@@ -24,7 +21,13 @@ internal static class HoldCommand
             Subcommands = { CreateRelease(terminal, options) },
             Examples = [("crux hold", "after a power cut or a restore"), ("crux hold release", "stop waiting")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(Holds.ShowAsync, result => result.Hold, (screen, _, result) => Write(screen, result.Hold, result.Release));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(
+                Holds.ShowAsync,
+                result => result.Hold,
+                (screen, _, result) => Write(screen, result.Hold, result.Release)
+            );
         return command;
     }
 
@@ -44,8 +47,19 @@ internal static class HoldCommand
             Arguments = { names },
             Examples = [("crux node forget n4", "no hold or job waits for it any more")],
         };
-        command.Reads(terminal, options, values => values.Get(names)!).Answers(Holds.ForgetAsync, forgotten => forgotten.Change, (screen, _, forgotten) => screen.Out.WriteLine(new Cell($"Proctor no longer expects {string.Join(", ", forgotten.Names)}. A node that returns is expected again.").Text));
-return command;
+        command
+            .Reads(terminal, options, values => values.Get(names)!)
+            .Answers(
+                Holds.ForgetAsync,
+                forgotten => forgotten.Change,
+                (screen, _, forgotten) =>
+                    screen.Out.WriteLine(
+                        new Cell(
+                            $"Proctor no longer expects {string.Join(", ", forgotten.Names)}. A node that returns is expected again."
+                        ).Text
+                    )
+            );
+        return command;
     }
 
     private static TaughtCommand CreateRelease(Terminal terminal, GlobalOptions options)
@@ -68,8 +82,14 @@ return command;
                 ("crux hold release --done migrate1", "it succeeded after the backup"),
             ],
         };
-        command.Reads(terminal, options, values => values.Get(done) ?? []).Answers(Holds.ReleaseAsync, (screen, _, change) => screen.Out.WriteLine(change.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "Proctor is not on hold."));
-return command;
+        command
+            .Reads(terminal, options, values => values.Get(done) ?? [])
+            .Answers(Holds.ReleaseAsync, (screen, _, change) =>
+                screen.Out.WriteLine(
+                    change.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "Proctor is not on hold."
+                )
+            );
+        return command;
     }
 
     private static void Write(Terminal terminal, HoldJson hold, PreviewReply release)

@@ -1,10 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 
@@ -27,7 +24,11 @@ internal static class JobCommands
             Arguments = { name },
             Examples = [("crux jobs", "times are in UTC"), ("crux jobs backup1", "its history")],
         };
-        command.Reads(terminal, options, values => values.Get(name) ?? "").Answers(JobRuns.ListAsync, (screen, wanted, answer) => Write(screen, answer.Jobs, withRuns: wanted.Length > 0));
+        command
+            .Reads(terminal, options, values => values.Get(name) ?? "")
+            .Answers(JobRuns.ListAsync, (screen, wanted, answer) =>
+                Write(screen, answer.Jobs, withRuns: wanted.Length > 0)
+            );
         return command;
     }
 
@@ -42,7 +43,9 @@ internal static class JobCommands
             Examples = examples,
         };
         waiting.AddTo(start);
-        start.Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(name)!, waiting.Read(values))).AnswersChange(JobRuns.StartAsync);
+        start
+            .Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(name)!, waiting.Read(values)))
+            .AnswersChange(JobRuns.StartAsync);
         return new TaughtCommand("job", "Runs a job by hand.", Traits.InHorde)
         {
             Subcommands = { start },

@@ -1,11 +1,8 @@
 using System.CommandLine;
-using System.Text;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Khan;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
-using Crux.Plumbing;
 
 namespace Crux.Cli.Placement;
 
@@ -24,14 +21,26 @@ internal static class KhanCommand
             Arguments = { checkedPaths },
             Examples = [("crux khan check *.khan", "exit code 1 if there is one")],
         };
-        check.Reads(terminal, options, values => values.Get(checkedPaths)!).WithoutNode().Answers((_, paths, _) => Task.FromResult(KhanFiles.Check(paths)), KhanCheckJson.Of, (screen, _, files) => WriteCheck(screen, files));
+        check
+            .Reads(terminal, options, values => values.Get(checkedPaths)!)
+            .WithoutNode()
+            .Answers(
+                (_, paths, _) => Task.FromResult(KhanFiles.Check(paths)),
+                KhanCheckJson.Of,
+                (screen, _, files) => WriteCheck(screen, files)
+            );
         var format = new TaughtCommand("fmt", "Rewrites lists with standard spacing and indentation.")
         {
             Arguments = { formattedPaths },
             Options = { onlyCheck },
             Examples = [("crux khan fmt shop.khan", "comments are kept")],
         };
-        format.Reads(terminal, options, values => (Paths: values.Get(formattedPaths)!, OnlyCheck: values.Get(onlyCheck))).WithoutNode().Replies<KhanFormatJson>((_, request, reply, _) => Task.FromResult(Format(reply, request.Paths, request.OnlyCheck)));
+        format
+            .Reads(terminal, options, values => (Paths: values.Get(formattedPaths)!, OnlyCheck: values.Get(onlyCheck)))
+            .WithoutNode()
+            .Replies<KhanFormatJson>(
+                (_, request, reply, _) => Task.FromResult(Format(reply, request.Paths, request.OnlyCheck))
+            );
         return new TaughtCommand("khan", "Checks and formats lists, without a flock.")
         {
             Subcommands = { check, format },
@@ -39,7 +48,8 @@ internal static class KhanCommand
         };
     }
 
-    private static Argument<string[]> PathsArgument() => new("FILE") { Description = "A list", Arity = ArgumentArity.OneOrMore };
+    private static Argument<string[]> PathsArgument() =>
+        new("FILE") { Description = "A list", Arity = ArgumentArity.OneOrMore };
 
     private static int Format(IReply reply, string[] paths, bool onlyCheck)
     {
@@ -47,7 +57,13 @@ internal static class KhanCommand
         if (changed is null)
             reply.Answer(() => KhanCheckJson.Of(files), terminal => WriteCheck(terminal, files));
         else
-            reply.Answer(() => new KhanFormatJson(changed), terminal => changed.ForEach(path => terminal.Out.WriteLine($"{path}: {(onlyCheck ? "not formatted" : "formatted")}")));
+            reply.Answer(
+                () => new KhanFormatJson(changed),
+                terminal =>
+                    changed.ForEach(path =>
+                        terminal.Out.WriteLine($"{path}: {(onlyCheck ? "not formatted" : "formatted")}")
+                    )
+            );
         return code;
     }
 
@@ -57,7 +73,9 @@ internal static class KhanCommand
         {
             foreach (var error in file.Errors)
                 terminal.Error.WriteLine(file.Render(error));
-            terminal.Out.WriteLine($"{file.Path}: {(file.Errors.Count > 0 ? PlacementText.Count(file.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}");
+            terminal.Out.WriteLine(
+                $"{file.Path}: {(file.Errors.Count > 0 ? PlacementText.Count(file.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}"
+            );
         }
     }
 }

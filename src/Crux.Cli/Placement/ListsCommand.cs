@@ -3,7 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Lists;
-using Crux.Placement;
 
 namespace Crux.Cli.Placement;
 
@@ -26,7 +25,9 @@ internal static class ListsCommand
                 ("crux lists shop > shop.khan", "get one back to edit it"),
             ],
         };
-        command.Reads(terminal, options, values => values.Get(list) ?? "").Answers(AppliedLists.ShowAsync, result => result.Answer, (screen, _, result) => Write(screen, result));
+        command
+            .Reads(terminal, options, values => values.Get(list) ?? "")
+            .Answers(AppliedLists.ShowAsync, result => result.Answer, (screen, _, result) => Write(screen, result));
         return command;
     }
 
@@ -36,7 +37,11 @@ internal static class ListsCommand
         if (!found.IsNamed)
             WriteTable(terminal, lists);
         else
-            terminal.Out.Write(terminal.Width is null ? lists[0].Source : string.Join('\n', lists[0].Source.Split('\n').Select(Words.Printable)));
+            terminal.Out.Write(
+                terminal.Width is null
+                    ? lists[0].Source
+                    : string.Join('\n', lists[0].Source.Split('\n').Select(Words.Printable))
+            );
     }
 
     private static void WriteTable(Terminal terminal, List<ListJson> lists)

@@ -18,9 +18,9 @@ internal static class LogsCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("SERVICE")
-            {
-                Description = "A service, or one instance as 'crux ps' shows it: web1, web1.0",
-            };
+        {
+            Description = "A service, or one instance as 'crux ps' shows it: web1, web1.0",
+        };
         name.Arity = ArgumentArity.ZeroOrOne;
         var access = new Option<bool>("--access")
         {
@@ -62,9 +62,22 @@ internal static class LogsCommand
         };
         // Also without --follow, Ctrl-C or a reader that leaves is no failure.
         command
-            .Reads(terminal, options, values => (Query: QueryOf(values), IsAccess: values.Get(access), WithTimes: values.Get(times)))
-            .Streams<AccessEntry, AccessJson>((session, request, tell, stop) => AccessLogs.ReadAsync(session, request.Query, tell, stop), AccessJson.Of, (screen, _, entry) => WriteAccess(screen, entry), isEndless: _ => true, when: request => request.IsAccess)
-            .Streams<ServiceLine, LogLineJson>((session, request, tell, stop) => ServiceLogs.ReadAsync(session, request.Query, tell, stop), LogLineJson.Of, (screen, request, line) => Write(screen, line, request.WithTimes), isEndless: _ => true);
+            .Reads(terminal, options, values =>
+                (Query: QueryOf(values), IsAccess: values.Get(access), WithTimes: values.Get(times))
+            )
+            .Streams<AccessEntry, AccessJson>(
+                (session, request, tell, stop) => AccessLogs.ReadAsync(session, request.Query, tell, stop),
+                AccessJson.Of,
+                (screen, _, entry) => WriteAccess(screen, entry),
+                isEndless: _ => true,
+                when: request => request.IsAccess
+            )
+            .Streams<ServiceLine, LogLineJson>(
+                (session, request, tell, stop) => ServiceLogs.ReadAsync(session, request.Query, tell, stop),
+                LogLineJson.Of,
+                (screen, request, line) => Write(screen, line, request.WithTimes),
+                isEndless: _ => true
+            );
         return command;
 
         LogRequest QueryOf(Values values)
@@ -77,7 +90,8 @@ internal static class LogsCommand
             {
                 Service = service,
                 Node = values.Get(node) ?? "",
-                TailLines = sinceUnixMs > 0 && !values.Has(tail) ? int.MaxValue : (int)Math.Min(values.Get(tail), int.MaxValue),
+                TailLines =
+                    sinceUnixMs > 0 && !values.Has(tail) ? int.MaxValue : (int)Math.Min(values.Get(tail), int.MaxValue),
                 Follow = values.Get(follow),
                 IncludeStopped = values.Get(all),
                 SinceUnixMs = sinceUnixMs,
@@ -91,12 +105,17 @@ internal static class LogsCommand
 
     // Clients choose the text, so it is never written as it is.
     private static void WriteAccess(Terminal terminal, AccessEntry entry) =>
-        terminal.Out.WriteLine($"{new Cell($"{Words.At(entry.UnixMs)} {entry.Node} |", Tone.Faint).For(terminal)} {new Cell(AccessLogs.TextOf(entry)).Text}");
+        terminal.Out.WriteLine(
+            $"{new Cell($"{Words.At(entry.UnixMs)} {entry.Node} |", Tone.Faint).For(terminal)} {new Cell(AccessLogs.TextOf(entry)).Text}"
+        );
 
     private static void Write(Terminal terminal, ServiceLine written, bool withTimes)
     {
         var (name, line) = written;
-        var origin = new Cell($"{(withTimes ? $"{written.At ?? "-"} " : "")}{name}.{line.Index} {line.Node} |", Tone.Faint);
+        var origin = new Cell(
+            $"{(withTimes ? $"{written.At ?? "-"} " : "")}{name}.{line.Index} {line.Node} |",
+            Tone.Faint
+        );
         if (terminal.Width is not null || line.Bytes is null)
         {
             terminal.Out.WriteLine(

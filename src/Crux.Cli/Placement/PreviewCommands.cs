@@ -5,7 +5,6 @@ using Crux.Cli.Text;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
 using Crux.Scheduling;
-using Crux.Scheduling.Changes;
 
 namespace Crux.Cli.Placement;
 
@@ -26,7 +25,9 @@ internal static class PreviewCommands
         };
         var project = new ProjectOptions(command, "FILE", "A list, or a Compose file");
         var flags = new ChangeFlags(command);
-        command.Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values))).Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
+        command
+            .Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values)))
+            .Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
         return command;
     }
 
@@ -48,8 +49,9 @@ internal static class PreviewCommands
             Arguments = { key, value },
             Examples = examples,
         };
-        lose.Reads(terminal, options, values => new LossRequest(values.GetNonEmpty(key)!, values.GetNonEmpty(value)!)).Answers(ListPlans.PlanLossAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
-return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
+        lose.Reads(terminal, options, values => new LossRequest(values.GetNonEmpty(key)!, values.GetNonEmpty(value)!))
+            .Answers(ListPlans.PlanLossAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
+        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
         {
             Subcommands = { lose },
             Examples = examples,

@@ -43,16 +43,28 @@ internal static class PsCommand
             ],
         };
         command
-            .Reads(terminal, options, values => new InstanceQuery(values.Get(service) ?? "", values.Get(node) ?? "") { IncludesStopped = values.Get(all), ShowsEach = values.Get(instances), Watches = values.Get(watch) })
+            .Reads(terminal, options, values => new InstanceQuery(values.Get(service) ?? "", values.Get(node) ?? "")
+            {
+                IncludesStopped = values.Get(all),
+                ShowsEach = values.Get(instances),
+                Watches = values.Get(watch),
+            })
             .Replies<PsJson>(AnswerAsync, watches: query => query.Watches);
         return command;
     }
 
-    private static async Task<int> AnswerAsync(Session session, InstanceQuery query, IReply reply, CancellationToken cancellationToken)
+    private static async Task<int> AnswerAsync(
+        Session session,
+        InstanceQuery query,
+        IReply reply,
+        CancellationToken cancellationToken
+    )
     {
         if (reply is CommandRun { IsJson: true } run)
         {
-            await PsJsonStream.WriteAsync(run.Terminal.Out, take => InstanceListing.ReadAllAsync(session, query, take, cancellationToken));
+            await PsJsonStream.WriteAsync(run.Terminal.Out, take =>
+                InstanceListing.ReadAllAsync(session, query, take, cancellationToken)
+            );
         }
         else if (reply.IsProgram)
         {

@@ -1,7 +1,6 @@
 using System.Text;
 using Crux.Cli.Json;
 using Crux.Operations.Services;
-using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

@@ -1,12 +1,9 @@
-using System.Text;
 using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Khan;
 using Crux.Operations;
 using Crux.Operations.Lists;
 
@@ -12,13 +11,21 @@ internal static class RunCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = new Argument<string>("PATH") { Description = "An executable, a script, a directory, or a tar(.gz) archive" };
+        var path = new Argument<string>("PATH")
+        {
+            Description = "An executable, a script, a directory, or a tar(.gz) archive",
+        };
         var arguments = new Argument<string[]>("ARGUMENT")
         {
             Description = "For the program, after --; ${port.NAME} and khan's other variables work",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var instance = new Option<string>("--as") { Description = "Its instance name: api, underscore, version", HelpName = "INSTANCE", Required = true };
+        var instance = new Option<string>("--as")
+        {
+            Description = "Its instance name: api, underscore, version",
+            HelpName = "INSTANCE",
+            Required = true,
+        };
         var count = new Option<int>("--count", "-n")
         {
             Description = "How many instances",
@@ -59,16 +66,29 @@ internal static class RunCommand
         };
         waiting.AddTo(command);
         command.NeedKey(options);
-        command.Reads(terminal, options, RequestOf).AnswersChange((session, request, stop) =>
-        {
-            if (session.Caller is CommandRun run)
-                DemandDashes(run.Parsed, request.Arguments);
-            return ProgramRuns.RunAsync(session, request, stop);
-        });
+        command
+            .Reads(terminal, options, RequestOf)
+            .AnswersChange(
+                (session, request, stop) =>
+                {
+                    if (session.Caller is CommandRun run)
+                        DemandDashes(run.Parsed, request.Arguments);
+                    return ProgramRuns.RunAsync(session, request, stop);
+                }
+            );
         return command;
 
         RunProgramRequest RequestOf(Values values) =>
-            new(values.GetNonEmpty(path)!, InstanceName.TryParse(values.Get(instance), out var name, out var problem) ? name : throw Values.Misuse(problem), waiting.Read(values) with { IsAsked = !values.Get(noWait) })
+            new(
+                values.GetNonEmpty(path)!,
+                InstanceName.TryParse(values.Get(instance), out var name, out var problem)
+                    ? name
+                    : throw Values.Misuse(problem),
+                waiting.Read(values) with
+                {
+                    IsAsked = !values.Get(noWait),
+                }
+            )
             {
                 Count = values.Get(count),
                 Ports = values.Get(ports) ?? [],
@@ -81,7 +101,19 @@ internal static class RunCommand
     // Without --, a mistyped option would silently become an argument of the program. Only a command line has this risk.
     private static void DemandDashes(ParseResult parsed, string[] arguments)
     {
-        if (arguments is [var first, ..] && parsed.Tokens.TakeWhile(token => token.Value != "--").Any(token => token.Value == first && first.StartsWith('-') && token.Type == System.CommandLine.Parsing.TokenType.Argument))
-            throw new Failure(ExitCode.Usage, $"'{first}' is not an option of 'crux run'. Put the program's own arguments after --.");
+        if (
+            arguments is [var first, ..]
+            && parsed
+                .Tokens.TakeWhile(token => token.Value != "--")
+                .Any(token =>
+                    token.Value == first
+                    && first.StartsWith('-')
+                    && token.Type == System.CommandLine.Parsing.TokenType.Argument
+                )
+        )
+            throw new Failure(
+                ExitCode.Usage,
+                $"'{first}' is not an option of 'crux run'. Put the program's own arguments after --."
+            );
     }
 }

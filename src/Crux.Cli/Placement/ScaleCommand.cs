@@ -1,13 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent;
-using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Operations.Lists;
-using Crux.Placement;
-using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 
@@ -42,8 +38,18 @@ internal static class ScaleCommand
         waiting.AddTo(command);
         command.NeedKey(options);
         command
-            .Reads(terminal, options, values => new ScaleRequest(values.GetNonEmpty(name)!, values.Get(count), values.Get(dryRun), new(new(values.Get(switchVolumes)), new(PlanId: values.GetNonEmpty(plan)), waiting.Read(values))))
-            .Answers(Scaling.PlanAsync, PlanJson.Of, (screen, _, planned) => PreviewCommands.Write(screen, planned.Preview), when: request => request.IsDryRun)
+            .Reads(terminal, options, values => new ScaleRequest(
+                values.GetNonEmpty(name)!,
+                values.Get(count),
+                values.Get(dryRun),
+                new(new(values.Get(switchVolumes)), new(PlanId: values.GetNonEmpty(plan)), waiting.Read(values))
+            ))
+            .Answers(
+                Scaling.PlanAsync,
+                PlanJson.Of,
+                (screen, _, planned) => PreviewCommands.Write(screen, planned.Preview),
+                when: request => request.IsDryRun
+            )
             .AnswersChange(Scaling.ScaleAsync);
         return command;
     }

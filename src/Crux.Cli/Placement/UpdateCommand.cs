@@ -2,14 +2,10 @@ using System.CommandLine;
 using Crux.Cli.Overlay;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
 using Crux.Operations.Overlay;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Placement.Muster;
 using Crux.Scheduling;
 using Google.Protobuf;
 
@@ -51,8 +47,19 @@ internal static class UpdateCommand
         foreach (var verb in UpdateVerbs.Create(terminal, options))
             command.Add(verb);
         command
-            .Reads(terminal, options, values => values.Get(name) is { Length: > 0 } service ? new UpdateServiceRequest(service, values.Get(to), waiting.Read(values)) : throw Values.Misuse("Name a service, or one of status, pause, resume, promote, revert and history"))
-            .Answers(FulcrumUpdate.StartAsync, FulcrumUpdateJson.Of, (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status), when: request => request.Name == FulcrumUpdate.Name)
+            .Reads(terminal, options, values =>
+                values.Get(name) is { Length: > 0 } service
+                    ? new UpdateServiceRequest(service, values.Get(to), waiting.Read(values))
+                    : throw Values.Misuse(
+                        "Name a service, or one of status, pause, resume, promote, revert and history"
+                    )
+            )
+            .Answers(
+                FulcrumUpdate.StartAsync,
+                FulcrumUpdateJson.Of,
+                (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status),
+                when: request => request.Name == FulcrumUpdate.Name
+            )
             .AnswersChange(ServiceUpdates.StartAsync);
         return command;
     }

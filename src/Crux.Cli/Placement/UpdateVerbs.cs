@@ -2,11 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Overlay;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent;
 using Crux.Operations.Overlay;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 
 namespace Crux.Cli.Placement;
@@ -24,12 +21,7 @@ internal static class UpdateVerbs
                 "Starts no further wave of an update.",
                 "a failure still reverts it"
             ),
-            CreateControl(
-                terminal,
-                options,
-                "resume",
-                "Continues a paused update.",
-                "with --wait, until it is done"),
+            CreateControl(terminal, options, "resume", "Continues a paused update.", "with --wait, until it is done"),
             CreateControl(
                 terminal,
                 options,
@@ -63,9 +55,20 @@ internal static class UpdateVerbs
         waiting.AddTo(command);
         command
             .Reads(terminal, options, values => new ServiceRequest(values.Get(name) ?? "", waiting.Read(values)))
-            .Answers((session, request, stop) => FulcrumUpdate.StatusAsync(session, request.Wait, stop), FulcrumUpdateJson.Of, (screen, _, status) => OverlayTables.Write(screen, status), when: IsFulcrum)
+            .Answers(
+                (session, request, stop) => FulcrumUpdate.StatusAsync(session, request.Wait, stop),
+                FulcrumUpdateJson.Of,
+                (screen, _, status) => OverlayTables.Write(screen, status),
+                when: IsFulcrum
+            )
             .AnswersChange(Rollouts.AwaitAsync, when: request => request.Wait.IsAsked)
-            .Answers((session, request, stop) => Rollouts.ShowAsync(session, request.Name, stop), status => new UpdatesJson(status.Services.ConvertAll(service => UpdateJson.Of(service, status.LastOutput))), WriteStatus);
+            .Answers(
+                (session, request, stop) => Rollouts.ShowAsync(session, request.Name, stop),
+                status => new UpdatesJson(
+                    status.Services.ConvertAll(service => UpdateJson.Of(service, status.LastOutput))
+                ),
+                WriteStatus
+            );
         return command;
     }
 
@@ -88,9 +91,14 @@ internal static class UpdateVerbs
         };
         if (action != "pause")
             waiting.AddTo(command);
-        var binding = command.Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(name)!, action == "pause" ? WaitChoice.None : waiting.Read(values)));
+        var binding = command.Reads(terminal, options, values => new ServiceRequest(
+            values.GetNonEmpty(name)!,
+            action == "pause" ? WaitChoice.None : waiting.Read(values)
+        ));
         AddFulcrumForm(binding, action);
-        binding.AnswersChange((session, request, stop) => Rollouts.ControlAsync(session, new(request.Name, action, request.Wait), stop));
+        binding.AnswersChange(
+            (session, request, stop) => Rollouts.ControlAsync(session, new(request.Name, action, request.Wait), stop)
+        );
         return command;
     }
 
@@ -108,8 +116,16 @@ internal static class UpdateVerbs
         };
         command
             .Reads(terminal, options, values => values.GetNonEmpty(name)!)
-            .Answers((session, _, stop) => FulcrumUpdate.HistoryAsync(session, default, stop), (screen, _, history) => OverlayTables.WriteHistory(screen, history.Updates), when: service => service == FulcrumUpdate.Name)
-            .Answers(Rollouts.ListHistoryAsync, rows => new UpdatesJson(rows.ConvertAll(row => UpdateJson.Of(row.Name, row.State, row.Summary))), (screen, _, rows) => RolloutTables.WriteTable(screen, rows));
+            .Answers(
+                (session, _, stop) => FulcrumUpdate.HistoryAsync(session, default, stop),
+                (screen, _, history) => OverlayTables.WriteHistory(screen, history.Updates),
+                when: service => service == FulcrumUpdate.Name
+            )
+            .Answers(
+                Rollouts.ListHistoryAsync,
+                rows => new UpdatesJson(rows.ConvertAll(row => UpdateJson.Of(row.Name, row.State, row.Summary))),
+                (screen, _, rows) => RolloutTables.WriteTable(screen, rows)
+            );
         return command;
     }
 
@@ -118,15 +134,34 @@ internal static class UpdateVerbs
     private static void AddFulcrumForm(Binding<ServiceRequest> binding, string action)
     {
         if (action == "pause")
-            binding.Answers((session, _, stop) => FulcrumUpdate.PauseAsync(session, default, stop), FulcrumUpdateJson.Of, (screen, _, _) => screen.Out.WriteLine("Paused; a node that is restarting finishes. Continue with 'crux update resume fulcrum'."), when: IsFulcrum);
+            binding.Answers(
+                (session, _, stop) => FulcrumUpdate.PauseAsync(session, default, stop),
+                FulcrumUpdateJson.Of,
+                (screen, _, _) =>
+                    screen.Out.WriteLine(
+                        "Paused; a node that is restarting finishes. Continue with 'crux update resume fulcrum'."
+                    ),
+                when: IsFulcrum
+            );
         else if (action is "resume" or "revert")
-            binding.Answers((session, request, stop) => action == "resume" ? FulcrumUpdate.ResumeAsync(session, request.Wait, stop) : FulcrumUpdate.RevertAsync(session, request.Wait, stop), FulcrumUpdateJson.Of, (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status), when: IsFulcrum);
+            binding.Answers(
+                (session, request, stop) =>
+                    action == "resume"
+                        ? FulcrumUpdate.ResumeAsync(session, request.Wait, stop)
+                        : FulcrumUpdate.RevertAsync(session, request.Wait, stop),
+                FulcrumUpdateJson.Of,
+                (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status),
+                when: IsFulcrum
+            );
     }
 
     private static void WriteStatus(Terminal terminal, ServiceRequest request, RolloutOverview status)
     {
         if (request.Name.Length == 0)
-            RolloutTables.WriteTable(terminal, status.Services.Select(service => (service.Name, service.Rollout.State, service.Rollout.Summary)));
+            RolloutTables.WriteTable(
+                terminal,
+                status.Services.Select(service => (service.Name, service.Rollout.State, service.Rollout.Summary))
+            );
         else
             RolloutTables.Write(terminal, status.Services[0], status.LastOutput);
     }

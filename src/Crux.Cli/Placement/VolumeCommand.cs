@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Crux.Cli.Backups;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
@@ -26,7 +25,8 @@ internal static class VolumeCommand
         {
             Examples = [("crux volume ls", "also those that no list uses any more")],
         };
-        list.Reads(terminal, options, _ => default(NoRequest)).Answers(InstanceVolumes.ListAsync, JsonOf, (screen, _, volumes) => Write(screen, volumes));
+        list.Reads(terminal, options, _ => default(NoRequest))
+            .Answers(InstanceVolumes.ListAsync, JsonOf, (screen, _, volumes) => Write(screen, volumes));
 
         var id = new Argument<string>("VOLUME") { Description = "As 'crux volume ls' shows it: db1.0.data" };
         var node = new Option<string?>("--node")
@@ -56,7 +56,18 @@ internal static class VolumeCommand
             ],
         };
         remove.NeedKey(options);
-        remove.Reads(terminal, options, values => new VolumeRemoval(values.GetNonEmpty(id)!, values.Get(node), values.Get(lost), values.Get(useOrphan))).Answers(InstanceVolumes.RemoveAsync, volume => JsonOf([volume]), (screen, _, volume) => WriteRemoved(screen, volume));
+        remove
+            .Reads(terminal, options, values => new VolumeRemoval(
+                values.GetNonEmpty(id)!,
+                values.Get(node),
+                values.Get(lost),
+                values.Get(useOrphan)
+            ))
+            .Answers(
+                InstanceVolumes.RemoveAsync,
+                volume => JsonOf([volume]),
+                (screen, _, volume) => WriteRemoved(screen, volume)
+            );
 
         var command = new TaughtCommand(
             "volume",
@@ -109,5 +120,11 @@ internal static class VolumeCommand
         DateTimeOffset.UtcNow.AddDays(-1).ToUnixTimeMilliseconds() < move.EndedUnixMs;
 
     private static void WriteRemoved(Terminal terminal, VolumeState volume) =>
-        terminal.Out.WriteLine(new Cell(volume.Path.Length > 0 ? $"Deleted {volume.Id} on {volume.Node}." : $"{volume.Id} is no longer bound to {volume.Node}.").Text);
+        terminal.Out.WriteLine(
+            new Cell(
+                volume.Path.Length > 0
+                    ? $"Deleted {volume.Id} on {volume.Node}."
+                    : $"{volume.Id} is no longer bound to {volume.Node}."
+            ).Text
+        );
 }

@@ -2,8 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 
@@ -31,7 +29,14 @@ internal static class VolumeMoveCommand
             ],
         };
         waiting.AddTo(command);
-        command.Reads(terminal, options, values => new VolumeMoveRequest(values.GetNonEmpty(id)!, values.Get(to), values.Get(cancel), waiting.Read(values))).AnswersChange(VolumeMoving.MoveAsync);
+        command
+            .Reads(terminal, options, values => new VolumeMoveRequest(
+                values.GetNonEmpty(id)!,
+                values.Get(to),
+                values.Get(cancel),
+                waiting.Read(values)
+            ))
+            .AnswersChange(VolumeMoving.MoveAsync);
         return command;
     }
 }

@@ -1,9 +1,6 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Crux.Cli.Running;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Cli.Placement;
@@ -17,7 +14,7 @@ internal sealed class WaitOptions(string until, bool mayForce = false)
         Description =
             "Stop waiting after this long without progress; implies --wait. Default: 2m, or an update's deadline",
         HelpName = "TIME",
-        };
+    };
 
     private readonly Option<bool> _force = new("--force") { Description = "Don't wait for the approval of envoys" };
 

@@ -32,13 +32,21 @@ internal static class WhyCommand
         return command;
     }
 
-    private static async Task<int> AnswerAsync(Session session, string name, IReply reply, CancellationToken cancellationToken)
+    private static async Task<int> AnswerAsync(
+        Session session,
+        string name,
+        IReply reply,
+        CancellationToken cancellationToken
+    )
     {
         var ((state, service, routes), code, _) = await Explanations.ExplainAsync(session, name, cancellationToken);
         if (service is null)
             reply.Answer(() => RoutesJson.Of(routes!), screen => IngressCommand.Write(screen, routes!));
         else
-            reply.Answer(() => ExplanationJson.Of(state, service), screen => Write(screen, state, service, [.. routes?.Routes ?? []]));
+            reply.Answer(
+                () => ExplanationJson.Of(state, service),
+                screen => Write(screen, state, service, [.. routes?.Routes ?? []])
+            );
         return code;
     }
 

@@ -23,7 +23,12 @@ internal sealed class Binding<TRequest>(Func<Values, TRequest> read) : IBinding
     {
         var request = read(values);
         var call = _calls.First(it => it.When?.Invoke(request) != false).CallOf(request);
-        return call with { NeedsNode = _needsNode(request), Horde = _hordeOf(request), OutlivesReader = _outlivesReader };
+        return call with
+        {
+            NeedsNode = _needsNode(request),
+            Horde = _hordeOf(request),
+            OutlivesReader = _outlivesReader,
+        };
     }
 
     /// <summary>The operation needs no node, or connects by itself.</summary>
@@ -89,7 +94,9 @@ internal sealed class Binding<TRequest>(Func<Values, TRequest> read) : IBinding
 
         Call CallOf(TRequest request)
         {
-            var once = new Call((session, reply, cancellationToken) => answer(session, request, reply, cancellationToken));
+            var once = new Call(
+                (session, reply, cancellationToken) => answer(session, request, reply, cancellationToken)
+            );
             return watches?.Invoke(request) == true ? Watch(once) : once;
         }
     }
@@ -105,7 +112,12 @@ internal sealed class Binding<TRequest>(Func<Values, TRequest> read) : IBinding
     ) =>
         Tells<TJson>(
             (session, request, reply, cancellationToken) =>
-                operation(session, request, item => reply.Tell(() => json(item), terminal => text(terminal, request, item)), cancellationToken),
+                operation(
+                    session,
+                    request,
+                    item => reply.Tell(() => json(item), terminal => text(terminal, request, item)),
+                    cancellationToken
+                ),
             isEndless,
             when
         );

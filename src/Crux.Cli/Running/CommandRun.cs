@@ -1,12 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
-using Crux.Hordes.Scopes;
 using Crux.Operations;
 using Crux.Protos;
-using Crux.Scheduling.Changes;
-using Grpc.Core;
 
 namespace Crux.Cli.Running;
 
@@ -16,10 +12,9 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     private const string ClearScreen = "\e[H\e[J";
 
     private JsonAnswer _answer = new();
-    
+
     private string? _shownDraft;
     private bool _hasNamedFlock;
-
 
     public Terminal Terminal => terminal;
 
@@ -29,7 +24,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public bool AllowsStop => parsed.GetValue(options.AllowStop);
 
-    public TimeSpan Timeout => IsGiven(options.Timeout) ? parsed.GetValue(options.Timeout) : GlobalOptions.DefaultTimeout;
+    public TimeSpan Timeout =>
+        IsGiven(options.Timeout) ? parsed.GetValue(options.Timeout) : GlobalOptions.DefaultTimeout;
 
     /// <summary>The node at a distance that is asked; null: this machine's. A socket that was named goes before a host of the environment.</summary>
     public string? Host => IsGiven(options.Socket) && !IsGiven(options.Host) ? null : parsed.GetValue(options.Host);
@@ -61,7 +57,12 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     /// <summary>Which node is asked, and as whom.</summary>
     public SessionOptions Connection =>
-        new(SocketPath, Timeout) { Host = Host, NodeId = parsed.GetValue(options.NodeId), KeyPath = parsed.GetValue(options.OperatorKey) };
+        new(SocketPath, Timeout)
+        {
+            Host = Host,
+            NodeId = parsed.GetValue(options.NodeId),
+            KeyPath = parsed.GetValue(options.OperatorKey),
+        };
 
     private TaughtCommand? Taught => parsed.CommandResult.Command as TaughtCommand;
 
@@ -88,7 +89,6 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         else
             line(terminal);
     }
-
 
     /// <summary>It is written under the answer, or as soon as the operation shows anything else. In JSON it is one of the <c>warnings</c>.</summary>
     public void Warn(string text) => _answer.Warnings.Add(text);
@@ -152,12 +152,19 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             token =>
             {
                 var call = Setup.Read(Connection);
-                return call.IsEndless ? FollowAsync(end => EndAsync(stop => RunAsync(call, stop), end), token, call.OutlivesReader) : RunAsync(call, token);
+                return call.IsEndless
+                    ? FollowAsync(end => EndAsync(stop => RunAsync(call, stop), end), token, call.OutlivesReader)
+                    : RunAsync(call, token);
             },
-            cancellationToken);
+            cancellationToken
+        );
 
     /// <summary>Runs a command that goes on until Ctrl-C, or until nobody reads what it writes: neither cuts anything short.</summary>
-    public async Task<int> FollowAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken, bool outlivesReader = false)
+    public async Task<int> FollowAsync(
+        Func<CancellationToken, Task<int>> command,
+        CancellationToken cancellationToken,
+        bool outlivesReader = false
+    )
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = command(end.Token);
@@ -168,9 +175,11 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     }
 
     /// <summary>Runs a command that asks the node.</summary>
-    public Task<int> AskAsync(Func<Session, CancellationToken, Task<int>> command, CancellationToken cancellationToken) => GuardAsync(
-        token => RunAsync(new Call((session, _, stop) => command(session, stop)), token),
-        cancellationToken);
+    public Task<int> AskAsync(
+        Func<Session, CancellationToken, Task<int>> command,
+        CancellationToken cancellationToken
+    ) =>
+        GuardAsync(token => RunAsync(new Call((session, _, stop) => command(session, stop)), token), cancellationToken);
 
     /// <summary>Runs a command.</summary>
     public async Task<int> GuardAsync(Func<CancellationToken, Task<int>> command, CancellationToken cancellationToken)
@@ -184,7 +193,9 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         catch (IOException problem)
         {
             // What was asked for may be done; only the answer finds no room.
-            Complain($"The answer can't be written: {problem.Message.TrimEnd('.')}. Check what the command did before you repeat it.");
+            Complain(
+                $"The answer can't be written: {problem.Message.TrimEnd('.')}. Check what the command did before you repeat it."
+            );
             return ExitCode.Refused;
         }
     }
@@ -259,7 +270,12 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         _hasNamedFlock = true;
         var flock = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
         var horde = node.Horde.Length > 0 ? $", horde {node.Horde}" : "";
-        Paragraph.Write(terminal.Error, terminal, new Cell($"Context {context.Name}:"), $"flock {flock.Bloc}/{flock.Flock} at {Host ?? SocketPath}{horde}");
+        Paragraph.Write(
+            terminal.Error,
+            terminal,
+            new Cell($"Context {context.Name}:"),
+            $"flock {flock.Bloc}/{flock.Flock} at {Host ?? SocketPath}{horde}"
+        );
     }
 
     private bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };

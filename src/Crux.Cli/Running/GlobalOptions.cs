@@ -12,7 +12,8 @@ internal sealed class GlobalOptions
     /// <summary>Not the option's default value, which help would print as 00:00:05.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    public const string AllowStopName = "--allow-stop", BelieveName = "--believe";
+    public const string AllowStopName = "--allow-stop",
+        BelieveName = "--believe";
 
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
 
@@ -22,22 +23,27 @@ internal sealed class GlobalOptions
     public GlobalOptions(Terminal terminal)
     {
         _terminal = terminal;
-        Context = UnsetVariable.Refuse(new Option<string?>("--context")
-        {
-            Description = "Use this context of 'crux context list', and ignore the CRUX__ variables",
-            HelpName = "CONTEXT",
-            Recursive = true,
-        });
+        Context = UnsetVariable.Refuse(
+            new Option<string?>("--context")
+            {
+                Description = "Use this context of 'crux context list', and ignore the CRUX__ variables",
+                HelpName = "CONTEXT",
+                Recursive = true,
+            }
+        );
         Socket = new Option<string>("--socket")
         {
             Description = $"The node's Unix socket; also {NodeSocket.Variable} in the environment",
             HelpName = "PATH",
             Recursive = true,
-            DefaultValueFactory = _ => (ChosenContext is { } context ? context.Socket : Variable(NodeSocket.Variable)) ?? NodeSocket.DefaultPath,
+            DefaultValueFactory = _ =>
+                (ChosenContext is { } context ? context.Socket : Variable(NodeSocket.Variable))
+                ?? NodeSocket.DefaultPath,
         };
         OperatorKey = new Option<string?>("--operator-key")
         {
-            Description = $"The operator key that signs changes and authenticates to --host; also {OperatorKeyVariable}. It never leaves this machine",
+            Description =
+                $"The operator key that signs changes and authenticates to --host; also {OperatorKeyVariable}. It never leaves this machine",
             HelpName = "FILE",
             Recursive = true,
             DefaultValueFactory = _ => FindOperatorKey(),
@@ -56,8 +62,19 @@ internal sealed class GlobalOptions
             Recursive = true,
             DefaultValueFactory = _ => ChosenContext?.NodeId,
         };
-        Horde = UnsetVariable.Refuse(new Option<string?>("--horde") { Description = $"Act in this horde; also {HordeNames.Variable}", HelpName = "NAME", Recursive = true });
-        Json = new Option<bool>("--json") { Description = "Answer with one JSON object (keys: docs/reference/commands.md)", Recursive = true };
+        Horde = UnsetVariable.Refuse(
+            new Option<string?>("--horde")
+            {
+                Description = $"Act in this horde; also {HordeNames.Variable}",
+                HelpName = "NAME",
+                Recursive = true,
+            }
+        );
+        Json = new Option<bool>("--json")
+        {
+            Description = "Answer with one JSON object (keys: docs/reference/commands.md)",
+            Recursive = true,
+        };
         Timeout = new Option<TimeSpan>("--timeout")
         {
             Description = "How long to wait for the node [default: 5s]",
@@ -77,7 +94,8 @@ internal sealed class GlobalOptions
     public NamedContext? ChosenContext { get; private set; }
 
     /// <summary>The horde of a command that has no <c>--horde</c>.</summary>
-    public string? DefaultHorde => _ignoresVariables ? ChosenContext?.Horde : _terminal.Variable(HordeNames.Variable) ?? ChosenContext?.Horde;
+    public string? DefaultHorde =>
+        _ignoresVariables ? ChosenContext?.Horde : _terminal.Variable(HordeNames.Variable) ?? ChosenContext?.Horde;
 
     public Option<string?> Context { get; }
 
@@ -92,13 +110,16 @@ internal sealed class GlobalOptions
     public Option<string?> Horde { get; }
 
     /// <summary>Only on the commands that can take a node from an instance.</summary>
-    public Option<bool> AllowStop { get; } = new(AllowStopName)
-    {
-        Description = "Also if this stops running instances without a replacement",
-    };
+    public Option<bool> AllowStop { get; } =
+        new(AllowStopName) { Description = "Also if this stops running instances without a replacement" };
 
     /// <summary>Only of the commands that give orders.</summary>
-    public Option<string[]> Believe { get; } = new(BelieveName) { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };
+    public Option<string[]> Believe { get; } =
+        new(BelieveName)
+        {
+            Description = "Sign despite a failed check of the node's answer; the error message gives the ID",
+            HelpName = "ID",
+        };
 
     public Option<bool> Json { get; }
 
@@ -115,7 +136,10 @@ internal sealed class GlobalOptions
     public bool ChooseContext(ParseResult parsed)
     {
         // These must work with a damaged file too, and 'crux context add' must not copy the current context.
-        if (parsed.CommandResult.Command is RootCommand || CommandPath.Of(parsed).Split(' ')[0] is "context" or "completion")
+        if (
+            parsed.CommandResult.Command is RootCommand
+            || CommandPath.Of(parsed).Split(' ')[0] is "context" or "completion"
+        )
             return false;
         var named = parsed.GetResult(Context) is { Tokens: [{ Value.Length: > 0 } name] } ? name.Value : null;
         if (named is null && OverrideOfContext(parsed) is not null)

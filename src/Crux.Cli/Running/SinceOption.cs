@@ -10,7 +10,11 @@ internal static class SinceOption
     private static readonly string[] Formats = ["yyyy-MM-dd", "yyyy-MM-ddTHH:mmK", "yyyy-MM-ddTHH:mm:ss.FFFFFFFK"];
 
     public static Option<string?> Create() =>
-        new("--since") { Description = "Only what is newer than this: 10m, 2h, or a time such as 2027-01-31T14:00", HelpName = "TIME" };
+        new("--since")
+        {
+            Description = "Only what is newer than this: 10m, 2h, or a time such as 2027-01-31T14:00",
+            HelpName = "TIME",
+        };
 
     /// <summary>In Unix milliseconds; 0 for null.</summary>
     /// <exception cref="Failure">It is neither a duration nor a time.</exception>
@@ -20,8 +24,16 @@ internal static class SinceOption
             return 0;
         if (SpanText.TryParse(text, out var span, out _))
             return Math.Max(1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - (long)span.TotalMilliseconds);
-        return DateTimeOffset.TryParseExact(text.Replace(' ', 'T'), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+        return DateTimeOffset.TryParseExact(
+            text.Replace(' ', 'T'),
+            Formats,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeLocal,
+            out var time
+        )
             ? Math.Max(1, time.ToUnixTimeMilliseconds())
-            : throw Values.Misuse($"--since is '{text}': write a duration such as 10m, or a time such as 2027-01-31T14:00, with Z at its end for UTC.");
+            : throw Values.Misuse(
+                $"--since is '{text}': write a duration such as 10m, or a time such as 2027-01-31T14:00, with Z at its end for UTC."
+            );
     }
 }

@@ -4,7 +4,8 @@ using Crux.Cli.Text;
 namespace Crux.Cli.Running;
 
 /// <summary>A command with its examples and traits. Its help and its entry in the reference are made from these.</summary>
-internal class TaughtCommand(string name, string description, Traits traits = Traits.None, string? checkWith = null) : Command(name, description)
+internal class TaughtCommand(string name, string description, Traits traits = Traits.None, string? checkWith = null)
+    : Command(name, description)
 {
     /// <summary>Shown under the help: a command line, and what it is for.</summary>
     public IReadOnlyList<(string Line, string Purpose)> Examples { get; init; } = [];
@@ -20,8 +21,6 @@ internal class TaughtCommand(string name, string description, Traits traits = Tr
     /// <summary>Whether it signs something with the operator's key.</summary>
     public bool NeedsKey { get; private set; }
 
-    
-
     public void NeedKey(GlobalOptions options)
     {
         Add(options.Believe);
@@ -31,7 +30,9 @@ internal class TaughtCommand(string name, string description, Traits traits = Tr
     /// <summary>Makes it run an operation with the request that <paramref name="read"/> makes.</summary>
     public Binding<TRequest> Reads<TRequest>(Terminal terminal, GlobalOptions options, Func<Values, TRequest> read)
     {
-        SetAction((parsed, cancellationToken) => new CommandRun(terminal, options, parsed).CallAsync(cancellationToken));
+        SetAction(
+            (parsed, cancellationToken) => new CommandRun(terminal, options, parsed).CallAsync(cancellationToken)
+        );
         return Reads(read);
     }
 

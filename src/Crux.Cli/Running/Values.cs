@@ -40,13 +40,20 @@ internal abstract class Values
     }
 
     private T NonEmpty<T>(Symbol symbol, T value) =>
-        Has(symbol) && value is "" or string[] { Length: 1 } and [""] ? throw Misuse($"{symbol.Name} is empty. Perhaps a variable is not set") : value;
+        Has(symbol) && value is "" or string[] { Length: 1 } and [""]
+            ? throw Misuse($"{symbol.Name} is empty. Perhaps a variable is not set")
+            : value;
 
     private static T Chosen<T>(IEnumerable<Func<CompletionContext, IEnumerable<CompletionItem>>> sources, T value)
     {
-        var choices = sources.SelectMany(source => source(CompletionContext.Empty)).Select(choice => choice.Label).ToList();
+        var choices = sources
+            .SelectMany(source => source(CompletionContext.Empty))
+            .Select(choice => choice.Label)
+            .ToList();
         return value is string word && !choices.Contains(word)
-            ? throw Misuse($"Argument '{word}' not recognized. Must be one of: {string.Join(", ", choices.Select(choice => $"'{choice}'"))}")
+            ? throw Misuse(
+                $"Argument '{word}' not recognized. Must be one of: {string.Join(", ", choices.Select(choice => $"'{choice}'"))}"
+            )
             : value;
     }
 }

@@ -3,8 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.S3;
-using Crux.Pastiche.S3;
-using Crux.Pastiche.S3.Keys;
 
 namespace Crux.Cli.S3;
 
@@ -36,11 +34,7 @@ internal static class S3Command
         };
 
     private static List<string> ItemsOf(Values values, Option<string[]> option) =>
-        [
-            .. (values.Get(option) ?? [])
-                .SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries))
-                .Distinct(),
-        ];
+        [.. (values.Get(option) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)).Distinct()];
 
     private static TaughtCommand CreateEndpoints(Terminal terminal, GlobalOptions options)
     {
@@ -48,7 +42,9 @@ internal static class S3Command
         {
             Examples = [("crux s3 endpoints", "ends with 1 if there is none")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(S3Access.ListEndpointsAsync, (screen, _, found) => WriteEndpoints(found, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(S3Access.ListEndpointsAsync, (screen, _, found) => WriteEndpoints(found, screen));
         return command;
     }
 
@@ -75,7 +71,14 @@ internal static class S3Command
             ],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new NewS3Key(values.GetNonEmpty(name)!, ItemsOf(values, publish), values.Get(readOnly), ItemsOf(values, on))).Answers(S3Access.CreateKeyAsync, (screen, _, key) => WriteNew(key, screen));
+        command
+            .Reads(terminal, options, values => new NewS3Key(
+                values.GetNonEmpty(name)!,
+                ItemsOf(values, publish),
+                values.Get(readOnly),
+                ItemsOf(values, on)
+            ))
+            .Answers(S3Access.CreateKeyAsync, (screen, _, key) => WriteNew(key, screen));
         return command;
     }
 
@@ -89,7 +92,9 @@ internal static class S3Command
             Examples = [("crux s3 key share ci --on node7", "after node7 got an endpoint")],
         };
         command.NeedKey(options);
-        command.Reads(terminal, options, values => new S3KeySharing(values.GetNonEmpty(name)!, ItemsOf(values, on))).Answers(S3Access.ShareKeyAsync, (screen, _, key) => Write([key], screen));
+        command
+            .Reads(terminal, options, values => new S3KeySharing(values.GetNonEmpty(name)!, ItemsOf(values, on)))
+            .Answers(S3Access.ShareKeyAsync, (screen, _, key) => Write([key], screen));
         return command;
     }
 
@@ -99,7 +104,9 @@ internal static class S3Command
         {
             Examples = [("crux s3 key ls", "by name")],
         };
-        command.Reads(terminal, options, _ => default(NoRequest)).Answers(S3Access.ListKeysAsync, (screen, _, listing) => Write(listing.Keys, screen));
+        command
+            .Reads(terminal, options, _ => default(NoRequest))
+            .Answers(S3Access.ListKeysAsync, (screen, _, listing) => Write(listing.Keys, screen));
         return command;
     }
 
@@ -111,7 +118,11 @@ internal static class S3Command
             Arguments = { name },
             Examples = [("crux s3 key rm ci", "its presigned URLs stop working too")],
         };
-        command.Reads(terminal, options, values => values.GetNonEmpty(name)!).Answers(S3Access.RemoveKeyAsync, (screen, _, key) => screen.Out.WriteLine($"Removed the S3 key {key.Name}."));
+        command
+            .Reads(terminal, options, values => values.GetNonEmpty(name)!)
+            .Answers(S3Access.RemoveKeyAsync, (screen, _, key) =>
+                screen.Out.WriteLine($"Removed the S3 key {key.Name}.")
+            );
         return command;
     }
 
@@ -145,10 +156,10 @@ internal static class S3Command
     private static void WriteNew(S3KeyJson key, Terminal terminal)
     {
         terminal.Out.WriteLine(
-                        $"Made the S3 key {key.Name} for {new Cell(string.Join(", ", key.Nodes)).Text}. Its secret is not shown again."
-                    );
-                    terminal.Out.WriteLine(
-                        $"  endpoint    {new Cell(key.Endpoint!).Text}\n  access key  {key.AccessKey}\n  secret key  {key.SecretKey}"
-                    );
+            $"Made the S3 key {key.Name} for {new Cell(string.Join(", ", key.Nodes)).Text}. Its secret is not shown again."
+        );
+        terminal.Out.WriteLine(
+            $"  endpoint    {new Cell(key.Endpoint!).Text}\n  access key  {key.AccessKey}\n  secret key  {key.SecretKey}"
+        );
     }
 }

@@ -130,7 +130,12 @@ internal static class CommandTable
     /// <summary>The routes of the API, which come from the commands.</summary>
     public static IReadOnlyList<ApiRoute> ListRoutes()
     {
-        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, Variable = _ => null };
+        var terminal = new Terminal
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            Variable = _ => null,
+        };
         return ApiRoutes.Of(CruxCommand.Build(terminal, new GlobalOptions(terminal)));
     }
 

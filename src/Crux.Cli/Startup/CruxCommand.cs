@@ -16,7 +16,11 @@ internal static class CruxCommand
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs one command line and returns its exit code.</summary>
-    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, CancellationToken cancellationToken = default)
+    public static async Task<int> RunAsync(
+        IReadOnlyList<string> arguments,
+        Terminal terminal,
+        CancellationToken cancellationToken = default
+    )
     {
         var options = new GlobalOptions(terminal);
         var firstWord = arguments.Count > 0 ? arguments[0] : "";
@@ -51,8 +55,13 @@ internal static class CruxCommand
             return Misread(parsed, new CommandRun(terminal, options, parsed), root);
         if (MistypedWords.OptionAsName(parsed) is { } stray)
         {
-            var guess = Typos.Closest(stray, MistypedWords.WordsOf(parsed.CommandResult.Command, root)) is { } word ? $" Did you mean '{word}'?" : "";
-            return new CommandRun(terminal, options, parsed).Refuse(ExitCode.Usage, $"'{stray}' is not an option of this command.{guess}");
+            var guess = Typos.Closest(stray, MistypedWords.WordsOf(parsed.CommandResult.Command, root)) is { } word
+                ? $" Did you mean '{word}'?"
+                : "";
+            return new CommandRun(terminal, options, parsed).Refuse(
+                ExitCode.Usage,
+                $"'{stray}' is not an option of this command.{guess}"
+            );
         }
         return await parsed.InvokeAsync(configuration, cancellationToken);
     }
@@ -60,7 +69,9 @@ internal static class CruxCommand
     /// <summary>The tree of all commands, or only of the one that <paramref name="firstWord"/> names.</summary>
     internal static RootCommand Build(Terminal terminal, GlobalOptions options, string? firstWord = null)
     {
-        var root = new RootCommand("Runs programs on a flock and manages it, through this machine's fulcrum daemon or the one at --host.")
+        var root = new RootCommand(
+            "Runs programs on a flock and manages it, through this machine's fulcrum daemon or the one at --host."
+        )
         {
             options.Context,
             options.Socket,
@@ -87,7 +98,8 @@ internal static class CruxCommand
     {
         var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         // The arguments of these commands are users' text, in which @word is not the name of a response file.
-        var readsFiles = arguments.Any(argument => argument.StartsWith('@'))
+        var readsFiles =
+            arguments.Any(argument => argument.StartsWith('@'))
             && CommandPath.Of(parsed).Split(' ')[0] is not ("info" or "manifest" or "run" or "exec" or "begat");
         return readsFiles ? root.Parse(arguments) : parsed;
     }
@@ -96,14 +108,24 @@ internal static class CruxCommand
     {
         var command = parsed.CommandResult.Command;
         var path = command is RootCommand ? "crux" : $"crux {CommandPath.Of(parsed)}";
-        var typo = parsed.UnmatchedTokens.Select(token => Typos.Closest(token, MistypedWords.WordsOf(command, root))).FirstOrDefault(word => word is not null);
+        var typo = parsed
+            .UnmatchedTokens.Select(token => Typos.Closest(token, MistypedWords.WordsOf(command, root)))
+            .FirstOrDefault(word => word is not null);
         // The library lists choices one a line; an error is a sentence here.
-        var problem = parsed.Errors[0].Message.TrimEnd('.').ReplaceLineEndings("\n").Replace(":\n\t", ": ", StringComparison.Ordinal).Replace("\n\t", ", ", StringComparison.Ordinal);
+        var problem = parsed
+            .Errors[0]
+            .Message.TrimEnd('.')
+            .ReplaceLineEndings("\n")
+            .Replace(":\n\t", ": ", StringComparison.Ordinal)
+            .Replace("\n\t", ", ", StringComparison.Ordinal);
         // And the name of a C# type helps nobody.
         if (problem.IndexOf(" as expected type ", StringComparison.Ordinal) is > 0 and var end)
             problem = problem[..end];
-        return run.Refuse(ExitCode.Usage, typo is null
-            ? $"{problem}. See '{path} --help'."
-            : $"{problem}. Did you mean '{typo}'? See '{path} --help'.");
+        return run.Refuse(
+            ExitCode.Usage,
+            typo is null
+                ? $"{problem}. See '{path} --help'."
+                : $"{problem}. Did you mean '{typo}'? See '{path} --help'."
+        );
     }
 }

@@ -15,10 +15,7 @@ internal sealed class LiveLines(Terminal terminal) : IDisposable
     public void Show(IEnumerable<string> lines)
     {
         var width = (terminal.Width ?? Terminal.DefaultWidth) - 1;
-        var next = lines
-            .Take(MaxLines)
-            .Select(line => Words.Printable(line[..Math.Min(line.Length, width)]))
-            .ToList();
+        var next = lines.Take(MaxLines).Select(line => Words.Printable(line[..Math.Min(line.Length, width)])).ToList();
         if (!next.SequenceEqual(_shown))
             terminal.Error.Write(
                 $"{(_shown.Count > 0 ? $"\e[{_shown.Count}A" : "")}\r\e[J{string.Concat(next.Select(line => line + "\n"))}"

@@ -1,4 +1,3 @@
-using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Operations.Lists;
 

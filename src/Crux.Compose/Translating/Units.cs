@@ -30,7 +30,8 @@ internal static class Units
     }
 
     public static long Bytes(Node value, string key) =>
-        Crux.SizeText.ParseBytes(value.AsText(key), isBinary: true) ?? throw value.Wrong(key, "a size, such as 512m or 2g");
+        Crux.SizeText.ParseBytes(value.AsText(key), isBinary: true)
+        ?? throw value.Wrong(key, "a size, such as 512m or 2g");
 
     public static string DurationText(long milliseconds) =>
         milliseconds % 1_000 != 0 ? $"{milliseconds}ms"

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Crux.Daemon.Logging;
 using Crux.Daemon.Memory;
 using Crux.Daemon.Overlay;
-using Crux.Monitoring;
 using Crux.Monitoring.Logging;
 using Crux.Node;
 using Crux.Node.Systems;

@@ -1,4 +1,3 @@
-using Crux.Monitoring;
 using Crux.Node;
 using Crux.Node.Security;
 using Crux.Plumbing;

@@ -1,4 +1,3 @@
-using Crux.Store;
 using Crux.Hordes.Scopes;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
@@ -6,6 +5,7 @@ using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Crux.Services.Hordes;
+using Crux.Store;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
@@ -15,7 +15,8 @@ namespace Crux.Hordes.Actions;
 
 /// <summary>Checks the signature and the signer's role of a call that has a <see cref="SignedAction"/>, and audits it.</summary>
 /// <remarks>A signature only adds a condition: the connection needs its own role as before. It must run before a scope rewrites the request.</remarks>
-internal sealed class ActionInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable scopes) : Interceptor
+internal sealed class ActionInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable scopes)
+    : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request,

@@ -66,7 +66,10 @@ internal sealed class HordeDeskService(NodeContext node, IGroupInfo info, HordeM
     }
 
     public override Task<HordeOutcome> Change(HordeChange request, ServerCallContext context) =>
-        new HordeWriter(node, info, mirror, new Invitations(node, info, mirror)).ChangeAsync(request, context.CancellationToken);
+        new HordeWriter(node, info, mirror, new Invitations(node, info, mirror)).ChangeAsync(
+            request,
+            context.CancellationToken
+        );
 
     public override async Task<PeerStates> ListPeers(ListPeersRequest request, ServerCallContext context) =>
         new()
@@ -92,7 +95,10 @@ internal sealed class HordeDeskService(NodeContext node, IGroupInfo info, HordeM
             return;
         var key = CallerHorde.Find(context)?.Key;
         foreach (
-            var action in await new HordeAuditStore(node, info).ListAsync(CallerHorde.Of(context), context.CancellationToken)
+            var action in await new HordeAuditStore(node, info).ListAsync(
+                CallerHorde.Of(context),
+                context.CancellationToken
+            )
         )
         {
             var mayDeploy = key is { } id && mirror.Current.RightsOf(id, action.Horde).HasFlag(HordeRights.Deploy);

@@ -1,4 +1,3 @@
-using Crux.Store;
 using Crux.Hordes.Peers;
 using Crux.Hordes.Scopes;
 using Crux.Intent.Hordes;
@@ -7,6 +6,7 @@ using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Plumbing;
 using Crux.Services.Hordes;
+using Crux.Store;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,7 +45,8 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) =>
         services
-            .AddSingleton(Mirror).AddSingleton(_info)
+            .AddSingleton(Mirror)
+            .AddSingleton(_info)
             .AddSingleton<IHordeLookup>(new HordeLookup(_node, Mirror, _offers))
             .AddSingleton(new ScopeInterceptor(_node, _info, Mirror, Scopes))
             .AddSingleton(new Actions.ActionInterceptor(_node, _info, Mirror, Scopes))
@@ -64,7 +65,12 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
 
     /// <inheritdoc/>
     public Task RunAsync(CancellationToken stopping) =>
-        Loops.UntilFirstEndsAsync(stopping, Mirror.RunAsync, _offers.RunAsync, new PeerDriver(_node, _info, Mirror).RunAsync);
+        Loops.UntilFirstEndsAsync(
+            stopping,
+            Mirror.RunAsync,
+            _offers.RunAsync,
+            new PeerDriver(_node, _info, Mirror).RunAsync
+        );
 
     /// <inheritdoc/>
     public Task LoadAsync(CancellationToken cancellationToken) => Mirror.LoadAsync(cancellationToken);

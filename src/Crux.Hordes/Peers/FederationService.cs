@@ -1,4 +1,3 @@
-using Crux.Store;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
@@ -6,6 +5,7 @@ using Crux.Protos;
 using Crux.Services;
 using Crux.Services.Hordes;
 using Crux.Services.Reeve;
+using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Hordes.Peers;

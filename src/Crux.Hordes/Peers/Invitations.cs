@@ -105,11 +105,10 @@ internal sealed class Invitations(NodeContext node, IGroupInfo info, HordeMirror
             .. entry.Conditions,
         ];
         return (
-            await info
-                .CommitAsync(
-                    new(unchanged, [new(key, greeting.Sender.ToByteArray()), new(HordeKeys.Lock, []), .. entry.Writes]),
-                    cancellationToken
-                )
+            await info.CommitAsync(
+                new(unchanged, [new(key, greeting.Sender.ToByteArray()), new(HordeKeys.Lock, []), .. entry.Writes]),
+                cancellationToken
+            )
         ).Succeeded
             ? await DescribeSelfAsync(
                 peer.Document.Record,

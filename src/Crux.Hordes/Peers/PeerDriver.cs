@@ -57,11 +57,10 @@ internal sealed class PeerDriver(NodeContext node, IGroupInfo info, HordeMirror 
             !old.Ended
             && !next.Equals(old)
             && !(
-                await info
-                    .CommitAsync(
-                        new([new(key, peer.StoredContacts!.Revision)], [new(key, next.ToByteArray())]),
-                        cancellationToken
-                    )
+                await info.CommitAsync(
+                    new([new(key, peer.StoredContacts!.Revision)], [new(key, next.ToByteArray())]),
+                    cancellationToken
+                )
             ).Succeeded
         )
             throw CallFault.Refused("The peering changed at the same time. Run the command again.");

@@ -1,9 +1,9 @@
-using Crux.Store;
 using System.Collections;
 using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Placement.Commands;
 using Crux.Services.Hordes;
+using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -15,7 +15,13 @@ public sealed class HordeCall
     /// <summary>Fields with users' text, and with ids and paths that must stay as the node has them.</summary>
     private static readonly HashSet<string> Verbatim = ["id", "failed_id", "source", "path", "last_output"];
 
-    internal HordeCall(NodeContext node, IGroupInfo info, HordeMirror mirror, CallerHorde caller, CancellationToken cancellationToken)
+    internal HordeCall(
+        NodeContext node,
+        IGroupInfo info,
+        HordeMirror mirror,
+        CallerHorde caller,
+        CancellationToken cancellationToken
+    )
     {
         Node = node;
         Info = info;

@@ -2,7 +2,6 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Muster;
-using Crux.Store;
 
 namespace Crux.Hordes.Scopes;
 

@@ -1,17 +1,18 @@
-using Crux.Store;
 using Crux.Hordes.Peers;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
 using Crux.Placement.Commands;
 using Crux.Plumbing;
 using Crux.Services.Hordes;
+using Crux.Store;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
 namespace Crux.Hordes.Scopes;
 
 /// <summary>Checks the rights of a horde's operator, and applies the <see cref="ScopeTable"/> to every call that names a horde.</summary>
-internal sealed class ScopeInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable table) : Interceptor
+internal sealed class ScopeInterceptor(NodeContext node, IGroupInfo info, HordeMirror mirror, ScopeTable table)
+    : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request,

@@ -12,7 +12,8 @@ namespace Crux.Ingress.Certificates;
 /// <summary>Orders and renews certificates, one at a time. Every ingress node runs one, and a write to group info decides which of them orders.</summary>
 /// <param name="look">What the node knows now.</param>
 internal sealed class OrderDriver(
-    NodeContext node, IGroupInfo info,
+    NodeContext node,
+    IGroupInfo info,
     SystemSecrets secrets,
     Lego lego,
     Func<(IngressIntent? Intent, IngressTable? Table)> look

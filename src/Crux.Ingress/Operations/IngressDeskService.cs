@@ -1,16 +1,21 @@
-using Crux.Store.Manifests;
 using Crux.Ingress.Certificates;
 using Crux.Khan;
 using Crux.Node.Systems;
 using Crux.Plumbing;
 using Crux.Store;
+using Crux.Store.Manifests;
 using Crux.Store.Secrets;
 using Grpc.Core;
 
 namespace Crux.Ingress.Operations;
 
 /// <summary>What <c>crux ingress</c> calls on any node. No method returns a private key.</summary>
-internal sealed class IngressDeskService(NodeContext node, IGroupInfo info, ManifestSystem manifests, FlockOverview flock) : IngressDesk.IngressDeskBase
+internal sealed class IngressDeskService(
+    NodeContext node,
+    IGroupInfo info,
+    ManifestSystem manifests,
+    FlockOverview flock
+) : IngressDesk.IngressDeskBase
 {
     /// <summary><c>crux</c> waits five seconds.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);

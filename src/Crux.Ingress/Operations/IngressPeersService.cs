@@ -8,7 +8,12 @@ using Grpc.Core;
 namespace Crux.Ingress.Operations;
 
 /// <summary>What other nodes ask the leader and the ingress nodes.</summary>
-internal sealed class IngressPeersService(NodeContext node, GatewayDriver gateway, ProctorSystem proctor, NodeOverview overview) : IngressPeers.IngressPeersBase
+internal sealed class IngressPeersService(
+    NodeContext node,
+    GatewayDriver gateway,
+    ProctorSystem proctor,
+    NodeOverview overview
+) : IngressPeers.IngressPeersBase
 {
     public override async Task<IngressMembers> ListNodes(IngressRequest request, ServerCallContext context)
     {

@@ -1,6 +1,6 @@
-using Crux.Listening;
 using System.Net;
 using System.Net.Sockets;
+using Crux.Listening;
 
 namespace Crux.Ingress.Serving;
 

@@ -13,8 +13,6 @@ namespace Crux.Ingress.Tables;
 /// <param name="changed">Called after each change.</param>
 internal sealed class IntentMirror(NodeContext node, IGroupInfo info, Action changed)
 {
-    
-
     private volatile IngressIntent? _current;
 
     /// <summary>Null until group info has answered. While that is away, it stays as it was.</summary>
@@ -23,7 +21,9 @@ internal sealed class IntentMirror(NodeContext node, IGroupInfo info, Action cha
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await info.WhenCreatedAsync(cancellationToken);
-        await InfoMirror.Of(info, IntentKeys.All, node.Clock.Time, Replace, Change).RunAsync(revision: null, cancellationToken);
+        await InfoMirror
+            .Of(info, IntentKeys.All, node.Clock.Time, Replace, Change)
+            .RunAsync(revision: null, cancellationToken);
     }
 
     private void Replace(InfoListing listing)
@@ -32,7 +32,8 @@ internal sealed class IntentMirror(NodeContext node, IGroupInfo info, Action cha
         Publish(new(new Catalog(intent, Signatures.Of(node)), IngressRecords.Of(listing.Entries)));
     }
 
-    private void Change(InfoBatch batch) => Publish(new(_current!.Catalog.After(batch, out _), _current.Records.After(batch)));
+    private void Change(InfoBatch batch) =>
+        Publish(new(_current!.Catalog.After(batch, out _), _current.Records.After(batch)));
 
     private void Publish(IngressIntent intent)
     {

@@ -1,5 +1,3 @@
-using Crux.Store;
-using Crux.Store.Manifests;
 using Crux.Gateway;
 using Crux.Ingress.Certificates;
 using Crux.Ingress.Serving;
@@ -8,6 +6,8 @@ using Crux.Picket.Proxy;
 using Crux.Placement.Dean;
 using Crux.Plumbing;
 using Crux.Scheduling;
+using Crux.Store;
+using Crux.Store.Manifests;
 using Crux.Store.Secrets;
 using Google.Protobuf;
 
@@ -33,7 +33,13 @@ internal sealed class TableDriver
     private volatile IngressTable? _table;
     private volatile Term? _term;
 
-    public TableDriver(NodeContext node, IGroupInfo info, ManifestSystem manifests, GatewayDriver gateway, IngressLink ingress)
+    public TableDriver(
+        NodeContext node,
+        IGroupInfo info,
+        ManifestSystem manifests,
+        GatewayDriver gateway,
+        IngressLink ingress
+    )
     {
         _info = info;
         _ingress = ingress;

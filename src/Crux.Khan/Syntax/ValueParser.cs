@@ -100,8 +100,10 @@ public sealed class ValueParser(TokenReader tokens)
     /// <summary>K, Ki, KB and KiB all mean 1,024 bytes, as they do for Docker.</summary>
     public static long? TryParseSize(string text)
     {
-        var isOneWordWithUnit = text.AsSpan().ContainsAny("KMGTkmgt") && !text.Any(char.IsWhiteSpace);
-        return isOneWordWithUnit && SizeText.ParseBytes(text, isBinary: true) is <= MaxSizeBytes and var bytes ? bytes : null;
+        var isOneWordWithUnit = text.Any("KMGTkmgt".Contains) && !text.Any(char.IsWhiteSpace);
+        return isOneWordWithUnit && SizeText.ParseBytes(text, isBinary: true) is <= MaxSizeBytes and var bytes
+            ? bytes
+            : null;
     }
 
     /// <summary>A string without variables.</summary>

@@ -12,7 +12,8 @@ namespace Crux.Monitoring.Surveys;
 
 /// <summary>This node's own answer to a survey.</summary>
 internal sealed class NodeAnswers(
-    NodeContext node, DiskWatch disk,
+    NodeContext node,
+    DiskWatch disk,
     UsageSampler usage,
     EventDriver events,
     HistoryBook history,

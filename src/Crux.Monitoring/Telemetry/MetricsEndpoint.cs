@@ -29,7 +29,8 @@ internal sealed class MetricsEndpoint(NodeContext node, PlacementView placement,
     public static async Task<WebApplication> StartAsync(
         Socket socket,
         MeterProvider metrics,
-        NodeContext node, PlacementView placement,
+        NodeContext node,
+        PlacementView placement,
         CancellationToken stopping
     )
     {

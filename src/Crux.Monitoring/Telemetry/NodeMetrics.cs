@@ -28,7 +28,13 @@ internal sealed class NodeMetrics : IDisposable
     private readonly NodeContext _node;
     private volatile IReadOnlyList<InstanceStatus> _statuses = [];
 
-    public NodeMetrics(NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, OverviewSource overviews)
+    public NodeMetrics(
+        NodeContext node,
+        GroupInfoSystem info,
+        PicketSystem picket,
+        PasticheSystem pastiche,
+        OverviewSource overviews
+    )
     {
         _info = info;
         _pastiche = pastiche;
@@ -88,12 +94,7 @@ internal sealed class NodeMetrics : IDisposable
             "{node}",
             "Unreachable members."
         );
-        (string Name, INodeSystem System)[] systems =
-        [
-            ("info", _info),
-            ("pastiche", _pastiche),
-            ("picket", _picket),
-        ];
+        (string Name, INodeSystem System)[] systems = [("info", _info), ("pastiche", _pastiche), ("picket", _picket)];
         _meter.CreateObservableGauge(
             "crux.node.warnings",
             () => systems.Select(it => Tagged(it.System.Warnings.Count(), "crux.system", it.Name)),

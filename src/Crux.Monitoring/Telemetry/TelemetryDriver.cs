@@ -1,11 +1,11 @@
-using Crux.Store;
-using Crux.Pastiche.Hosting;
-using Crux.Placement.Proctor;
-using Crux.Picket.Hosting;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Node;
 using Crux.Node.Systems;
+using Crux.Pastiche.Hosting;
+using Crux.Picket.Hosting;
+using Crux.Placement.Proctor;
+using Crux.Store;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -14,8 +14,15 @@ using OpenTelemetry.Trace;
 namespace Crux.Monitoring.Telemetry;
 
 /// <summary>Runs the OpenTelemetry exporters.</summary>
-internal sealed class TelemetryDriver(NodeContext node, GroupInfoSystem info, PicketSystem picket, PasticheSystem pastiche, PlacementView placement, TelemetryOptions options, OverviewSource overviews)
-    : IDisposable
+internal sealed class TelemetryDriver(
+    NodeContext node,
+    GroupInfoSystem info,
+    PicketSystem picket,
+    PasticheSystem pastiche,
+    PlacementView placement,
+    TelemetryOptions options,
+    OverviewSource overviews
+) : IDisposable
 {
     /// <summary>A collector that is away delays the node's stop by this, for each signal.</summary>
     private const int FlushMs = 1_000;

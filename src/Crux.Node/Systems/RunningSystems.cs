@@ -29,11 +29,9 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
 
     public SystemList All { get; } = [];
 
-    public IEnumerable<ServiceDescriptor> OperatorServices =>
-        All.SelectMany(system => system.OperatorServices);
+    public IEnumerable<ServiceDescriptor> OperatorServices => All.SelectMany(system => system.OperatorServices);
 
-    public IEnumerable<ServiceDescriptor> ProcessServices =>
-        All.SelectMany(system => system.ProcessServices);
+    public IEnumerable<ServiceDescriptor> ProcessServices => All.SelectMany(system => system.ProcessServices);
 
     public IEnumerable<string> Warnings => All.SelectMany(system => system.Warnings);
 
@@ -53,22 +51,31 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
     public IServiceCollection AddServices(IServiceCollection services)
     {
         services.AddSingleton(_context).AddSingleton<IStatusWarnings>(this);
-        foreach (var system in All) system.AddServices(services);
+        foreach (var system in All)
+            system.AddServices(services);
         return services;
     }
 
-    public void MapOperatorServices(IEndpointRouteBuilder routes) { foreach (var system in All) system.MapOperatorServices(routes); }
+    public void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+        foreach (var system in All)
+            system.MapOperatorServices(routes);
+    }
 
-    public void MapPeerServices(IEndpointRouteBuilder routes) { foreach (var system in All) system.MapPeerServices(routes); }
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        foreach (var system in All)
+            system.MapPeerServices(routes);
+    }
 
     public async Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(All.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(
-            findings => findings
+        (await Task.WhenAll(All.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(findings =>
+            findings
         );
 
     public async Task<IEnumerable<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(All.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(
-            findings => findings
+        (await Task.WhenAll(All.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(findings =>
+            findings
         );
 
     public async Task StopAsync()

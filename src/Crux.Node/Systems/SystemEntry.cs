@@ -6,5 +6,6 @@ namespace Crux.Node.Systems;
 public sealed record SystemEntry(string Name, Func<NodeContext, SystemList, INodeSystem> Create)
 {
     /// <summary>For a system that needs no other.</summary>
-    public SystemEntry(string name, Func<NodeContext, INodeSystem> create) : this(name, (node, _) => create(node)) { }
+    public SystemEntry(string name, Func<NodeContext, INodeSystem> create)
+        : this(name, (node, _) => create(node)) { }
 }

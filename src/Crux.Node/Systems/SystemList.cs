@@ -9,5 +9,7 @@ public sealed class SystemList : Collection<INodeSystem>
     public T? Find<T>() => Items.OfType<T>().FirstOrDefault();
 
     /// <exception cref="InvalidOperationException">There is none.</exception>
-    public T Get<T>() => Find<T>() ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
+    public T Get<T>() =>
+        Find<T>()
+        ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
 }

@@ -19,45 +19,53 @@ public static class BackupTargets
 
     private const int MaxKeep = 1_000;
 
-    public static async Task<Outcome<BackupState>> SetAsync(Session session, TargetSetting setting, CancellationToken cancellationToken)
+    public static async Task<Outcome<BackupState>> SetAsync(
+        Session session,
+        TargetSetting setting,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         var schedule = new Schedule(setting.Cron, setting.Zone);
-                if (schedule.FindProblem() is { } problem)
-                    throw new Failure(
-                        ExitCode.Usage,
-                        $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\"."
-                    );
-                if (schedule.FindDifferenceFromCron() is { } difference)
-                    throw new Failure(ExitCode.Usage, difference);
-                if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
-                    throw new Failure(
-                        ExitCode.Usage,
-                        "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata."
-                    );
-                if (setting.Keep is < 1 or > MaxKeep)
-                    throw new Failure(ExitCode.Usage, $"--keep is from 1 to {MaxKeep}.");
-                using var root = await FlockRootKey.ReadAsync(
-                    client.Node,
-                    session.KeyPath,
-                    client.Cancellation
-                );
-                var (target, secrets) = setting.Place.Read(session.Caller, root);
-                target.Schedule = schedule.Cron;
-                target.Zone = schedule.Zone;
-                target.Keep = setting.Keep;
-                await StoreAsync(client, root, target, secrets);
+        if (schedule.FindProblem() is { } problem)
+            throw new Failure(
+                ExitCode.Usage,
+                $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\"."
+            );
+        if (schedule.FindDifferenceFromCron() is { } difference)
+            throw new Failure(ExitCode.Usage, difference);
+        if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
+            throw new Failure(
+                ExitCode.Usage,
+                "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata."
+            );
+        if (setting.Keep is < 1 or > MaxKeep)
+            throw new Failure(ExitCode.Usage, $"--keep is from 1 to {MaxKeep}.");
+        using var root = await FlockRootKey.ReadAsync(client.Node, session.KeyPath, client.Cancellation);
+        var (target, secrets) = setting.Place.Read(session.Caller, root);
+        target.Schedule = schedule.Cron;
+        target.Zone = schedule.Zone;
+        target.Keep = setting.Keep;
+        await StoreAsync(client, root, target, secrets);
         return await DescribeAsync(client);
     }
 
-    public static async Task<Outcome<BackupState>> ClaimAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<BackupState>> ClaimAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         await client.RunAsync(new() { ClaimTarget = true });
         return await DescribeAsync(client);
     }
 
-    public static async Task<Outcome<TargetJson>> RemoveAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<TargetJson>> RemoveAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         await client.RunAsync(new() { RemoveTarget = true });
@@ -65,7 +73,11 @@ public static class BackupTargets
     }
 
     /// <summary>It needs no node.</summary>
-    public static Task<Outcome<PasswordJson>> GetPasswordAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static Task<Outcome<PasswordJson>> GetPasswordAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var root = OperatorOrders.Read(session.KeyPath);

@@ -1,10 +1,7 @@
-using Crux.Backups.Rules;
-using Crux.Node.Security;
 using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Recovery;
 using Crux.Store.Wire;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Operations.Backups;
@@ -14,7 +11,11 @@ public static class InfoExports
 {
     private static readonly TimeSpan TransferLimit = TimeSpan.FromMinutes(10);
 
-    public static async Task<Outcome<InfoBackupJson>> WriteAsync(Session session, InfoExport export, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoBackupJson>> WriteAsync(
+        Session session,
+        InfoExport export,
+        CancellationToken cancellationToken
+    )
     {
         var (node, (path, salvages, replaces)) = (session.Node, export);
         if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))))

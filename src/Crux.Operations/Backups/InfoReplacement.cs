@@ -1,5 +1,3 @@
-using Crux.Backups.Rules;
-using Crux.Node.Security;
 using Crux.Operations.Services;
 using Crux.Plumbing;
 using Crux.Store;

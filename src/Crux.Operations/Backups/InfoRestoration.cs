@@ -2,7 +2,6 @@ using Crux.Backups.Rules;
 using Crux.Node.Security;
 using Crux.Operations.Info;
 using Crux.Operations.Manifests;
-using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Recovery;
 using Crux.Store.Wire;
@@ -16,7 +15,11 @@ public static class InfoRestoration
 {
     private const int PartBytes = 256 << 10;
 
-    public static async Task<Outcome<InfoBackupJson>> RunAsync(Session session, InfoReplacement replacement, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoBackupJson>> RunAsync(
+        Session session,
+        InfoReplacement replacement,
+        CancellationToken cancellationToken
+    )
     {
         var (node, (path, isForced, holds)) = (session.Node, replacement);
         using var root = await FlockRootKey.ReadAsync(node, session.KeyPath, cancellationToken);
@@ -32,10 +35,7 @@ public static class InfoRestoration
             );
         if (session.Caller.CanConfirm && !isForced)
             session.Caller.Log("Looking for the present store...");
-        var present = await info.GetStatusAsync(
-            new() { Local = isForced },
-            node.WithinElection(cancellationToken)
-        );
+        var present = await info.GetStatusAsync(new() { Local = isForced }, node.WithinElection(cancellationToken));
         if (present.Problem.Length == 0 && !isForced)
         {
             throw new Failure(
@@ -63,7 +63,9 @@ public static class InfoRestoration
         var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
         var revision = await UploadAsync(session, info, restored, order, cancellationToken);
         var done = InfoExports.JsonOf(path, backup, revision);
-        session.Report($"Restored {InfoExports.CountOf(done)} from {done.TakenAt}. Revisions continue from {revision}.");
+        session.Report(
+            $"Restored {InfoExports.CountOf(done)} from {done.TakenAt}. Revisions continue from {revision}."
+        );
         session.Warn(locked);
         session.Warn(limited ?? "");
         if (!known.IsWhole)
@@ -77,7 +79,11 @@ public static class InfoRestoration
                 ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it."
                 : ""
         );
-        return await AwaitKeepersAsync(session, new(done, locked.Length == 0 ? ExitCode.Ok : ExitCode.No), cancellationToken);
+        return await AwaitKeepersAsync(
+            session,
+            new(done, locked.Length == 0 ? ExitCode.Ok : ExitCode.No),
+            cancellationToken
+        );
     }
 
     /// <summary>Replaces the store, with a hold. Returns a warning, which is empty if all secrets are usable.</summary>
@@ -103,11 +109,18 @@ public static class InfoRestoration
     }
 
     // The store is replaced by now, so the caller gets the result however the wait ends.
-    private static async Task<Outcome<InfoBackupJson>> AwaitKeepersAsync(Session session, Outcome<InfoBackupJson> restored, CancellationToken cancellationToken)
+    private static async Task<Outcome<InfoBackupJson>> AwaitKeepersAsync(
+        Session session,
+        Outcome<InfoBackupJson> restored,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            if (await InfoKeepers.WaitAsync(session, status => !status.Changing, cancellationToken) is not { Keepers.Count: not 1 })
+            if (
+                await InfoKeepers.WaitAsync(session, status => !status.Changing, cancellationToken)
+                is not { Keepers.Count: not 1 }
+            )
                 session.Warn("The store is on fewer than 3 nodes so far, so keep the backup. See 'crux info status'.");
             return restored;
         }

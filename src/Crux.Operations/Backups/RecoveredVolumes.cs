@@ -1,6 +1,4 @@
 using Crux.Backups;
-using Crux.Backups.Repository;
-using Crux.Contracts.Instances;
 using Google.Protobuf;
 using Grpc.Core;
 

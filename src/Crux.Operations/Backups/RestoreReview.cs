@@ -13,15 +13,9 @@ internal static class RestoreReview
 
     /// <summary>Names what a restore without a hold would undo, and asks if somebody is at the terminal.</summary>
     /// <exception cref="Failure">The operator declines.</exception>
-    public static async Task ConfirmAsync(
-        Session session,
-        
-        Backup backup,
-        CancellationToken cancellationToken
-    )
+    public static async Task ConfirmAsync(Session session, Backup backup, CancellationToken cancellationToken)
     {
-        var effects = ListEffects(BackupItems.Read(backup), await ReadStateAsync(session, cancellationToken))
-            .ToList();
+        var effects = ListEffects(BackupItems.Read(backup), await ReadStateAsync(session, cancellationToken)).ToList();
         if (effects.Count == 0)
             return;
         effects.Add("Without --no-hold, nothing changes until you have seen the difference in 'crux hold'.");
@@ -29,7 +23,10 @@ internal static class RestoreReview
         foreach (var effect in effects)
             session.Caller.LogWarning(effect);
 
-        if (session.Caller.CanConfirm && !await session.Caller.ConfirmAsync("Restore without a hold?", cancellationToken))
+        if (
+            session.Caller.CanConfirm
+            && !await session.Caller.ConfirmAsync("Restore without a hold?", cancellationToken)
+        )
             throw new Failure(
                 ExitCode.No,
                 "Nothing was restored. Leave out --no-hold to restore without stopping anything."
@@ -83,11 +80,7 @@ internal static class RestoreReview
         string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamed))
         + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
 
-    private static async Task<PlacementState> ReadStateAsync(
-        Session session,
-        
-        CancellationToken cancellationToken
-    )
+    private static async Task<PlacementState> ReadStateAsync(Session session, CancellationToken cancellationToken)
     {
         try
         {

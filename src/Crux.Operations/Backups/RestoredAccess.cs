@@ -1,9 +1,9 @@
-using Crux.Operations.Manifests;
 using Crux.Backups.Sites;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
+using Crux.Operations.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
 

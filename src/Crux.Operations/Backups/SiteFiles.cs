@@ -1,15 +1,9 @@
 using System.Formats.Tar;
-using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Backups.Rules;
 using Crux.Backups.Sites;
-using Crux.Machines.Registry;
-using Crux.Node.Security;
 using Crux.Operations.Files;
 using Crux.Operations.Services;
 using Crux.Pastiche;
-using Crux.Pastiche.S3;
-using Crux.Pastiche.S3.Keys;
 using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;
@@ -24,12 +18,7 @@ internal static class SiteFiles
         if (site.Contents.Files == 0)
             return;
         var (count, standalone) = (0, site.Contents.Standalone.ToHashSet());
-        await restic.DumpAsync(
-            site.Snapshot.Id,
-            $"/{SiteBackup.FilesFolder}",
-            UploadAllAsync,
-            client.Cancellation
-        );
+        await restic.DumpAsync(site.Snapshot.Id, $"/{SiteBackup.FilesFolder}", UploadAllAsync, client.Cancellation);
         if (count != site.Contents.Files)
             throw new Failure(
                 ExitCode.Refused,

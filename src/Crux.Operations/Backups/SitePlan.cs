@@ -1,7 +1,6 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Sites;
-using Crux.Operations.Flock;
 using Crux.Operations.Services;
 using MemberInfo = Crux.Protos.MemberInfo;
 

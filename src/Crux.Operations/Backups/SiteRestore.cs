@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
@@ -7,8 +6,6 @@ using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Crux.Operations.Info;
 using Crux.Operations.Services;
-using Crux.Pastiche;
-using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 using Crux.Plumbing;
 using Crux.Store.Recovery;
@@ -30,12 +27,18 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
     private bool _resumes,
         _hasFailed;
 
-    public static Task<Outcome<SiteRestoreJson>> RunAsync(Session session, SiteRecovery recovery, CancellationToken cancellationToken) =>
-        new SiteRestore(session, recovery).RestoreAsync(cancellationToken);
+    public static Task<Outcome<SiteRestoreJson>> RunAsync(
+        Session session,
+        SiteRecovery recovery,
+        CancellationToken cancellationToken
+    ) => new SiteRestore(session, recovery).RestoreAsync(cancellationToken);
 
     /// <summary>Only writes the backup's group info to a file. It needs no node.</summary>
-    public static Task<Outcome<SiteRestoreJson>> ExportAsync(Session session, SiteRecovery recovery, CancellationToken cancellationToken) =>
-        new SiteRestore(session, recovery).WriteInfoAsync(cancellationToken);
+    public static Task<Outcome<SiteRestoreJson>> ExportAsync(
+        Session session,
+        SiteRecovery recovery,
+        CancellationToken cancellationToken
+    ) => new SiteRestore(session, recovery).WriteInfoAsync(cancellationToken);
 
     private async Task<Outcome<SiteRestoreJson>> RestoreAsync(CancellationToken cancellationToken)
     {
@@ -50,7 +53,8 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
             client => SiteFiles.RestoreAsync(client, _restic, _plan.Site),
             RestoreInfoAsync,
             SetTargetAsync,
-            async client => _hasFailed |= !await new SiteNodes(client, session.KeyPath, _plan.Successors).TryAssignAsync(),
+            async client =>
+                _hasFailed |= !await new SiteNodes(client, session.KeyPath, _plan.Successors).TryAssignAsync(),
             SiteS3Keys.ShareAsync,
             RestoreVolumesAsync,
         ];
@@ -66,7 +70,9 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
             throw;
         }
 
-        session.Warn("Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'.");
+        session.Warn(
+            "Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'."
+        );
         session.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
         return new(JsonOf(!_hasFailed), _hasFailed ? ExitCode.No : ExitCode.Ok);
     }
@@ -118,7 +124,8 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
         }
         var all = (await _restic.ListAsync(cancellationToken)).Complete;
         var chosen = all.LastOrDefault(it =>
-            it.Subject == BackupKeys.Site && (recovery.SnapshotId is null ? isDefault(it) : SnapshotList.HasId(it, recovery.SnapshotId))
+            it.Subject == BackupKeys.Site
+            && (recovery.SnapshotId is null ? isDefault(it) : SnapshotList.HasId(it, recovery.SnapshotId))
         )
             ?? throw new Failure(
                 ExitCode.No,
@@ -132,7 +139,10 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
         if (Path.Exists(recovery.ExportPath))
             throw new Failure(ExitCode.Refused, $"{recovery.ExportPath} exists. Name another file.");
         if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(recovery.ExportPath!))))
-            throw new Failure(ExitCode.Refused, $"The folder of {recovery.ExportPath} does not exist. Create it first.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"The folder of {recovery.ExportPath} does not exist. Create it first."
+            );
         using var root = OperatorOrders.Read(session.KeyPath);
         var (all, site) = await OpenAsync(root, _ => true, cancellationToken);
         var newest = all.Last(it => it.Subject == BackupKeys.Site);
@@ -179,7 +189,8 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
             ?? site.Snapshot;
         // By what was chosen, and not by --snapshot, which a command that resumes may lack.
         var isOlder = newest.UnixMs > site.Snapshot.UnixMs;
-        var usable = all.Where(it => (recovery.SnapshotId is null && !isOlder) || it.UnixMs <= site.Snapshot.UnixMs).ToList();
+        var usable = all.Where(it => (recovery.SnapshotId is null && !isOlder) || it.UnixMs <= site.Snapshot.UnixMs)
+            .ToList();
         var authority = SiteAuthority.Of(site.Contents, root.PublicKey);
         var later = isOlder ? await TryReadProvenAsync(newest, root, token) : null;
         if (later is not null)
@@ -343,10 +354,11 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
                 _hasFailed = true;
             }
         }
-        }
+    }
 
     private async Task<bool> AskAsync(CancellationToken cancellationToken) =>
-        session.Caller is { CanConfirm: true, IsProgram: false } caller && await caller.ConfirmAsync("Restore the site?", cancellationToken);
+        session.Caller is { CanConfirm: true, IsProgram: false } caller
+        && await caller.ConfirmAsync("Restore the site?", cancellationToken);
 
     private Failure Decline(string reason) => new(ExitCode.No, reason) { Details = JsonOf(isRestored: false) };
 

@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Sites;
@@ -7,11 +5,8 @@ using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Crux.Operations.S3;
 using Crux.Operations.Services;
-using Crux.Pastiche;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
-using Crux.Plumbing;
-using Crux.Store.Recovery;
 using Grpc.Core;
 
 namespace Crux.Operations.Backups;

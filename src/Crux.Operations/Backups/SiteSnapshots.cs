@@ -1,5 +1,4 @@
 using Crux.Backups;
-using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Operations.Files;
 using Crux.Operations.Services;
@@ -10,7 +9,11 @@ namespace Crux.Operations.Backups;
 /// <summary>Takes, lists, verifies and deletes the snapshots of a site and its data.</summary>
 public static class SiteSnapshots
 {
-    public static async Task<Outcome<List<Snapshot>>> TakeAllAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<Snapshot>>> TakeAllAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         var state = await client.GetStateAsync();
@@ -30,7 +33,7 @@ public static class SiteSnapshots
                 failures.Add($"No snapshot was taken of {part.Subject}. {problem.Status.Detail}");
             }
         }
-        
+
         failures.ForEach(session.Warn);
         if (
             state
@@ -46,10 +49,17 @@ public static class SiteSnapshots
             session.Warn(
                 $"Unprotected: {NameList.Brief([.. state.Unprotected.Select(it => it.Path)])}. See 'crux backup status'."
             );
-        return new(taken, failures.Count == 0 && taken.TrueForAll(it => it.MissingFiles == 0) ? ExitCode.Ok : ExitCode.No);
+        return new(
+            taken,
+            failures.Count == 0 && taken.TrueForAll(it => it.MissingFiles == 0) ? ExitCode.Ok : ExitCode.No
+        );
     }
 
-    public static async Task<Outcome<BackupState>> GetStateAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<BackupState>> GetStateAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var state = await new BackupClient(session, cancellationToken).GetStateAsync();
         foreach (var part in state.Parts.Where(part => part is { Note.Length: > 0, Problem: "" }))
@@ -59,19 +69,31 @@ public static class SiteSnapshots
         return new(state, state.Target is null || state.Troubles.Count > 0 ? ExitCode.No : ExitCode.Ok);
     }
 
-    public static async Task<Outcome<List<Snapshot>>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<Snapshot>>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         return await client.ListAsync();
     }
 
-    public static async Task<Outcome<VerifiedJson>> VerifyAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<VerifiedJson>> VerifyAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         return new VerifiedJson((await client.RunAsync(new() { Verify = true })).Verified);
     }
 
-    public static async Task<Outcome<Snapshot>> RemoveAsync(Session session, string id, CancellationToken cancellationToken)
+    public static async Task<Outcome<Snapshot>> RemoveAsync(
+        Session session,
+        string id,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         return (await client.RunAsync(new() { Forget = id })).Snapshot;

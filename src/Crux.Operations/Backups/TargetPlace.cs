@@ -1,9 +1,6 @@
-using System.Security.Cryptography;
-using System.Text;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Node.Security;
-using Google.Protobuf;
 
 namespace Crux.Operations.Backups;
 
@@ -14,10 +11,7 @@ public sealed record TargetPlace(string Url, string? Region = null)
 
     public (Target Target, TargetSecrets Secrets) Read(ICaller caller, OperatorKey root)
     {
-        var target = new Target
-        {
-            Region = Region ?? caller.Variable("AWS_DEFAULT_REGION")?.Trim() ?? "",
-        };
+        var target = new Target { Region = Region ?? caller.Variable("AWS_DEFAULT_REGION")?.Trim() ?? "" };
         try
         {
             target.Repository = TargetRules.Normalize(Url);

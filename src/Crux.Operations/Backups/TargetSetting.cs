@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;

@@ -1,5 +1,3 @@
-using Crux.Backups;
-using Crux.Backups.Repository;
 using Crux.Contracts.Instances;
 using Google.Protobuf;
 using Grpc.Core;

@@ -10,61 +10,68 @@ namespace Crux.Operations.Backups;
 /// <summary>Takes, lists and restores snapshots. Each has all volumes of one instance.</summary>
 public static class VolumeSnapshots
 {
-    public static async Task<Outcome<List<Snapshot>>> TakeAsync(Session session, string volume, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<Snapshot>>> TakeAsync(
+        Session session,
+        string volume,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         var taken = (await client.RunAsync(new() { Snapshot = OwnerOf(volume) })).Snapshot;
         return new([taken], taken.MissingFiles == 0 ? ExitCode.Ok : ExitCode.No);
     }
 
-    public static async Task<Outcome<List<Snapshot>>> ListAsync(Session session, string? volume, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<Snapshot>>> ListAsync(
+        Session session,
+        string? volume,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
         var snapshots = await client.ListAsync(volume is null ? "" : OwnerOf(volume));
         return snapshots.FindAll(it => it.Subject != BackupKeys.Site);
     }
 
-    public static async Task<Outcome<RecoveredVolumes>> RestoreAsync(Session session, VolumeRecovery recovery, CancellationToken cancellationToken)
+    public static async Task<Outcome<RecoveredVolumes>> RestoreAsync(
+        Session session,
+        VolumeRecovery recovery,
+        CancellationToken cancellationToken
+    )
     {
         var client = new BackupClient(session, cancellationToken);
-        var (subject, owner) = (
-                    OwnerOf(recovery.Volume),
-                    OwnerOf(recovery.Owner ?? recovery.Volume)
-                );
-                using var key = OperatorOrders.Read(session.KeyPath);
-                await client.GetFlockIdAsync();
-                var state = await client.GetStateAsync();
-                var node = await ChooseNodeAsync(client, state, recovery.Node, owner, subject);
-                var snapshot = Choose(
-                    session,
-                    await client.ListAsync(subject),
-                    subject,
-                    recovery.SnapshotId,
-                    state.Flock
-                );
-                var order = new RestoreOrder
-                {
-                    Snapshot = snapshot.Id,
-                    Subject = client.Node.Qualify(subject),
-                    Owner = client.Node.Qualify(owner),
-                    NodeId = node.Id,
-                    Overwrites = recovery.Overwrites,
-                    IsLost = recovery.IsLost,
-                };
-                JobNews result;
-                try
-                {
-                    result = await client.RestoreAsync(key, order);
-                }
-                catch (Exception) when (client.Cancellation.IsCancellationRequested)
-                {
-                    throw new Failure(ExitCode.Interrupted, DescribeUnfinished(order, owner, node.Name));
-                }
-                catch (RpcException problem) when (LeavesOutcomeOpen(problem, client.HasBegunRestore))
-                {
-                    var (code, cause) = NodeErrors.Explain(problem, session.Options, new("volume restore", GivesOrders: true, TakesHorde: true));
-                    throw new Failure(code, $"{cause} {DescribeUnfinished(order, owner, node.Name)}");
-                }
+        var (subject, owner) = (OwnerOf(recovery.Volume), OwnerOf(recovery.Owner ?? recovery.Volume));
+        using var key = OperatorOrders.Read(session.KeyPath);
+        await client.GetFlockIdAsync();
+        var state = await client.GetStateAsync();
+        var node = await ChooseNodeAsync(client, state, recovery.Node, owner, subject);
+        var snapshot = Choose(session, await client.ListAsync(subject), subject, recovery.SnapshotId, state.Flock);
+        var order = new RestoreOrder
+        {
+            Snapshot = snapshot.Id,
+            Subject = client.Node.Qualify(subject),
+            Owner = client.Node.Qualify(owner),
+            NodeId = node.Id,
+            Overwrites = recovery.Overwrites,
+            IsLost = recovery.IsLost,
+        };
+        JobNews result;
+        try
+        {
+            result = await client.RestoreAsync(key, order);
+        }
+        catch (Exception) when (client.Cancellation.IsCancellationRequested)
+        {
+            throw new Failure(ExitCode.Interrupted, DescribeUnfinished(order, owner, node.Name));
+        }
+        catch (RpcException problem) when (LeavesOutcomeOpen(problem, client.HasBegunRestore))
+        {
+            var (code, cause) = NodeErrors.Explain(
+                problem,
+                session.Options,
+                new("volume restore", GivesOrders: true, TakesHorde: true)
+            );
+            throw new Failure(code, $"{cause} {DescribeUnfinished(order, owner, node.Name)}");
+        }
 
         return new(new(snapshot, owner, node.Name), result.IsPartial ? ExitCode.No : ExitCode.Ok);
     }

@@ -1,6 +1,5 @@
 using Crux.Contracts.Files;
 using Crux.Pastiche;
-using Grpc.Core;
 
 namespace Crux.Operations.Files;
 

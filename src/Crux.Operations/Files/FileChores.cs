@@ -8,9 +8,15 @@ public static class FileChores
 {
     private const int MaxNamedFailures = 5;
 
-    public static async Task<Outcome<FileTaskJson>> RunAsync(Session session, FileChore chore, CancellationToken cancellationToken)
+    public static async Task<Outcome<FileTaskJson>> RunAsync(
+        Session session,
+        FileChore chore,
+        CancellationToken cancellationToken
+    )
     {
-        var nodes = chore.Nodes is { } set ? await NodeChoice.FindAsync(session, session.Node, set, cancellationToken) : [];
+        var nodes = chore.Nodes is { } set
+            ? await NodeChoice.FindAsync(session, session.Node, set, cancellationToken)
+            : [];
         var result = await RunOnAsync(session, chore.Action, chore.Sum.ToString(), nodes, cancellationToken);
         return Conclude(result, result.Nodes);
     }
@@ -74,7 +80,8 @@ public static class FileChores
     /// <summary>The result, with a problem if any node failed.</summary>
     public static Outcome<T> Conclude<T>(T result, IReadOnlyList<FileTaskJson.NodeOutcome> nodes) =>
         nodes.Where(it => it.Problem.Length > 0).ToList() is { Count: > 0 } failed
-            ? new(result, 
+            ? new(
+                result,
                 ExitCode.Refused,
                 $"It failed on {failed.Count} of {nodes.Count} nodes. "
                     + string.Join(

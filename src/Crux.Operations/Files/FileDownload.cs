@@ -1,5 +1,4 @@
 using Crux.Contracts.Files;
-using Crux.Pastiche;
 
 namespace Crux.Operations.Files;
 

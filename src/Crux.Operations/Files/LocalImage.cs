@@ -48,7 +48,12 @@ public sealed class LocalImage : IDisposable
         return (record, config);
     }
 
-    public async Task LoadAsync(string source, string? arch, IProgressDisplay progress, CancellationToken cancellationToken)
+    public async Task LoadAsync(
+        string source,
+        string? arch,
+        IProgressDisplay progress,
+        CancellationToken cancellationToken
+    )
     {
         if (IsReference(source))
         {

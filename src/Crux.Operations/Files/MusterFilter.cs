@@ -1,5 +1,3 @@
-using Crux.Intent.Muster;
-using Crux.Pastiche;
 using Crux.Placement.Muster;
 using Crux.Protos;
 

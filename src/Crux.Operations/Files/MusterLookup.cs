@@ -2,7 +2,6 @@ using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Muster;
 using Crux.Placement.Muster;
-using Grpc.Core;
 
 namespace Crux.Operations.Files;
 

@@ -1,6 +1,3 @@
-using Crux.Contracts.Files;
-using Crux.Pastiche;
-
 namespace Crux.Operations.Files;
 
 /// <summary>Shortens a list of names for a message or a table.</summary>

@@ -6,29 +6,55 @@ namespace Crux.Operations.Files;
 /// <summary>Publishes a program from this machine, a registry or a URL.</summary>
 public static class ProgramPublishing
 {
-    public static async Task<Outcome<PublishJson>> RunAsync(Session session, ProgramUpload program, CancellationToken cancellationToken)
+    public static async Task<Outcome<PublishJson>> RunAsync(
+        Session session,
+        ProgramUpload program,
+        CancellationToken cancellationToken
+    )
     {
         var source = program.Source;
         var isUrl = UrlSource.IsUrl(source.Url) && !LocalImage.IsReference(source.Url);
         if (!isUrl && source.Sum is not null)
             throw new Failure(ExitCode.Usage, "--sha256 is only for a URL.");
 
-        var done = await (isUrl ? PublishUrlAsync(session, await source.ReadAsync(session.Caller, cancellationToken), PublishAsync, cancellationToken) : PublishAsync(source.Url));
+        var done = await (
+            isUrl
+                ? PublishUrlAsync(
+                    session,
+                    await source.ReadAsync(session.Caller, cancellationToken),
+                    PublishAsync,
+                    cancellationToken
+                )
+                : PublishAsync(source.Url)
+        );
         var record = done.Record;
         return new PublishJson(
-                    record.Horde,
-                    record.Api,
-                    record.Instance,
-                    record.Checksum,
-                    record.SizeBytes,
-                    record.Exec,
-                    record.Function,
-                    record.SelfRegistering,
-                    done.Created,
-                    done.Holders, done.Removed);
+            record.Horde,
+            record.Api,
+            record.Instance,
+            record.Checksum,
+            record.SizeBytes,
+            record.Exec,
+            record.Function,
+            record.SelfRegistering,
+            done.Created,
+            done.Holders,
+            done.Removed
+        );
 
         Task<Publication> PublishAsync(string local) =>
-            Publisher.RunAsync(session, session.Node, session.KeyPath, local, program.Instance, program.Exec, program.Function, program.Arch, extras: null, cancellationToken);
+            Publisher.RunAsync(
+                session,
+                session.Node,
+                session.KeyPath,
+                local,
+                program.Instance,
+                program.Exec,
+                program.Function,
+                program.Arch,
+                extras: null,
+                cancellationToken
+            );
     }
 
     // The content comes to this machine, because the operator signs only what crux has packed itself.

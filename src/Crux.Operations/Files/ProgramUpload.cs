@@ -1,6 +1,3 @@
-using Crux.Contracts.Files;
-using Crux.Pastiche;
-
 namespace Crux.Operations.Files;
 
 /// <summary>A program to publish.</summary>

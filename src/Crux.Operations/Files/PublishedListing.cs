@@ -1,7 +1,4 @@
-using Crux.Intent.Muster;
 using Crux.Pastiche;
-using Crux.Placement.Muster;
-using Crux.Protos;
 
 namespace Crux.Operations.Files;
 

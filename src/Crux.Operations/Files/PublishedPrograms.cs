@@ -8,10 +8,18 @@ namespace Crux.Operations.Files;
 /// <summary>Lists what is published, where it is held, and where it runs.</summary>
 public static class PublishedPrograms
 {
-    public static async Task<Outcome<PublishedListing>> ListAsync(Session session, MusterFilter filter, CancellationToken cancellationToken)
+    public static async Task<Outcome<PublishedListing>> ListAsync(
+        Session session,
+        MusterFilter filter,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
-        var found = await MusterLookup.ListAsync(node, new ListMusterRequest { Api = filter.Api ?? "", Instance = filter.Instance?.ToString() ?? "" }, cancellationToken);
+        var found = await MusterLookup.ListAsync(
+            node,
+            new ListMusterRequest { Api = filter.Api ?? "", Instance = filter.Instance?.ToString() ?? "" },
+            cancellationToken
+        );
         var within = node.WithinElection(cancellationToken);
         var listing =
             found.Count == 0
@@ -31,7 +39,7 @@ public static class PublishedPrograms
                 running[it.Record.Instance]
             )
         );
-        
+
         foreach (var (record, _, entry) in found.Where(it => it.Entry.Problem.Length > 0))
             session.Warn(
                 $"{record.Instance} can't be used in a new list: {entry.Problem}. "

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 

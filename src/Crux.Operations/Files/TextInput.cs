@@ -75,5 +75,4 @@ public static class TextInput
             throw notText;
         }
     }
-
 }

@@ -1,6 +1,3 @@
-using Crux.Pastiche;
-using Grpc.Core;
-
 namespace Crux.Operations.Files;
 
 /// <summary>A URL whose content is to be stored in the flock.</summary>

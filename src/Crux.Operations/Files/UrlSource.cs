@@ -28,10 +28,7 @@ public sealed record UrlSource(string Url, Checksum? Sum = null, string? Endpoin
             Url = isS3 ? await PresignAsync(caller) : Url,
             RootCertificates = string.IsNullOrEmpty(ca)
                 ? ""
-                : CertificatesOf(
-                    await TextInput.ReadAsync(caller, ca, MaxCertificateBytes, cancellationToken),
-                    ca
-                ),
+                : CertificatesOf(await TextInput.ReadAsync(caller, ca, MaxCertificateBytes, cancellationToken), ca),
         };
     }
 

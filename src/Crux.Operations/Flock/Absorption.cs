@@ -1,6 +1,3 @@
-using Crux.Machines.Flock.Authority;
-using Crux.Protos;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>Into which flock this one is to go.</summary>

@@ -1,6 +1,3 @@
-using Crux.Machines.Flock.Authority;
-using Crux.Protos;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>The order that gave up the unreachable members.</summary>

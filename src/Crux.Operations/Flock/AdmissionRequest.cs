@@ -1,5 +1,4 @@
 using Crux.Machines.Flock.Authority;
-using Crux.Protos;
 
 namespace Crux.Operations.Flock;
 
@@ -12,8 +11,14 @@ public sealed record AdmissionRequest(string Mode, int? Expected)
     public AdmissionRequest Check() =>
         (Mode, Expected) switch
         {
-            ("open", not null) => throw new Failure(ExitCode.Usage, "--expect goes with approve: open admission needs no list of members."),
-            (_, < 1 or > MemberRoll.MaxMembers) => throw new Failure(ExitCode.Usage, $"--expect is 1 to {MemberRoll.MaxMembers}: in a larger flock members can't be named. Leave it out."),
+            ("open", not null) => throw new Failure(
+                ExitCode.Usage,
+                "--expect goes with approve: open admission needs no list of members."
+            ),
+            (_, < 1 or > MemberRoll.MaxMembers) => throw new Failure(
+                ExitCode.Usage,
+                $"--expect is 1 to {MemberRoll.MaxMembers}: in a larger flock members can't be named. Leave it out."
+            ),
             _ => this,
         };
 }

@@ -9,14 +9,27 @@ public static class FlockSealing
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
-    public static async Task<Outcome<GetSealingReply>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken) =>
-        await session.Node.Operator.GetSealingAsync(new GetSealingRequest(), session.Node.Within(cancellationToken));
+    public static async Task<Outcome<GetSealingReply>> GetAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    ) => await session.Node.Operator.GetSealingAsync(new GetSealingRequest(), session.Node.Within(cancellationToken));
 
-    public static async Task<Outcome<GetSealingReply>> SealAsync(Session session, SealTerms terms, CancellationToken cancellationToken)
+    public static async Task<Outcome<GetSealingReply>> SealAsync(
+        Session session,
+        SealTerms terms,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var patience = Stopwatch.StartNew();
-        var order = await OperatorOrders.GiveAsync(node, session.KeyPath, OrderKind.Seal, terms.ToPayload(), cancellationToken);
+        var order = await OperatorOrders.GiveAsync(
+            node,
+            session.KeyPath,
+            OrderKind.Seal,
+            terms.ToPayload(),
+            cancellationToken
+        );
         GetSealingReply sealing;
         try
         {
@@ -25,16 +38,25 @@ public static class FlockSealing
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} stays valid for ten minutes and may still seal the flock. To change its terms, run the command again; follow it with 'crux flock show'.");
+            throw new Failure(
+                ExitCode.Interrupted,
+                $"Order {order.Sequence} stays valid for ten minutes and may still seal the flock. To change its terms, run the command again; follow it with 'crux flock show'."
+            );
         }
-        
+
         if (!sealing.Uuid.IsEmpty)
             return sealing;
-        session.Warn($"The order stays valid for ten minutes, unless the leader is restarted: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'.");
+        session.Warn(
+            $"The order stays valid for ten minutes, unless the leader is restarted: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'."
+        );
         return new(sealing, ExitCode.No);
     }
 
-    private static async Task<GetSealingReply> WaitAsync(NodeConnection node, TimeSpan atMost, CancellationToken cancellationToken)
+    private static async Task<GetSealingReply> WaitAsync(
+        NodeConnection node,
+        TimeSpan atMost,
+        CancellationToken cancellationToken
+    )
     {
         var patience = Stopwatch.StartNew();
         while (true)

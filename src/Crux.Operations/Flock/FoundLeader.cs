@@ -1,4 +1,3 @@
-using Crux.Machines.Registry;
 using Crux.Protos;
 
 namespace Crux.Operations.Flock;

@@ -1,5 +1,3 @@
-using Crux.Protos;
-
 namespace Crux.Operations.Flock;
 
 /// <summary><c>crux leader --json</c>.</summary>
@@ -7,5 +5,11 @@ namespace Crux.Operations.Flock;
 public sealed record LeaderAnswerJson(LeaderJson? Leader, string Address, bool Self, TokenJson Token, string Steward)
 {
     public static LeaderAnswerJson Of(FoundLeader found) =>
-        new(LeaderJson.Of(found.Status), found.Address, found.IsSelf, TokenJson.Of(found.Status.Token), Words.Of(found.Status.Steward));
+        new(
+            LeaderJson.Of(found.Status),
+            found.Address,
+            found.IsSelf,
+            TokenJson.Of(found.Status.Token),
+            Words.Of(found.Status.Steward)
+        );
 }

@@ -1,5 +1,3 @@
-using Crux.Protos;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>Which instances are looked for.</summary>

@@ -1,5 +1,3 @@
-using Crux.Machines.Flock;
-using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 using Crux.Protos;

@@ -1,5 +1,3 @@
-using Crux.Node.Security;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>The name of new key files, and the folder that gets them.</summary>

@@ -7,22 +7,44 @@ public static class NodeDoctor
 {
     /// <summary>It connects by itself, and examines this machine if no node answers here.</summary>
     /// <param name="address">Of another node, or its name; empty for the node that is asked.</param>
-    public static async Task<Outcome<DoctorJson>> ExamineAsync(Session session, string address, CancellationToken cancellationToken)
+    public static async Task<Outcome<DoctorJson>> ExamineAsync(
+        Session session,
+        string address,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             await session.ConnectAsync(cancellationToken);
         }
-        catch (Failure away) when (session.Options.Host is null && away.ExitCode == ExitCode.Unreachable && !away.IsForbidden)
+        catch (Failure away)
+            when (session.Options.Host is null && away.ExitCode == ExitCode.Unreachable && !away.IsForbidden)
         {
-            return new(Describe(new ExamineReply { Findings = { LocalDoctor.Look(away.Message) } }), ExitCode.Unreachable);
+            return new(
+                Describe(new ExamineReply { Findings = { LocalDoctor.Look(away.Message) } }),
+                ExitCode.Unreachable
+            );
         }
 
         var node = session.Node;
-        var reply = await node.Operator.ExamineAsync(new ExamineRequest { Address = address }, node.Within(cancellationToken));
+        var reply = await node.Operator.ExamineAsync(
+            new ExamineRequest { Address = address },
+            node.Within(cancellationToken)
+        );
         return new(Describe(reply), reply.Findings.Any(finding => finding.Trouble) ? ExitCode.No : ExitCode.Ok);
     }
 
     private static DoctorJson Describe(ExamineReply reply) =>
-        new DoctorJson([.. reply.Findings.Select(finding => new FindingJson(finding.Code, finding.Trouble, finding.What, finding.Remedy))], reply.Udp, reply.Tcp);
+        new DoctorJson(
+            [
+                .. reply.Findings.Select(finding => new FindingJson(
+                    finding.Code,
+                    finding.Trouble,
+                    finding.What,
+                    finding.Remedy
+                )),
+            ],
+            reply.Udp,
+            reply.Tcp
+        );
 }

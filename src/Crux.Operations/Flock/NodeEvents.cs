@@ -7,7 +7,12 @@ namespace Crux.Operations.Flock;
 /// <summary>What happens on one node, as it happens.</summary>
 public static class NodeEvents
 {
-    public static async Task<int> WatchAsync(Session session, NoRequest _, Action<Event> tell, CancellationToken cancellationToken)
+    public static async Task<int> WatchAsync(
+        Session session,
+        NoRequest _,
+        Action<Event> tell,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
 

@@ -1,6 +1,3 @@
-using Crux.Machines.Flock.Authority;
-using Crux.Protos;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>An order about nodes that was given.</summary>

@@ -8,7 +8,11 @@ namespace Crux.Operations.Flock;
 /// <summary>Whether the voters and the keepers of group info keep their majorities without a node.</summary>
 public static class QuorumCheck
 {
-    public static async Task<Outcome<SafeToStopJson>> CheckAsync(Session session, string word, CancellationToken cancellationToken)
+    public static async Task<Outcome<SafeToStopJson>> CheckAsync(
+        Session session,
+        string word,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var id = (await NodeNames.FindLiveAsync(node, [word], cancellationToken))[0];
@@ -36,7 +40,7 @@ public static class QuorumCheck
             Array.TrueForAll(verdicts, verdict => verdict is null),
             [.. verdicts.OfType<string>()]
         );
-        
+
         return new(answer, answer.Safe ? ExitCode.Ok : ExitCode.No);
     }
 

@@ -6,12 +6,16 @@ namespace Crux.Operations.Flock;
 public static class ServiceRegistry
 {
     /// <summary>By api, newest version first.</summary>
-    public static async Task<Outcome<ListServicesReply>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<ListServicesReply>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var reply = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
-        var entries = reply.Entries
-            .OrderBy(entry => entry.Api, StringComparer.Ordinal)
+        var entries = reply
+            .Entries.OrderBy(entry => entry.Api, StringComparer.Ordinal)
             .ThenByDescending(entry => VersionOf(entry), Comparer<string>.Create(InstanceName.CompareVersions))
             .ThenBy(entry => entry.NetId, NaturalOrder.Instance)
             .ToList();
@@ -21,7 +25,11 @@ public static class ServiceRegistry
         return reply;
     }
 
-    public static async Task<Outcome<LookupResult>> LookUpAsync(Session session, LookupQuery query, CancellationToken cancellationToken)
+    public static async Task<Outcome<LookupResult>> LookUpAsync(
+        Session session,
+        LookupQuery query,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var (text, why) = query;
@@ -29,7 +37,12 @@ public static class ServiceRegistry
             throw new Failure(ExitCode.Usage, problem);
         var request = new FindRequest
         {
-            Selector = new Protos.Selector { Group = selector.Group, Api = selector.Api, Version = selector.Version ?? "" },
+            Selector = new Protos.Selector
+            {
+                Group = selector.Group,
+                Api = selector.Api,
+                Version = selector.Version ?? "",
+            },
             Explain = why,
         };
         var reply = await node.Reeve.FindAsync(request, node.Within(cancellationToken));
@@ -39,7 +52,11 @@ public static class ServiceRegistry
         var answer = new LookupResult(selector.ToString(), ranked, reply.Steward, note, reply.Revision);
         session.Warn(note);
         if (!found)
-            session.Warn(why ? $"Nothing is offered for {selector.Name}. See 'crux services' for all that is registered." : $"Nothing is offered for {selector.Name}. See 'crux lookup {text} --why'.");
+            session.Warn(
+                why
+                    ? $"Nothing is offered for {selector.Name}. See 'crux services' for all that is registered."
+                    : $"Nothing is offered for {selector.Name}. See 'crux lookup {text} --why'."
+            );
         return new(answer, found ? ExitCode.Ok : ExitCode.No);
     }
 
@@ -49,5 +66,6 @@ public static class ServiceRegistry
         return [.. offers.Select(offer => ((int?)(offer.Tier >= 0 ? ++rank : null), offer))];
     }
 
-    private static string VersionOf(Entry entry) => InstanceName.TryParse(entry.Instance, out var name, out _) ? name.Version : "";
+    private static string VersionOf(Entry entry) =>
+        InstanceName.TryParse(entry.Instance, out var name, out _) ? name.Version : "";
 }

@@ -7,5 +7,10 @@ namespace Crux.Operations.Flock;
 public sealed record ServicesJson(IReadOnlyList<ServiceJson> Services, string Steward, string Note, ulong Revision)
 {
     public static ServicesJson Of(ListServicesReply reply) =>
-        new([.. reply.Entries.Select(ServiceJson.Of)], Words.Of(reply.Steward), Words.About(reply.Steward, reply.Note), reply.Revision);
+        new(
+            [.. reply.Entries.Select(ServiceJson.Of)],
+            Words.Of(reply.Steward),
+            Words.About(reply.Steward, reply.Note),
+            reply.Revision
+        );
 }

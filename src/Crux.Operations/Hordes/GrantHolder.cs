@@ -1,5 +1,3 @@
-using Crux.Intent.Hordes;
-using Crux.Machines.Flock.Authority;
 using Grpc.Core;
 
 namespace Crux.Operations.Hordes;

@@ -42,7 +42,10 @@ public sealed class HordeClient(
     {
         var node = session.Node;
         await node.GetAuthorityAsync(cancellationToken);
-        var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(new() { Full = true }, node.WithinElection(cancellationToken));
+        var listing = await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(
+            new() { Full = true },
+            node.WithinElection(cancellationToken)
+        );
         return new(session, node, session.Options.KeyPath, listing, cancellationToken);
     }
 

@@ -10,34 +10,64 @@ public static class HordeEditing
 {
     private const decimal MaxCores = 100_000_000;
 
-    public static Task<Outcome<HordeChangeJson>> CreateAsync(Session session, HordeSettingsEdit edit, CancellationToken cancellationToken) =>
-        ChangeAsync(session, edit, isNew: true, cancellationToken);
+    public static Task<Outcome<HordeChangeJson>> CreateAsync(
+        Session session,
+        HordeSettingsEdit edit,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(session, edit, isNew: true, cancellationToken);
 
-    public static Task<Outcome<HordeChangeJson>> SetAsync(Session session, HordeSettingsEdit edit, CancellationToken cancellationToken) =>
-        ChangeAsync(session, edit, isNew: false, cancellationToken);
+    public static Task<Outcome<HordeChangeJson>> SetAsync(
+        Session session,
+        HordeSettingsEdit edit,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(session, edit, isNew: false, cancellationToken);
 
-    public static async Task<Outcome<HordeChangeJson>> DeleteAsync(Session session, string horde, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> DeleteAsync(
+        Session session,
+        string horde,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
-        return client.Answer(horde, $"Deleted the horde '{horde}'.", await client.ChangeAsync(new() { Horde = horde, Settings = new(), Delete = true }));
+        return client.Answer(
+            horde,
+            $"Deleted the horde '{horde}'.",
+            await client.ChangeAsync(
+                new()
+                {
+                    Horde = horde,
+                    Settings = new(),
+                    Delete = true,
+                }
+            )
+        );
     }
 
-    private static async Task<Outcome<HordeChangeJson>> ChangeAsync(Session session, HordeSettingsEdit edit, bool isNew, CancellationToken cancellationToken)
+    private static async Task<Outcome<HordeChangeJson>> ChangeAsync(
+        Session session,
+        HordeSettingsEdit edit,
+        bool isNew,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var horde = edit.Horde;
         if (client.Book.Hordes.TryGetValue(horde, out var stored) == isNew)
-                throw new Failure(
-                    ExitCode.No,
-                    isNew
-                        ? $"The horde '{horde}' exists. Change it with 'crux horde set {horde}'."
-                        : $"There is no horde '{horde}'. See 'crux horde list'."
-                );
-            var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
+            throw new Failure(
+                ExitCode.No,
+                isNew
+                    ? $"The horde '{horde}' exists. Change it with 'crux horde set {horde}'."
+                    : $"There is no horde '{horde}'. See 'crux horde list'."
+            );
+        var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
         await ApplyAsync(client, edit, record);
         var guard = new StopGuard(session);
         await guard.CheckAsync(new() { HordeRecords = { HordeClient.Check(record) } }, cancellationToken);
-        var answer = client.Answer(horde, $"{(isNew ? "Created" : "Changed")} the horde '{horde}'.", await client.ChangeAsync(record));
+        var answer = client.Answer(
+            horde,
+            $"{(isNew ? "Created" : "Changed")} the horde '{horde}'.",
+            await client.ChangeAsync(record)
+        );
         try
         {
             await guard.ConfirmAsync(cancellationToken);
@@ -46,7 +76,11 @@ public static class HordeEditing
         catch (Grpc.Core.RpcException problem) when (!cancellationToken.IsCancellationRequested)
         {
             // The horde is changed all the same.
-            var (code, message) = NodeErrors.Explain(problem, session.Options, new(isNew ? "horde create" : "horde set", null, true));
+            var (code, message) = NodeErrors.Explain(
+                problem,
+                session.Options,
+                new(isNew ? "horde create" : "horde set", null, true)
+            );
             return new(answer, code, message);
         }
     }
@@ -73,7 +107,8 @@ public static class HordeEditing
                             $"'{memory}' is not a size. Write a number with a unit from K to T, such as 64GiB."
                         );
         foreach (
-            var modes in edit.Rules.SelectMany(it => it.Value, (it, rule) => (rule, it.Key))
+            var modes in edit
+                .Rules.SelectMany(it => it.Value, (it, rule) => (rule, it.Key))
                 .GroupBy(it => it.rule.ToLowerInvariant(), it => it.Key)
         )
         {

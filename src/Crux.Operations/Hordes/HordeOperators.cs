@@ -8,7 +8,11 @@ namespace Crux.Operations.Hordes;
 /// <summary>Who may act in a horde.</summary>
 public static class HordeOperators
 {
-    public static async Task<Outcome<HordeChangeJson>> AddAsync(Session session, NewGrant request, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> AddAsync(
+        Session session,
+        NewGrant request,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var (record, role, publicKeyPath) = (RecordOf(client, request.Holder), request.Role, request.PublicKeyPath);
@@ -48,7 +52,11 @@ public static class HordeOperators
         }
     }
 
-    public static async Task<Outcome<HordeChangeJson>> RemoveAsync(Session session, GrantHolder holder, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> RemoveAsync(
+        Session session,
+        GrantHolder holder,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var record = RecordOf(client, holder);
@@ -69,7 +77,11 @@ public static class HordeOperators
         return answer;
     }
 
-    public static async Task<Outcome<GrantsJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<GrantsJson>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var grants = client
@@ -83,7 +95,11 @@ public static class HordeOperators
     }
 
     private static HordeRecord RecordOf(HordeClient client, GrantHolder holder) =>
-        new() { Horde = holder.IsOfAllHordes ? HordeKeys.AllHordes : client.Horde, Grant = new() { Name = holder.Name } };
+        new()
+        {
+            Horde = holder.IsOfAllHordes ? HordeKeys.AllHordes : client.Horde,
+            Grant = new() { Name = holder.Name },
+        };
 
     private static string PlaceOf(HordeRecord record) =>
         record.Horde == HordeKeys.AllHordes ? "all hordes" : $"the horde '{record.Horde}'";

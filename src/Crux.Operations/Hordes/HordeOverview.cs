@@ -7,7 +7,11 @@ namespace Crux.Operations.Hordes;
 /// <summary>Lists the hordes, and shows one with its headroom.</summary>
 public static class HordeOverview
 {
-    public static async Task<Outcome<HordeListJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeListJson>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var hordes = client.Listing.Hordes.Select(state => HordeJson.Of(state, client.Book)).ToList();
@@ -17,7 +21,11 @@ public static class HordeOverview
     }
 
     /// <summary>The session's horde.</summary>
-    public static async Task<Outcome<HordeShownJson>> ShowAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeShownJson>> ShowAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var name = client.Horde;
@@ -39,7 +47,7 @@ public static class HordeOverview
             [.. state.Nodes.Order(NaturalOrder.Instance)],
             verdict
         );
-        
+
         client.Listing.Warnings.ToList().ForEach(session.Warn);
         return shown;
     }

@@ -1,11 +1,8 @@
 using System.Security.Cryptography;
-using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
 using Crux.Operations.Files;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Operations.Hordes;
 
@@ -14,7 +11,11 @@ public static class HordePeerings
 {
     private static readonly TimeSpan LongestValidity = TimeSpan.FromDays(7);
 
-    public static async Task<Outcome<HordeChangeJson>> InviteAsync(Session session, NewInvitation request, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> InviteAsync(
+        Session session,
+        NewInvitation request,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var terms = request.Terms;
@@ -43,18 +44,17 @@ public static class HordePeerings
         );
     }
 
-    public static async Task<Outcome<HordeChangeJson>> AcceptAsync(Session session, ReceivedInvitation request, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> AcceptAsync(
+        Session session,
+        ReceivedInvitation request,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var (terms, path) = request;
-        
+
         var invitation = InvitationFile.Parse(
-            await TextInput.ReadAsync(
-                session.Caller,
-                path,
-                InvitationFile.MaxBytes,
-                cancellationToken
-            )
+            await TextInput.ReadAsync(session.Caller, path, InvitationFile.MaxBytes, cancellationToken)
         )
             ?? throw new Failure(
                 ExitCode.Refused,
@@ -66,7 +66,11 @@ public static class HordePeerings
         return client.Answer(record.Horde, done, await client.ChangeAsync(record, invitation));
     }
 
-    public static async Task<Outcome<HordeChangeJson>> SetAsync(Session session, PeerTerms terms, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> SetAsync(
+        Session session,
+        PeerTerms terms,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var record = WithApis(terms, await client.EditAsync(Find(client, terms.Name)));
@@ -77,15 +81,27 @@ public static class HordePeerings
         );
     }
 
-    public static async Task<Outcome<HordeChangeJson>> RemoveAsync(Session session, string name, CancellationToken cancellationToken)
+    public static async Task<Outcome<HordeChangeJson>> RemoveAsync(
+        Session session,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var record = Find(client, name).Record.Clone();
         record.Peering.Removed = true;
-        return client.Answer(record.Horde, $"Removed the peer '{record.Peering.Name}'.", await client.ChangeAsync(record));
+        return client.Answer(
+            record.Horde,
+            $"Removed the peer '{record.Peering.Name}'.",
+            await client.ChangeAsync(record)
+        );
     }
 
-    public static async Task<Outcome<PeerListing>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<PeerListing>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var horde = client.Horde;
@@ -106,7 +122,12 @@ public static class HordePeerings
 
     public static string Join(IEnumerable<string> apis) => string.Join(", ", apis.DefaultIfEmpty("none"));
 
-    private static HordeRecord Named(HordeClient client, string name) => new() { Horde = client.Horde, Peering = new() { Name = name } };
+    private static HordeRecord Named(HordeClient client, string name) =>
+        new()
+        {
+            Horde = client.Horde,
+            Peering = new() { Name = name },
+        };
 
     private static HordeDocument Find(HordeClient client, string name) =>
         client.Book.Find(Named(client, name)) is { Record.Peering.Removed: false } stored
@@ -122,7 +143,13 @@ public static class HordePeerings
 
     private static HordeRecord WithApis(PeerTerms terms, HordeRecord record)
     {
-        foreach (var (named, apis) in new[] { (terms.Exports, record.Peering.Exports), (terms.Failover, record.Peering.Failover) })
+        foreach (
+            var (named, apis) in new[]
+            {
+                (terms.Exports, record.Peering.Exports),
+                (terms.Failover, record.Peering.Failover),
+            }
+        )
         {
             if (named is null)
                 continue;

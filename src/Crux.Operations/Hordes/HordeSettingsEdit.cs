@@ -1,5 +1,3 @@
-using System.Globalization;
-using Crux.Intent.Hordes;
 using Crux.Khan;
 
 namespace Crux.Operations.Hordes;
@@ -9,4 +7,13 @@ namespace Crux.Operations.Hordes;
 /// <param name="Memory">Such as 64GiB; 0 for no limit.</param>
 /// <param name="Publishers">Operators' names, or only "any".</param>
 /// <param name="Rules">By the mode that they get.</param>
-public sealed record HordeSettingsEdit(string Horde, string? Nodes, bool? Exclusive, string? Cpu, string? Memory, uint? Instances, string[] Publishers, IReadOnlyDictionary<string, string[]> Rules);
+public sealed record HordeSettingsEdit(
+    string Horde,
+    string? Nodes,
+    bool? Exclusive,
+    string? Cpu,
+    string? Memory,
+    uint? Instances,
+    string[] Publishers,
+    IReadOnlyDictionary<string, string[]> Rules
+);

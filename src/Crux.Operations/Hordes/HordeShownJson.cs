@@ -1,4 +1,3 @@
-using Crux.Operations.Flock;
 using Crux.Operations.Lists;
 
 namespace Crux.Operations.Hordes;

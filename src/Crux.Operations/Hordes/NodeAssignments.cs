@@ -7,16 +7,26 @@ namespace Crux.Operations.Hordes;
 public static class NodeAssignments
 {
     /// <summary>It only lists what is assigned if the request names nothing.</summary>
-    public static async Task<Outcome<AssignedJson>> AssignAsync(Session session, AttributeAssignment request, CancellationToken cancellationToken)
+    public static async Task<Outcome<AssignedJson>> AssignAsync(
+        Session session,
+        AttributeAssignment request,
+        CancellationToken cancellationToken
+    )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
         var (nodes, pairs, removed, clears) = request;
         if (nodes.Length + pairs.Length + removed.Length == 0 && !clears)
             return Describe(client.Book.Nodes.Values.Select(it => it.Record.Node));
         if (nodes.Length == 0 || (clears && pairs.Length > 0))
-            throw new Failure(ExitCode.Usage, "Name nodes, and then either attributes or --clear: crux node assign n1 n2 pool=web");
+            throw new Failure(
+                ExitCode.Usage,
+                "Name nodes, and then either attributes or --clear: crux node assign n1 n2 pool=web"
+            );
         if (session.Options.KeyPath is null)
-            throw new Failure(ExitCode.Usage, $"This needs an operator key: name it with --operator-key FILE or {SessionOptions.KeyVariable}.");
+            throw new Failure(
+                ExitCode.Usage,
+                $"This needs an operator key: name it with --operator-key FILE or {SessionOptions.KeyVariable}."
+            );
         return Describe(await ChangeAsync(client, nodes, pairs, clears ? null : removed));
     }
 
@@ -104,5 +114,9 @@ public static class NodeAssignments
         ];
 
     private static AssignedJson Describe(IEnumerable<AssignedAttributes> nodes) =>
-        new([.. nodes.OrderBy(it => it.Values.GetValueOrDefault("name", ""), NaturalOrder.Instance).Select(it => new AssignedJson.Node(it.NodeId, it.Values))]);
+        new([
+            .. nodes
+                .OrderBy(it => it.Values.GetValueOrDefault("name", ""), NaturalOrder.Instance)
+                .Select(it => new AssignedJson.Node(it.NodeId, it.Values)),
+        ]);
 }

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;

@@ -1,6 +1,4 @@
 using Crux.Node.Security;
-using Crux.Store.Wire;
-using Grpc.Core;
 
 namespace Crux.Operations.Info;
 

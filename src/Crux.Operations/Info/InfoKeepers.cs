@@ -10,7 +10,11 @@ public static class InfoKeepers
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200),
         ShortestWait = TimeSpan.FromMinutes(1);
 
-    public static async Task<Outcome<InfoStatusJson>> ChooseAsync(Session session, KeeperSelection selection, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoStatusJson>> ChooseAsync(
+        Session session,
+        KeeperSelection selection,
+        CancellationToken cancellationToken
+    )
     {
         var (node, (added, removed, isAuto)) = (session.Node, selection);
         if (isAuto == added.Length + removed.Length > 0)
@@ -80,21 +84,25 @@ public static class InfoKeepers
         return outcome;
     }
 
-    public static async Task<Outcome<InfoCheckJson>> CheckAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoCheckJson>> CheckAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
-var reply = await new Store.Wire.Info.InfoClient(node.Invoker).CheckAsync(
-                new(),
-                node.WithinElection(cancellationToken)
-            );
-            var logs = reply
-                .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
-                .Select(it =>
-                    it.Repaired.Length > 0
-                        ? new InfoCheckJson.LogCheck(it.Keeper.Name, "repaired", it.Repaired)
-                        : new(it.Keeper.Name, it.Answered ? "intact" : "unknown", null)
-                )
-                .ToList();
+        var reply = await new Store.Wire.Info.InfoClient(node.Invoker).CheckAsync(
+            new(),
+            node.WithinElection(cancellationToken)
+        );
+        var logs = reply
+            .Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance)
+            .Select(it =>
+                it.Repaired.Length > 0
+                    ? new InfoCheckJson.LogCheck(it.Keeper.Name, "repaired", it.Repaired)
+                    : new(it.Keeper.Name, it.Answered ? "intact" : "unknown", null)
+            )
+            .ToList();
         return new(new(logs), logs.TrueForAll(it => it.State == "intact") ? ExitCode.Ok : ExitCode.No);
     }
 

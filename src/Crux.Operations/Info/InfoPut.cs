@@ -1,5 +1,3 @@
-using System.Globalization;
-using Crux.Store;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,6 +1,3 @@
-using Crux.Store.Wire;
-using Grpc.Core;
-
 namespace Crux.Operations.Info;
 
 /// <summary>A key of group info to read.</summary>

@@ -6,22 +6,41 @@ namespace Crux.Operations.Info;
 /// <summary>Reads and watches group info.</summary>
 public static class InfoReads
 {
-    public static async Task<Outcome<Item>> GetAsync(Session session, InfoQuery query, CancellationToken cancellationToken)
+    public static async Task<Outcome<Item>> GetAsync(
+        Session session,
+        InfoQuery query,
+        CancellationToken cancellationToken
+    )
     {
-        var (info, call) = (new Store.Wire.Info.InfoClient(session.Node.Invoker), session.Node.Within(cancellationToken));
+        var (info, call) = (
+            new Store.Wire.Info.InfoClient(session.Node.Invoker),
+            session.Node.Within(cancellationToken)
+        );
         var item = await FindAsync(info, query.Key, call);
         if (query.OutPath is { } path)
             Save(item, path);
         return item;
     }
 
-    public static async Task<Outcome<Reply>> ListAsync(Session session, string prefix, CancellationToken cancellationToken)
+    public static async Task<Outcome<Reply>> ListAsync(
+        Session session,
+        string prefix,
+        CancellationToken cancellationToken
+    )
     {
-        var (info, call) = (new Store.Wire.Info.InfoClient(session.Node.Invoker), session.Node.Within(cancellationToken));
+        var (info, call) = (
+            new Store.Wire.Info.InfoClient(session.Node.Invoker),
+            session.Node.Within(cancellationToken)
+        );
         return await info.ListAllAsync(prefix, call);
     }
 
-    public static async Task<int> WatchAsync(Session session, InfoWatchStart start, Action<WatchedWrite> tell, CancellationToken cancellationToken)
+    public static async Task<int> WatchAsync(
+        Session session,
+        InfoWatchStart start,
+        Action<WatchedWrite> tell,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var info = new Store.Wire.Info.InfoClient(node.Invoker);
@@ -30,7 +49,11 @@ public static class InfoReads
         if (status.Problem.Length > 0)
             throw new Failure(ExitCode.Refused, status.Problem);
 
-        var request = new WatchRequest { Prefix = start.Prefix, AfterRevision = start.AfterRevision ?? status.Revision };
+        var request = new WatchRequest
+        {
+            Prefix = start.Prefix,
+            AfterRevision = start.AfterRevision ?? status.Revision,
+        };
         using var call = info.Watch(request, new CallOptions(cancellationToken: cancellationToken));
         if (!session.Caller.IsProgram)
             session.Caller.Log($"Watching for changes after revision {request.AfterRevision}. Ctrl-C ends.");

@@ -6,9 +6,16 @@ namespace Crux.Operations.Info;
 /// <summary>Describes the store of group info and its keepers.</summary>
 public static class InfoStoreStatus
 {
-    public static async Task<Outcome<InfoStatusJson>> GetAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoStatusJson>> GetAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
-        var (info, call) = (new Store.Wire.Info.InfoClient(session.Node.Invoker), session.Node.Within(cancellationToken));
+        var (info, call) = (
+            new Store.Wire.Info.InfoClient(session.Node.Invoker),
+            session.Node.Within(cancellationToken)
+        );
         return Describe(session, await info.GetStatusAsync(new StatusRequest(), call));
     }
 
@@ -46,7 +53,7 @@ public static class InfoStoreStatus
             [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)],
             etcd
         );
-        
+
         foreach (var warning in reply.Warnings.Prepend(reply.Problem))
             session.Warn(
                 warning

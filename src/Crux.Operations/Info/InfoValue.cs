@@ -15,5 +15,4 @@ public static class InfoValue
     /// <summary>Whether a terminal would show the text, and not act on it.</summary>
     public static bool IsPrintable(string text) =>
         !text.Any(it => char.IsControl(it) && it is not ('\n' or '\r' or '\t'));
-
 }

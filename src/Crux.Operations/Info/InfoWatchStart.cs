@@ -1,6 +1,3 @@
-using Crux.Store.Wire;
-using Grpc.Core;
-
 namespace Crux.Operations.Info;
 
 /// <summary>Which changes of group info to follow.</summary>

@@ -2,26 +2,45 @@ using System.Globalization;
 using Crux.Store;
 using Crux.Store.Wire;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Operations.Info;
 
 /// <summary>Sets and deletes keys of group info.</summary>
 public static class InfoWrites
 {
-    public static async Task<Outcome<InfoWriteResult>> PutAsync(Session session, InfoPut put, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoWriteResult>> PutAsync(
+        Session session,
+        InfoPut put,
+        CancellationToken cancellationToken
+    )
     {
         var bytes = put.Path is { } path ? Load(path) : ByteString.CopyFromUtf8(put.Value);
-        return await CommitAsync(session, Single(new Write { Key = put.Target.Key, Value = bytes }, put.Target), cancellationToken);
+        return await CommitAsync(
+            session,
+            Single(new Write { Key = put.Target.Key, Value = bytes }, put.Target),
+            cancellationToken
+        );
     }
 
-    public static async Task<Outcome<InfoWriteResult>> DeleteAsync(Session session, InfoWriteTarget target, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoWriteResult>> DeleteAsync(
+        Session session,
+        InfoWriteTarget target,
+        CancellationToken cancellationToken
+    )
     {
-        var item = await InfoReads.FindAsync(new(session.Node.Invoker), target.Key, session.Node.Within(cancellationToken));
+        var item = await InfoReads.FindAsync(
+            new(session.Node.Invoker),
+            target.Key,
+            session.Node.Within(cancellationToken)
+        );
         return await CommitAsync(session, Single(new Write { Key = item.Key }, target), cancellationToken);
     }
 
-    public static async Task<Outcome<InfoWriteResult>> TransactAsync(Session session, InfoChangeSet changes, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoWriteResult>> TransactAsync(
+        Session session,
+        InfoChangeSet changes,
+        CancellationToken cancellationToken
+    )
     {
         var request = new CommitRequest { Force = changes.IsForced };
         request.Conditions.AddRange(changes.Conditions.Select(ReadCondition));
@@ -75,11 +94,20 @@ public static class InfoWrites
         }
     }
 
-    private static async Task<Outcome<InfoWriteResult>> CommitAsync(Session session, CommitRequest request, CancellationToken cancellationToken)
+    private static async Task<Outcome<InfoWriteResult>> CommitAsync(
+        Session session,
+        CommitRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        var (info, call) = (new Store.Wire.Info.InfoClient(session.Node.Invoker), session.Node.Within(cancellationToken));
+        var (info, call) = (
+            new Store.Wire.Info.InfoClient(session.Node.Invoker),
+            session.Node.Within(cancellationToken)
+        );
         var reply = await info.CommitAsync(request, call);
-        return reply.Succeeded ? new(new(reply.Revision, Unmet: null)) : new(new(reply.Revision, Unmet(request)), ExitCode.No);
+        return reply.Succeeded
+            ? new(new(reply.Revision, Unmet: null))
+            : new(new(reply.Revision, Unmet(request)), ExitCode.No);
     }
 
     private static string Unmet(CommitRequest request) =>

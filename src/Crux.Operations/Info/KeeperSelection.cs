@@ -1,5 +1,3 @@
-using Crux.Store;
-using Crux.Store.Wire;
 using Google.Protobuf;
 
 namespace Crux.Operations.Info;

@@ -1,5 +1,4 @@
 using Crux.Store.Wire;
-using Grpc.Core;
 
 namespace Crux.Operations.Info;
 

@@ -18,5 +18,16 @@ public sealed record AccessJson(
 )
 {
     public static AccessJson Of(AccessEntry entry) =>
-        new(Words.At(entry.UnixMs), entry.Node, entry.Client, entry.Method, entry.Host, entry.Path, entry.Status, entry.Milliseconds, entry.Service, entry.Instance);
+        new(
+            Words.At(entry.UnixMs),
+            entry.Node,
+            entry.Client,
+            entry.Method,
+            entry.Host,
+            entry.Path,
+            entry.Status,
+            entry.Milliseconds,
+            entry.Service,
+            entry.Instance
+        );
 }

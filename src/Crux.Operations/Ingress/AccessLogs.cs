@@ -11,7 +11,12 @@ public static class AccessLogs
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The request may name no service.</summary>
-    public static async Task<int> ReadAsync(Session session, LogRequest asked, Action<AccessEntry> tell, CancellationToken cancellationToken)
+    public static async Task<int> ReadAsync(
+        Session session,
+        LogRequest asked,
+        Action<AccessEntry> tell,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var pattern = Compile(asked.Grep);
@@ -23,7 +28,8 @@ public static class AccessLogs
         };
         for (List<string> warned = []; ; await Task.Delay(Period, cancellationToken))
         {
-            var reply = await IngressRoutes.CallsOf(client)
+            var reply = await IngressRoutes
+                .CallsOf(client)
                 .ReadAccessLogAsync(request, client.Options(cancellationToken));
             foreach (
                 var entry in reply.Entries.Where(entry =>

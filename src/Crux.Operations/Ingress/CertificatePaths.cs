@@ -1,5 +1,3 @@
-using Crux.Ingress;
-
 namespace Crux.Operations.Ingress;
 
 /// <summary>The paths of a certificate and its private key.</summary>

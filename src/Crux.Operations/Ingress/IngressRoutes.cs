@@ -9,7 +9,11 @@ public static class IngressRoutes
 {
     public static IngressDesk.IngressDeskClient CallsOf(PlacementClient client) => new(client.Node.Invoker);
 
-    public static async Task<Outcome<IngressOverview>> ShowAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<IngressOverview>> ShowAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var overview = await CallsOf(client).GetStateAsync(new(), client.Options(cancellationToken));

@@ -62,7 +62,8 @@ internal static class IngressWait
     {
         try
         {
-            return await IngressRoutes.CallsOf(client)
+            return await IngressRoutes
+                .CallsOf(client)
                 .GetStateAsync(new() { OnlyTroubles = true }, client.Options(cancellationToken));
         }
         catch (RpcException lost) when (!cancellationToken.IsCancellationRequested)

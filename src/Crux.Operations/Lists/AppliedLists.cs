@@ -1,5 +1,4 @@
 using Crux.Operations.Services;
-using Crux.Placement;
 
 namespace Crux.Operations.Lists;
 
@@ -9,18 +8,34 @@ public static class AppliedLists
     private const string Extension = ".khan";
 
     /// <summary>The list of this name or file, or all if it is empty.</summary>
-    public static async Task<Outcome<FoundLists>> ShowAsync(Session session, string typed, CancellationToken cancellationToken)
+    public static async Task<Outcome<FoundLists>> ShowAsync(
+        Session session,
+        string typed,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-                var name = await NameOfAsync(client, typed, cancellationToken);
-                var lists = await client.GetListsAsync(name, cancellationToken);
-                if (name.Length > 0 && lists.Count == 0)
-                    throw new Failure(ExitCode.No, $"There is no list '{name}'. 'crux lists' shows them.");
-                foreach (var refused in lists.Where(it => it.Problem.Length > 0 && name.Length == 0))
-                    session.Warn(
-                        $"Nodes start no new instance of the list '{refused.Name}': {refused.Problem}. Apply it again with 'crux apply'."
-                    );
-                return new FoundLists(new(lists.ConvertAll(it => new ListJson(it.Name, it.Revision, it.Signer, [.. it.Instances], it.Problem, it.Source))), IsNamed: name.Length > 0);
+        var name = await NameOfAsync(client, typed, cancellationToken);
+        var lists = await client.GetListsAsync(name, cancellationToken);
+        if (name.Length > 0 && lists.Count == 0)
+            throw new Failure(ExitCode.No, $"There is no list '{name}'. 'crux lists' shows them.");
+        foreach (var refused in lists.Where(it => it.Problem.Length > 0 && name.Length == 0))
+            session.Warn(
+                $"Nodes start no new instance of the list '{refused.Name}': {refused.Problem}. Apply it again with 'crux apply'."
+            );
+        return new FoundLists(
+            new(
+                lists.ConvertAll(it => new ListJson(
+                    it.Name,
+                    it.Revision,
+                    it.Signer,
+                    [.. it.Instances],
+                    it.Problem,
+                    it.Source
+                ))
+            ),
+            IsNamed: name.Length > 0
+        );
     }
 
     /// <summary>A list's name, also where the operator typed the path of its file.</summary>

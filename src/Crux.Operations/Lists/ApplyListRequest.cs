@@ -1,5 +1,3 @@
-using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Placement;
 using Crux.Scheduling;

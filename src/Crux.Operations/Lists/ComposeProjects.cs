@@ -28,13 +28,19 @@ public static class ComposeProjects
                 "secrets",
                 $"Applying the Compose file sets the secrets of {own.Key}. For the list, run 'crux secret set {own.Key} KEY' for {string.Join(", ", own.Select(it => it.Key))}."
             ));
-        return Task.FromResult<Outcome<Translation>>(translation with { Messages = [.. translation.Messages, .. secrets] });
+        return Task.FromResult<Outcome<Translation>>(
+            translation with
+            {
+                Messages = [.. translation.Messages, .. secrets],
+            }
+        );
     }
 
     /// <summary>The list for a preview. It builds images, and changes nothing in the flock.</summary>
     public static async Task<ListBody> PreviewAsync(
         PlacementClient client,
-        ComposeOptions project, ListOverrides overrides,
+        ComposeOptions project,
+        ListOverrides overrides,
         CancellationToken cancellationToken
     )
     {
@@ -64,7 +70,8 @@ public static class ComposeProjects
 
     public static async Task<Outcome<ChangeResult>> ApplyAsync(
         PlacementClient client,
-        ComposeOptions project, ApplyTerms terms,
+        ComposeOptions project,
+        ApplyTerms terms,
         CancellationToken cancellationToken
     )
     {
@@ -95,10 +102,7 @@ public static class ComposeProjects
 
         using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
         var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
-        return await ListChanges.ApplyFileAsync(client, file, keyPath, terms,
-            cancellationToken,
-            PrepareAsync
-        );
+        return await ListChanges.ApplyFileAsync(client, file, keyPath, terms, cancellationToken, PrepareAsync);
 
         async Task PrepareAsync(ListBody body)
         {
@@ -109,14 +113,20 @@ public static class ComposeProjects
             var left = overrides.SwitchVolumes
                 ? []
                 : await FindLeftVolumesAsync(client, state, list, cancellationToken);
-            ProjectReport.Demand(session, list.Translation, "volume", left.Select(it => (it.Line, $"{it.Text} {Advice}")));
+            ProjectReport.Demand(
+                session,
+                list.Translation,
+                "volume",
+                left.Select(it => (it.Line, $"{it.Text} {Advice}"))
+            );
             if (pending.Count == 0)
                 return;
 
             // A new secret restarts its service, so it is stored only if the list will be taken.
             await DemandAcceptedAsync(
                 client,
-                new ListBody(body) { Source = list.TextWithout(pending) }, overrides,
+                new ListBody(body) { Source = list.TextWithout(pending) },
+                overrides,
                 cancellationToken
             );
             var stored = new IntentReply { Revision = await secrets.StoreAsync(pending, cancellationToken) };
@@ -135,11 +145,18 @@ public static class ComposeProjects
 
     private static async Task<(ProjectState, ProjectList)> ReadAsync(
         PlacementClient client,
-        ComposeOptions project, ListOverrides overrides, CancellationToken cancellationToken
+        ComposeOptions project,
+        ListOverrides overrides,
+        CancellationToken cancellationToken
     )
     {
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
-        var state = await ProjectState.ReadAsync(client, ProjectList.NameOf(client.Session, project), overrides, cancellationToken);
+        var state = await ProjectState.ReadAsync(
+            client,
+            ProjectList.NameOf(client.Session, project),
+            overrides,
+            cancellationToken
+        );
         var list = new ProjectList(client.Session, project with { Stored = state.Stored });
         ProjectReport.Tell(client.Session, list.Translation.Messages.Where(IsNews));
         return (state, list);
@@ -147,7 +164,9 @@ public static class ComposeProjects
 
     private static async Task DemandAcceptedAsync(
         PlacementClient client,
-        ListBody body, ListOverrides overrides, CancellationToken cancellationToken
+        ListBody body,
+        ListOverrides overrides,
+        CancellationToken cancellationToken
     )
     {
         var preview = await client.Calls.PreviewAsync(

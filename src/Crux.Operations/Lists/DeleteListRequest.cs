@@ -1,9 +1,5 @@
-using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Operations.Lists;

@@ -23,5 +23,20 @@ public sealed record ExplanationJson(
 )
 {
     public static ExplanationJson Of(PlacementState state, ServiceState service) =>
-        new(service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules), service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues), [.. service.Healing]);
+        new(
+            service.Name,
+            service.List,
+            service.Instance,
+            service.Statement,
+            service.Wanted,
+            service.Ready,
+            service.Unplaced,
+            state.Nodes,
+            RuleEffectJson.Of(service.Rules),
+            service.WaitsFor,
+            service.Refusal,
+            InstanceJson.Of(state.Instances),
+            new(service.EnvoyValues),
+            [.. service.Healing]
+        );
 }

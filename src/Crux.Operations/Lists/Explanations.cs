@@ -1,43 +1,51 @@
 using Crux.Operations.Ingress;
 using Crux.Operations.Services;
 using Crux.Scheduling;
-using Crux.Scheduling.Proctor;
 
 namespace Crux.Operations.Lists;
 
 /// <summary>Finds how a service's nodes were chosen, and what keeps it from serving.</summary>
 public static class Explanations
 {
-    private const int MaxOutOfPlaceShown = 5, MaxKernelActionsShown = 5;
+    private const int MaxOutOfPlaceShown = 5,
+        MaxKernelActionsShown = 5;
 
-    public static async Task<Outcome<ServiceExplanation>> ExplainAsync(Session session, string wanted, CancellationToken cancellationToken)
+    public static async Task<Outcome<ServiceExplanation>> ExplainAsync(
+        Session session,
+        string wanted,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-                
-                var state = await client.GetStateAsync(new StateRequest { Service = wanted }, cancellationToken);
-                if (state.Unavailable.Length > 0)
-                    throw new Failure(ExitCode.Refused, state.Unavailable);
-                PlacementText.DemandPlanned(state, wanted);
-                if (wanted == "ingress" && state.Services.Count == 0)
-                    return new ServiceExplanation(state, Service: null, (await IngressRoutes.ShowAsync(session, default, cancellationToken)).Value);
-                var service = state.Services.FirstOrDefault()
-                    ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
-                var routes = await IngressRoutes.FindAsync(client, service.Name, cancellationToken);
-                IngressRoutes.Warn(session, routes);
-                if (service.Ready < service.Wanted)
-                    await BackupText.WarnOfLostVolumesAsync(new(session, client.Node, cancellationToken), service.Name);
-                session.Warn(state.Holding);
-                PlacementText.WarnOfProctor(session, state);
-                foreach (
-                    var instance in PlacementText
-                        .InOrder(state.Instances)
-                        .Where(it => it.OutOfPlace.Length > 0)
-                        .Take(MaxOutOfPlaceShown)
-                )
-                    session.Warn(PlacementText.OutOfPlace(instance));
-                WarnOfKernel(session, state);
-                session.Warn(RolloutText.Refusal(service) ?? "");
-                return new ServiceExplanation(state, service, routes);
+
+        var state = await client.GetStateAsync(new StateRequest { Service = wanted }, cancellationToken);
+        if (state.Unavailable.Length > 0)
+            throw new Failure(ExitCode.Refused, state.Unavailable);
+        PlacementText.DemandPlanned(state, wanted);
+        if (wanted == "ingress" && state.Services.Count == 0)
+            return new ServiceExplanation(
+                state,
+                Service: null,
+                (await IngressRoutes.ShowAsync(session, default, cancellationToken)).Value
+            );
+        var service = state.Services.FirstOrDefault()
+            ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
+        var routes = await IngressRoutes.FindAsync(client, service.Name, cancellationToken);
+        IngressRoutes.Warn(session, routes);
+        if (service.Ready < service.Wanted)
+            await BackupText.WarnOfLostVolumesAsync(new(session, client.Node, cancellationToken), service.Name);
+        session.Warn(state.Holding);
+        PlacementText.WarnOfProctor(session, state);
+        foreach (
+            var instance in PlacementText
+                .InOrder(state.Instances)
+                .Where(it => it.OutOfPlace.Length > 0)
+                .Take(MaxOutOfPlaceShown)
+        )
+            session.Warn(PlacementText.OutOfPlace(instance));
+        WarnOfKernel(session, state);
+        session.Warn(RolloutText.Refusal(service) ?? "");
+        return new ServiceExplanation(state, service, routes);
     }
 
     private static void WarnOfKernel(Session session, PlacementState state)

@@ -1,5 +1,3 @@
-using Crux.Placement;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>All applied lists, or the one that was named.</summary>

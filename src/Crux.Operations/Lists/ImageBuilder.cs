@@ -106,10 +106,10 @@ internal sealed class ImageBuilder(Session session, Translation translation, str
                 new[] { process.StandardOutput, process.StandardError }.Select(async reader =>
                 {
                     while (await reader.ReadLineAsync(cancellationToken) is { } line)
-                        {
-lock (logging)
-session.Caller.Log(line);
-}
+                    {
+                        lock (logging)
+                            session.Caller.Log(line);
+                    }
                 })
             );
             await process.StandardInput.WriteAsync(arguments[0] == "build" ? build.Dockerfile : null);

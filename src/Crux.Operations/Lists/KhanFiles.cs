@@ -30,6 +30,9 @@ public static class KhanFiles
             DurableFile.Replace(target, bytes);
             File.SetUnixFileMode(target, mode);
         }
-        return new(new KhanFormatting(files, changed.ConvertAll(file => file.Path)), onlyCheck && changed.Count > 0 ? ExitCode.No : ExitCode.Ok);
+        return new(
+            new KhanFormatting(files, changed.ConvertAll(file => file.Path)),
+            onlyCheck && changed.Count > 0 ? ExitCode.No : ExitCode.Ok
+        );
     }
 }

@@ -1,5 +1,3 @@
-using System.Text;
-using Crux.Khan;
 using Crux.Plumbing;
 
 namespace Crux.Operations.Lists;

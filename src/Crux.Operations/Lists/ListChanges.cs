@@ -12,7 +12,11 @@ namespace Crux.Operations.Lists;
 /// <summary>Signs a list and makes it what should run, or deletes one.</summary>
 public static class ListChanges
 {
-    public static async Task<Outcome<ChangeResult>> ApplyAsync(Session session, ApplyListRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> ApplyAsync(
+        Session session,
+        ApplyListRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var ((source, terms), keyPath) = (request, session.KeyPath);
@@ -22,11 +26,18 @@ public static class ListChanges
             return await ApplyFileAsync(client, file, keyPath, terms, cancellationToken);
         }
         return terms.Conditions.PlanId is not null
-            ? throw new Failure(ExitCode.Usage, "The plan of a Compose file has no id, because it leaves out secrets. Use --if-revision.")
+            ? throw new Failure(
+                ExitCode.Usage,
+                "The plan of a Compose file has no id, because it leaves out secrets. Use --if-revision."
+            )
             : await ComposeProjects.ApplyAsync(client, source.Read(session.Caller), terms, cancellationToken);
     }
 
-    public static async Task<Outcome<ChangeResult>> DeleteAsync(Session session, DeleteListRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> DeleteAsync(
+        Session session,
+        DeleteListRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var source = request.Source;
@@ -34,11 +45,22 @@ public static class ListChanges
             ? ProjectList.NameOf(session, source.Read(session.Caller))
             : await AppliedLists.NameOfAsync(client, source.Target!, cancellationToken);
         var deletion = new NameRequest { Name = name, AllowStop = session.AllowsStop };
-        if (await new ListConditions(request.IfRevision).DemandAsync(client, name, body: null, cancellationToken) is { } revision)
+        if (
+            await new ListConditions(request.IfRevision).DemandAsync(client, name, body: null, cancellationToken) is
+            { } revision
+        )
             deletion.IfRevision = revision;
         var reply = await client.Calls.DeleteAsync(deletion, client.Options(cancellationToken));
         var watched = new StateRequest { List = name, IncludeAbsent = true };
-        return await Waiting.FinishAsync(client, reply, $"Deleted the list '{name}'.", request.Wait, watched, WaitVerdict.OfDeletion, cancellationToken);
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            $"Deleted the list '{name}'.",
+            request.Wait,
+            watched,
+            WaitVerdict.OfDeletion,
+            cancellationToken
+        );
     }
 
     /// <param name="prepare">Runs once the list is resolved, before it is sent.</param>
@@ -66,18 +88,12 @@ public static class ListChanges
         return await Waiting.FinishAsync(
             client,
             reply,
-            done, wait,
+            done,
+            wait,
             watched,
             state => rollouts.OfList(state, file.List.Services.Count),
             cancellationToken,
-            verdict =>
-                IngressWait.ConfirmAsync(
-                    client,
-                    file.List,
-                    verdict,
-                    wait.Limit,
-                    cancellationToken
-                )
+            verdict => IngressWait.ConfirmAsync(client, file.List, verdict, wait.Limit, cancellationToken)
         );
     }
 
@@ -87,7 +103,8 @@ public static class ListChanges
         PlacementClient client,
         Node.Security.OperatorKey key,
         ListBody body,
-        long? revision, ListOverrides overrides,
+        long? revision,
+        ListOverrides overrides,
         CancellationToken cancellationToken
     )
     {

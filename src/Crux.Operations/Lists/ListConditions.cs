@@ -9,7 +9,6 @@ namespace Crux.Operations.Lists;
 /// <summary><c>--if-revision</c> and <c>--if-plan</c>, with which an operation changes a list only if it is still what was looked at.</summary>
 public sealed record ListConditions(long? Revision = null, string? PlanId = null)
 {
-    
     private const int IdBytes = 12;
 
     /// <summary>Stands for a list with what it resolved to, and for the applied list that it was compared with.</summary>
@@ -35,11 +34,11 @@ public sealed record ListConditions(long? Revision = null, string? PlanId = null
         CancellationToken cancellationToken
     ) =>
         Revision is not null || PlanId is not null
-            ? Demand( name, body, (await client.GetListsAsync(name, cancellationToken)).FirstOrDefault())
+            ? Demand(name, body, (await client.GetListsAsync(name, cancellationToken)).FirstOrDefault())
             : null;
 
     /// <summary>The same with the applied list at hand.</summary>
-    public long Demand( string name, ListBody? body, ListState? applied)
+    public long Demand(string name, ListBody? body, ListState? applied)
     {
         var revision = applied?.Revision ?? 0;
         if (Revision is { } wanted && wanted != revision)

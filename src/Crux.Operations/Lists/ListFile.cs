@@ -83,7 +83,11 @@ public sealed record ListFile(string Path, string Name, string Text)
         }
         throw new Failure(
             ExitCode.No,
-            $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed. Correct the list; 'crux khan check' needs no flock.") { Details = new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]) };
+            $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed. Correct the list; 'crux khan check' needs no flock."
+        )
+        {
+            Details = new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]),
+        };
     }
 
     /// <summary>An error with its line of the list, and an empty line after it.</summary>
@@ -91,7 +95,10 @@ public sealed record ListFile(string Path, string Name, string Text)
 
     /// <summary>The list with the checksum of each published program.</summary>
     /// <param name="keyPath">The key that will sign it, and by which the muster records are checked; null for a preview.</param>
-    public async Task<ListBody> ResolveAsync(PlacementClient client, string? keyPath, ListOverrides overrides,
+    public async Task<ListBody> ResolveAsync(
+        PlacementClient client,
+        string? keyPath,
+        ListOverrides overrides,
         CancellationToken cancellationToken
     )
     {

@@ -82,11 +82,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         CancellationToken cancellationToken
     )
     {
-        if (
-            _appliedList is null
-            || !_configs.TryGetValue(key, out var lookup)
-            || overrides.Pull
-        )
+        if (_appliedList is null || !_configs.TryGetValue(key, out var lookup) || overrides.Pull)
             return null;
         var names = file
             .List.Services.Where(it => it.Program.Image is { Length: > 0 } && KeyOf(it) == key)

@@ -5,7 +5,13 @@ namespace Crux.Operations.Lists;
 
 /// <summary>Names a list or a Compose project.</summary>
 /// <param name="Target">The path of a list or a Compose file, or the name of an applied list; null if <paramref name="Files"/> or the current folder has the project.</param>
-public sealed record ListOrProject(string? Target, string[] Files, string? ProjectName, string[] Profiles, string[] EnvFiles)
+public sealed record ListOrProject(
+    string? Target,
+    string[] Files,
+    string? ProjectName,
+    string[] Profiles,
+    string[] EnvFiles
+)
 {
     /// <summary>Whether it names a Compose project, and not a list.</summary>
     /// <param name="mustExist">The argument may also be the name of a list, so it counts only if there is such a file.</param>
@@ -18,7 +24,11 @@ public sealed record ListOrProject(string? Target, string[] Files, string? Proje
         // A list may have any extension.
         if (Files is [_, ..] || (isYaml && !IsList(path!)))
             return true;
-        var option = ProjectName is not null ? "--project-name" : Profiles.Length > 0 ? "--profile" : EnvFiles.Length > 0 ? "--env-file" : null;
+        var option =
+            ProjectName is not null ? "--project-name"
+            : Profiles.Length > 0 ? "--profile"
+            : EnvFiles.Length > 0 ? "--env-file"
+            : null;
         return option is { } given
             ? throw new Failure(
                 ExitCode.Usage,
@@ -42,7 +52,7 @@ public sealed record ListOrProject(string? Target, string[] Files, string? Proje
                         )
             );
         string[] files = first is null ? further : [first, .. further];
-        
+
         if (files.Concat(EnvFiles).FirstOrDefault(path => !Exists(caller, path)) is { } missing)
             throw new Failure(ExitCode.Refused, $"There is no file '{missing}'. Check the path.");
         return new([.. files.Select(path => Path.GetFullPath(path))])
@@ -55,8 +65,7 @@ public sealed record ListOrProject(string? Target, string[] Files, string? Proje
         };
     }
 
-    private static bool Exists(ICaller caller, string path) =>
-        caller.MayRead(path) && File.Exists(path);
+    private static bool Exists(ICaller caller, string path) => caller.MayRead(path) && File.Exists(path);
 
     private static bool IsList(string path) =>
         new FileInfo(path) is { Exists: true, Length: > 0 and <= KhanText.MaxBytes }

@@ -21,5 +21,6 @@ public sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphan
     }
 
     /// <summary>The objections of a preview that are not overridden.</summary>
-    public List<ListObjection> FindStanding(PreviewReply preview) => [.. preview.Objections.Where(objection => !Flags.Contains(objection.Flag))];
+    public List<ListObjection> FindStanding(PreviewReply preview) =>
+        [.. preview.Objections.Where(objection => !Flags.Contains(objection.Flag))];
 }

@@ -1,5 +1,4 @@
 using Crux.Scheduling;
-using Crux.Scheduling.Changes;
 
 namespace Crux.Operations.Lists;
 

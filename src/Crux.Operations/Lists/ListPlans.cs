@@ -8,29 +8,48 @@ namespace Crux.Operations.Lists;
 /// <summary>What proctor would do with a list, or without some nodes. Nothing is changed.</summary>
 public static class ListPlans
 {
-    public static async Task<Outcome<ListPlan>> PlanAsync(Session session, PlanListRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ListPlan>> PlanAsync(
+        Session session,
+        PlanListRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (source, overrides) = request;
         if (source.NamesProject(session.Caller))
         {
-            var body = await ComposeProjects.PreviewAsync(client, source.Read(session.Caller), overrides, cancellationToken);
+            var body = await ComposeProjects.PreviewAsync(
+                client,
+                source.Read(session.Caller),
+                overrides,
+                cancellationToken
+            );
             return Judge(session, await PreviewAsync(body), overrides, planId: null);
         }
         var file = await ListFile.ReadAsync(client, source.Target!, keyPath: null, cancellationToken);
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var list = await file.ResolveAsync(client, keyPath: null, overrides, cancellationToken);
         // Before the preview, so that a change between the two makes the id stale, and not the plan.
-        var planId = session.Caller.IsProgram ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, cancellationToken)).FirstOrDefault()) : null;
+        var planId = session.Caller.IsProgram
+            ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, cancellationToken)).FirstOrDefault())
+            : null;
         return Judge(session, await PreviewAsync(list), overrides, planId);
 
-        async Task<PreviewReply> PreviewAsync(ListBody resolved) => await client.Calls.PreviewAsync(new() { List = resolved }, client.Options(cancellationToken));
+        async Task<PreviewReply> PreviewAsync(ListBody resolved) =>
+            await client.Calls.PreviewAsync(new() { List = resolved }, client.Options(cancellationToken));
     }
 
-    public static async Task<Outcome<ListPlan>> PlanLossAsync(Session session, LossRequest loss, CancellationToken cancellationToken)
+    public static async Task<Outcome<ListPlan>> PlanLossAsync(
+        Session session,
+        LossRequest loss,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-        var reply = await client.Calls.PreviewAsync(new() { LostKey = loss.Attribute, LostValue = loss.Value }, client.Options(cancellationToken));
+        var reply = await client.Calls.PreviewAsync(
+            new() { LostKey = loss.Attribute, LostValue = loss.Value },
+            client.Options(cancellationToken)
+        );
         reply.Admission = null;
         return Judge(session, reply, new(), planId: null);
     }
@@ -38,7 +57,7 @@ public static class ListPlans
     /// <summary>Warns of what would keep the previewed change from succeeding. If there is any such thing, the answer is no.</summary>
     public static Outcome<ListPlan> Judge(Session session, PreviewReply reply, ListOverrides overrides, string? planId)
     {
-        var objections = overrides.FindStanding( reply);
+        var objections = overrides.FindStanding(reply);
         foreach (var warning in reply.Warnings)
             session.Warn(warning);
         foreach (var service in reply.Services.Where(service => service.Unplaced > 0))

@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Crux.Scheduling.Changes;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>Supposes that the nodes with this value of an attribute are lost.</summary>

@@ -1,4 +1,3 @@
-using Crux.Operations.Flock;
 using Crux.Operations.Services;
 
 namespace Crux.Operations.Lists;
@@ -17,5 +16,12 @@ public sealed record PlanJson(
 )
 {
     public static PlanJson Of(ListPlan plan) =>
-        new([.. plan.Preview.LostNodes], [.. plan.Preview.Services.Select(ServiceChangeJson.Of)], VerdictJson.Of(plan.Preview.Admission), plan.Preview.Stops.Count > 0, plan.Objections.ConvertAll(ObjectionJson.Of), plan.PlanId);
+        new(
+            [.. plan.Preview.LostNodes],
+            [.. plan.Preview.Services.Select(ServiceChangeJson.Of)],
+            VerdictJson.Of(plan.Preview.Admission),
+            plan.Preview.Stops.Count > 0,
+            plan.Objections.ConvertAll(ObjectionJson.Of),
+            plan.PlanId
+        );
 }

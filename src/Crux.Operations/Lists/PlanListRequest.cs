@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Crux.Scheduling.Changes;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>Which list or Compose project to plan.</summary>

@@ -10,16 +10,42 @@ public static class ProgramRuns
     /// <summary>Marks the lists that this operation may replace.</summary>
     private const string Heading = "# Written by 'crux run'.\n";
 
-    public static async Task<Outcome<ChangeResult>> RunAsync(Session session, RunProgramRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> RunAsync(
+        Session session,
+        RunProgramRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (name, keyPath) = (request.Instance, session.KeyPath);
-        var file = new ListFile("(command line)", name.Api, Write(name, request.Count, request.Ports, request.Arguments));
+        var file = new ListFile(
+            "(command line)",
+            name.Api,
+            Write(name, request.Count, request.Ports, request.Arguments)
+        );
         file.Demand(session, file.List.Errors);
         await client.Node.GetAuthorityAsync(cancellationToken);
         await DemandFreeNameAsync(client, name.Api, cancellationToken);
-        await Publisher.PublishAsync(session, client.Node, keyPath, request.Path, name, request.Exec, request.Function, cancellationToken);
-        return await ListChanges.ApplyFileAsync(client, file, keyPath, ApplyTerms.Plain with { Wait = request.Wait }, cancellationToken);
+        await Publisher.PublishAsync(
+            session,
+            client.Node,
+            keyPath,
+            request.Path,
+            name,
+            request.Exec,
+            request.Function,
+            cancellationToken
+        );
+        return await ListChanges.ApplyFileAsync(
+            client,
+            file,
+            keyPath,
+            ApplyTerms.Plain with
+            {
+                Wait = request.Wait,
+            },
+            cancellationToken
+        );
     }
 
     private static string Write(InstanceName instance, int count, string[] ports, string[] arguments)

@@ -1,6 +1,5 @@
 using Crux.Compose;
 using Crux.Intent;
-using Crux.Intent.Snapshots;
 using Crux.Khan;
 
 namespace Crux.Operations.Lists;
@@ -49,7 +48,7 @@ internal sealed class ProjectList
     public void KeepImageVolumes(ListBody resolved, KhanList? applied, bool maySwitch)
     {
         var declared = resolved.Artifacts.ToDictionary(it => InstanceName.Parse(it.Instance).Api, it => it.Volumes);
-        
+
         foreach (var service in File.List.Services.Where(service => !service.Program.IsJob))
         {
             var paths = declared[service.Name].ToList();

@@ -32,7 +32,8 @@ public static class ProjectReport
     }
 
     /// <summary>For people. Errors come last, where they are seen.</summary>
-    public static List<string> LinesOf(IEnumerable<Message> messages) => [.. messages.OrderBy(message => message.Kind).Select(LineOf)];
+    public static List<string> LinesOf(IEnumerable<Message> messages) =>
+        [.. messages.OrderBy(message => message.Kind).Select(LineOf)];
 
     /// <summary>If there are errors, shows all messages and ends the command.</summary>
     public static void Demand(Session session, Translation translation)
@@ -44,7 +45,11 @@ public static class ProjectReport
         var errors = translation.Messages.Count(message => message.Kind == MessageKind.Error);
         throw new Failure(
             ExitCode.No,
-            $"The project has {PlacementText.Count(errors, "error")}; nothing was changed. Correct what the messages name, and run the command again.") { Details = JsonOf(translation) };
+            $"The project has {PlacementText.Count(errors, "error")}; nothing was changed. Correct what the messages name, and run the command again."
+        )
+        {
+            Details = JsonOf(translation),
+        };
     }
 
     /// <summary>The same for errors that are found in its list.</summary>

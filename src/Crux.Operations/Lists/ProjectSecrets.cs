@@ -14,7 +14,7 @@ namespace Crux.Operations.Lists;
 /// that operator can tell whether the value has changed, and a reader of the manifest can't test guesses.
 /// </remarks>
 /// <param name="keyPath">Null for a preview without a key, which takes each secret that is set for unchanged.</param>
-internal sealed class ProjectSecrets(PlacementClient client,  string? keyPath)
+internal sealed class ProjectSecrets(PlacementClient client, string? keyPath)
 {
     private const string DigestPrefix = "compose-digest-v1.";
 
@@ -133,5 +133,6 @@ internal sealed class ProjectSecrets(PlacementClient client,  string? keyPath)
         );
     }
 
-    private ManifestClient ClientOf(string api, CancellationToken cancellationToken) => new(client.Session, client.Node, api, keyPath, cancellationToken);
+    private ManifestClient ClientOf(string api, CancellationToken cancellationToken) =>
+        new(client.Session, client.Node, api, keyPath, cancellationToken);
 }

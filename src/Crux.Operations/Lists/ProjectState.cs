@@ -1,6 +1,5 @@
 using Crux.Compose;
 using Crux.Contracts.Instances;
-using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Operations.Services;
 using Crux.Scheduling;
@@ -19,7 +18,8 @@ internal sealed record ProjectState(
 {
     public static async Task<ProjectState> ReadAsync(
         PlacementClient client,
-        string name, ListOverrides overrides,
+        string name,
+        ListOverrides overrides,
         CancellationToken cancellationToken
     )
     {

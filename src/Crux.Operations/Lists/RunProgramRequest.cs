@@ -1,4 +1,3 @@
-using Crux.Khan;
 using Crux.Operations.Services;
 
 namespace Crux.Operations.Lists;

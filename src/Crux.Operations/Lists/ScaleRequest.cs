@@ -1,5 +1,3 @@
-using Crux.Intent;
-using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Placement;

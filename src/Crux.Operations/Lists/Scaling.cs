@@ -12,14 +12,22 @@ namespace Crux.Operations.Lists;
 /// <summary>Signs the applied list again with another count for one service.</summary>
 public static class Scaling
 {
-    public static async Task<Outcome<ListPlan>> PlanAsync(Session session, ScaleRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ListPlan>> PlanAsync(
+        Session session,
+        ScaleRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (list, body, preview) = await PrepareAsync(client, request, cancellationToken);
         return ListPlans.Judge(session, preview, request.Terms.Overrides, ListConditions.PlanIdOf(body, list));
     }
 
-    public static async Task<Outcome<ChangeResult>> ScaleAsync(Session session, ScaleRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> ScaleAsync(
+        Session session,
+        ScaleRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (service, wanted, _, terms) = request;
@@ -30,10 +38,21 @@ public static class Scaling
         await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         if (reply.Changed)
         {
-            reply.Warnings.Add($"The applied list '{list.Name}' now differs from its file, and applying that file sets the count back. " + $"Change the file too; 'crux lists {list.Name}' prints the applied text.");
+            reply.Warnings.Add(
+                $"The applied list '{list.Name}' now differs from its file, and applying that file sets the count back. "
+                    + $"Change the file too; 'crux lists {list.Name}' prints the applied text."
+            );
         }
         var done = $"{service} is set to {PlacementText.Count(wanted, "instance")}.";
-        return await Waiting.FinishAsync(client, reply, done, terms.Wait, watched, state => WaitVerdict.OfServices(state, 1), cancellationToken);
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            done,
+            terms.Wait,
+            watched,
+            state => WaitVerdict.OfServices(state, 1),
+            cancellationToken
+        );
     }
 
     /// <exception cref="Failure">The statement takes no fixed count.</exception>
@@ -59,7 +78,11 @@ public static class Scaling
             );
     }
 
-    private static async Task<(ListState List, ListBody Body, PreviewReply Preview)> PrepareAsync(PlacementClient client, ScaleRequest request, CancellationToken cancellationToken)
+    private static async Task<(ListState List, ListBody Body, PreviewReply Preview)> PrepareAsync(
+        PlacementClient client,
+        ScaleRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var ((service, wanted, _, terms), keyPath) = (request, client.Session.KeyPath);
         if (wanted is < 0 or > KhanList.MaxCount)

@@ -1,6 +1,5 @@
 using Crux.Ingress;
 using Crux.Scheduling;
-using Crux.Scheduling.Proctor;
 
 namespace Crux.Operations.Lists;
 

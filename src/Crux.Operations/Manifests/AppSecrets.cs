@@ -1,8 +1,5 @@
 using Crux.Documents;
-using Crux.Node.Security;
 using Crux.Store.Secrets;
-using Crux.Store.Wire;
-using Google.Protobuf;
 
 namespace Crux.Operations.Manifests;
 
@@ -10,7 +7,11 @@ namespace Crux.Operations.Manifests;
 public static class AppSecrets
 {
     /// <summary>It connects the session after reading the secret, so that slow input does not count against the timeout.</summary>
-    public static async Task<Outcome<ManifestChangeJson>> SetAsync(Session session, SecretEntry entry, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> SetAsync(
+        Session session,
+        SecretEntry entry,
+        CancellationToken cancellationToken
+    )
     {
         var (key, text) = (entry.Key, await entry.ReadAsync(session.Caller, cancellationToken));
         await session.ConnectAsync(cancellationToken);
@@ -36,45 +37,50 @@ public static class AppSecrets
         return change;
     }
 
-    public static async Task<Outcome<ManifestChangeJson>> AllowAsync(Session session, SecretReaders request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> AllowAsync(
+        Session session,
+        SecretReaders request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, request.App, cancellationToken);
         var (named, readers) = (request.Nodes, request.Services);
         var (isAll, removes, isForced) = (request.IsAll, request.Removes, request.IsForced);
         if (new[] { isAll, named.Length > 0, readers.Length > 0 }.Count(isGiven => isGiven) != 1)
-                    throw new Failure(
-                        ExitCode.Usage,
-                        "Give either nodes or --all, or else --service. 'crux manifest get APP' shows who is allowed."
-                    );
-                if (isForced && !(removes && readers.Length > 0))
-                    throw new Failure(ExitCode.Usage, "--force is only for --service with --remove.");
-                if (readers.Length > 0)
-                    return await ShareAsync(session, client, readers, removes, isForced);
-                string[] ids = isAll
-                    ? [ManifestRules.AllNodes]
-                    :
-                    [
-                        .. (await NodeNames.FindAsync(client.Node, named, cancellationToken)).Select(id =>
-                            id.ToString()
-                        ),
-                    ];
-                return await client.ChangeAsync(body =>
-                {
-                    if (removes && !isAll && body.AllowedNodes.Contains(ManifestRules.AllNodes))
-                        throw new Failure(
-                            ExitCode.Refused,
-                            "All nodes are allowed. Withdraw that with --remove --all, then name those that stay."
-                        );
-                    string[] allowed =
-                        !removes ? [.. body.AllowedNodes.Union(ids)]
-                        : isAll ? []
-                        : [.. body.AllowedNodes.Except(ids)];
-                    body.AllowedNodes.Clear();
-                    body.AllowedNodes.AddRange(allowed);
-                });
+            throw new Failure(
+                ExitCode.Usage,
+                "Give either nodes or --all, or else --service. 'crux manifest get APP' shows who is allowed."
+            );
+        if (isForced && !(removes && readers.Length > 0))
+            throw new Failure(ExitCode.Usage, "--force is only for --service with --remove.");
+        if (readers.Length > 0)
+            return await ShareAsync(session, client, readers, removes, isForced);
+        string[] ids = isAll
+            ? [ManifestRules.AllNodes]
+            : [.. (await NodeNames.FindAsync(client.Node, named, cancellationToken)).Select(id => id.ToString())];
+        return await client.ChangeAsync(body =>
+        {
+            if (removes && !isAll && body.AllowedNodes.Contains(ManifestRules.AllNodes))
+                throw new Failure(
+                    ExitCode.Refused,
+                    "All nodes are allowed. Withdraw that with --remove --all, then name those that stay."
+                );
+            string[] allowed =
+                !removes ? [.. body.AllowedNodes.Union(ids)]
+                : isAll ? []
+                : [.. body.AllowedNodes.Except(ids)];
+            body.AllowedNodes.Clear();
+            body.AllowedNodes.AddRange(allowed);
+        });
     }
 
-    private static async Task<ManifestChangeJson> ShareAsync(Session session, ManifestClient client, string[] readers, bool removes, bool isForced)
+    private static async Task<ManifestChangeJson> ShareAsync(
+        Session session,
+        ManifestClient client,
+        string[] readers,
+        bool removes,
+        bool isForced
+    )
     {
         if (readers.FirstOrDefault(name => !IsApi(name)) is { } other)
             throw new Failure(

@@ -1,7 +1,7 @@
-using Crux.Operations.Info;
 using System.Security.Cryptography;
 using Crux.Documents;
 using Crux.Intent.Hordes;
+using Crux.Operations.Info;
 using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Store.Wire;
@@ -144,7 +144,9 @@ internal sealed class ManifestClient(
     private ManifestChangeJson Conclude(ManifestChangeJson change, bool isFirst)
     {
         if (isFirst && TrustParty.ApiOf(app) is { } api)
-            session.Warn($"{app} looks like an instance. Instances read the manifest of their api, which would be {api}.");
+            session.Warn(
+                $"{app} looks like an instance. Instances read the manifest of their api, which would be {api}."
+            );
         return change;
     }
 }

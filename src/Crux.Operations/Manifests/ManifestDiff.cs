@@ -1,5 +1,4 @@
 using Crux.Documents;
-using Google.Protobuf;
 
 namespace Crux.Operations.Manifests;
 

@@ -1,5 +1,3 @@
-using Crux.Documents;
-
 namespace Crux.Operations.Manifests;
 
 /// <summary>A file whose values go into a manifest.</summary>

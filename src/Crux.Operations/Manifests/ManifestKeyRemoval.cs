@@ -1,5 +1,3 @@
-using Crux.Documents;
-
 namespace Crux.Operations.Manifests;
 
 /// <summary>Values or secrets to remove from a manifest.</summary>

@@ -1,5 +1,3 @@
-using Crux.Documents;
-
 namespace Crux.Operations.Manifests;
 
 /// <summary>A manifest to delete with its history and its secrets.</summary>

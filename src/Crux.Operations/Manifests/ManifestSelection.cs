@@ -1,5 +1,3 @@
-using Crux.Documents;
-
 namespace Crux.Operations.Manifests;
 
 /// <summary>A version of a manifest, or one value of it.</summary>

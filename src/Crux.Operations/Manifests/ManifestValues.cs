@@ -1,4 +1,3 @@
-using Crux.Documents;
 using Crux.Operations.Settings;
 
 namespace Crux.Operations.Manifests;

@@ -8,30 +8,42 @@ namespace Crux.Operations.Manifests;
 /// <summary>Changes and deletes manifests.</summary>
 public static class ManifestWrites
 {
-    public static async Task<Outcome<ManifestChangeJson>> SetAsync(Session session, ManifestValues values, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> SetAsync(
+        Session session,
+        ManifestValues values,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, values.App, cancellationToken);
         return await client.ChangeAsync(body => body.Set(values.Settings));
     }
 
-    public static async Task<Outcome<ManifestChangeJson>> UnsetAsync(Session session, ManifestKeyRemoval removal, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> UnsetAsync(
+        Session session,
+        ManifestKeyRemoval removal,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, removal.App, cancellationToken);
         return await client.ChangeAsync(body =>
-                {
-                    foreach (var key in removal.Keys.Distinct(ManifestRules.KeyComparer))
-                    {
-                        if (!body.Unset(key))
-                            throw new Failure(
-                                ExitCode.No,
-                                $"Nothing was changed: {client.App} has no key '{key}'. See 'crux manifest get {client.App}'."
-                            );
-                    }
-                });
+        {
+            foreach (var key in removal.Keys.Distinct(ManifestRules.KeyComparer))
+            {
+                if (!body.Unset(key))
+                    throw new Failure(
+                        ExitCode.No,
+                        $"Nothing was changed: {client.App} has no key '{key}'. See 'crux manifest get {client.App}'."
+                    );
+            }
+        });
     }
 
     /// <summary>It connects the session after reading the file, so that slow input does not count against the timeout.</summary>
-    public static async Task<Outcome<ManifestChangeJson>> ImportAsync(Session session, ManifestImport import, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> ImportAsync(
+        Session session,
+        ManifestImport import,
+        CancellationToken cancellationToken
+    )
     {
         var settings = await ReadFileAsync(session, import, cancellationToken);
         await session.ConnectAsync(cancellationToken);
@@ -48,24 +60,32 @@ public static class ManifestWrites
     }
 
     /// <summary>Without a version it goes back to the one before the current.</summary>
-    public static async Task<Outcome<ManifestChangeJson>> RevertAsync(Session session, ManifestSelection earlier, CancellationToken cancellationToken)
+    public static async Task<Outcome<ManifestChangeJson>> RevertAsync(
+        Session session,
+        ManifestSelection earlier,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, earlier.App, cancellationToken);
         var source = await client.GetAsync(earlier.Version ?? (await client.GetAsync()).Version - 1);
         return await client.ChangeAsync(_ => { }, source: source);
     }
 
-    public static async Task<Outcome<InfoOutcomeJson>> DeleteAsync(Session session, ManifestRemoval removal, CancellationToken cancellationToken)
+    public static async Task<Outcome<InfoOutcomeJson>> DeleteAsync(
+        Session session,
+        ManifestRemoval removal,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, removal.App, cancellationToken);
         if (!removal.IsConfirmed)
-                throw new Failure(
-                    ExitCode.Usage,
-                    $"This deletes all versions and secrets of {client.App}, and can't be reverted. Add --force to do it."
-                );
-            var outcome = await client.Admin.DeleteAsync(new() { App = client.App }, client.Call);
-            if (!outcome.Succeeded)
-                throw client.Missing;
+            throw new Failure(
+                ExitCode.Usage,
+                $"This deletes all versions and secrets of {client.App}, and can't be reverted. Add --force to do it."
+            );
+        var outcome = await client.Admin.DeleteAsync(new() { App = client.App }, client.Call);
+        if (!outcome.Succeeded)
+            throw client.Missing;
         return new InfoOutcomeJson(true, outcome.Revision);
     }
 
@@ -77,7 +97,8 @@ public static class ManifestWrites
     {
         var (path, document) = (import.Path, import.Document);
         var name = TextInput.NameOf(path);
-        var format = import.Format ?? SettingsFile.FormatOf(path)
+        var format = import.Format
+            ?? SettingsFile.FormatOf(path)
             ?? throw new Failure(
                 ExitCode.Usage,
                 $"{name} has no known extension. Add --format json, yaml, env, toml, ini or properties."

@@ -1,8 +1,5 @@
 using Crux.Documents;
-using Crux.Node.Security;
 using Crux.Operations.Files;
-using Crux.Store.Secrets;
-using Crux.Store.Wire;
 using Google.Protobuf;
 
 namespace Crux.Operations.Manifests;

@@ -1,5 +1,3 @@
-using Crux.Documents;
-using Crux.Node.Security;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;

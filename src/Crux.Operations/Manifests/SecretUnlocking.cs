@@ -10,15 +10,19 @@ namespace Crux.Operations.Manifests;
 /// <summary>Gives the voters the keys of all secrets again.</summary>
 public static class SecretUnlocking
 {
-    public static async Task<Outcome<UnlockJson>> RunAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<UnlockJson>> RunAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
-using var root = await FlockRootKey.ReadAsync(node, session.KeyPath, cancellationToken);
-            var stored = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
-                ManifestKeys.Secrets,
-                node.WithinElection(cancellationToken)
-            );
-            var result = await GiveKeysAsync(node, root, stored.Items, cancellationToken);
+        using var root = await FlockRootKey.ReadAsync(node, session.KeyPath, cancellationToken);
+        var stored = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(
+            ManifestKeys.Secrets,
+            node.WithinElection(cancellationToken)
+        );
+        var result = await GiveKeysAsync(node, root, stored.Items, cancellationToken);
         session.Warn(WarningOf(result));
         return new(result, result.Unlocked == result.Stored ? ExitCode.Ok : ExitCode.No);
     }

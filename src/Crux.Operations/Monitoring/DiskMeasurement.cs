@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Grpc.Core;
@@ -12,7 +10,11 @@ public static class DiskMeasurement
     /// <summary>On top of <c>--timeout</c>, because the node counts all its files.</summary>
     private static readonly TimeSpan CountLimit = TimeSpan.FromMinutes(5);
 
-    public static async Task<Outcome<MeasuredDisk>> MeasureAsync(Session session, DiskQuery query, CancellationToken cancellationToken)
+    public static async Task<Outcome<MeasuredDisk>> MeasureAsync(
+        Session session,
+        DiskQuery query,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var (name, prune) = query;

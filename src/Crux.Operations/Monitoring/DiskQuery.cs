@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Monitoring;
 using Grpc.Core;

@@ -5,7 +5,11 @@ namespace Crux.Operations.Monitoring;
 /// <summary>Counts who calls whom in the whole flock.</summary>
 public static class FlockCalls
 {
-    public static async Task<Outcome<FlockCallsJson>> CountAsync(Session session, SurveyScope query, CancellationToken cancellationToken)
+    public static async Task<Outcome<FlockCallsJson>> CountAsync(
+        Session session,
+        SurveyScope query,
+        CancellationToken cancellationToken
+    )
     {
         var client = await MonitorClient.OnAsync(session, session.Node, query.Nodes, cancellationToken);
         var question = query.ToQuestion(Topic.Calls);

@@ -11,7 +11,11 @@ public static class FlockEvents
 
     private static readonly TimeSpan FollowPeriod = TimeSpan.FromSeconds(2);
 
-    public static async Task<Outcome<FlockEventsJson>> ListAsync(Session session, SurveyScope query, CancellationToken cancellationToken)
+    public static async Task<Outcome<FlockEventsJson>> ListAsync(
+        Session session,
+        SurveyScope query,
+        CancellationToken cancellationToken
+    )
     {
         var client = await MonitorClient.OnAsync(session, session.Node, query.Nodes, cancellationToken);
         var question = query.ToQuestion(Topic.Events);
@@ -22,7 +26,12 @@ public static class FlockEvents
         return answer;
     }
 
-    public static async Task<int> FollowAsync(Session session, SurveyScope query, Action<FlockEventJson> tell, CancellationToken cancellationToken)
+    public static async Task<int> FollowAsync(
+        Session session,
+        SurveyScope query,
+        Action<FlockEventJson> tell,
+        CancellationToken cancellationToken
+    )
     {
         var client = await MonitorClient.OnAsync(session, session.Node, query.Nodes, cancellationToken);
         var question = query.ToQuestion(Topic.Events);

@@ -1,5 +1,4 @@
 using Crux.Protos;
-using Grpc.Core;
 
 namespace Crux.Operations.Monitoring;
 

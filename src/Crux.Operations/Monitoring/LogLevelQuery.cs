@@ -1,6 +1,3 @@
-using Crux.Monitoring;
-using Crux.Operations.Settings;
-
 namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose log levels are listed, and which one is set before.</summary>

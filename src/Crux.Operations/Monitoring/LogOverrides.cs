@@ -6,20 +6,35 @@ namespace Crux.Operations.Monitoring;
 public static class LogOverrides
 {
     /// <summary>Of the daemon that is asked.</summary>
-    public static async Task<Outcome<LogLevelsJson>> AskNodeAsync(Session session, LogLevelQuery query, CancellationToken cancellationToken)
+    public static async Task<Outcome<LogLevelsJson>> AskNodeAsync(
+        Session session,
+        LogLevelQuery query,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
-        var reply = await (query.Setting is { } setting
-            ? node.Operator.SetLogLevelAsync(setting, node.Within(cancellationToken))
-            : node.Operator.ListLogLevelsAsync(new(), node.Within(cancellationToken)));
+        var reply = await (
+            query.Setting is { } setting
+                ? node.Operator.SetLogLevelAsync(setting, node.Within(cancellationToken))
+                : node.Operator.ListLogLevelsAsync(new(), node.Within(cancellationToken))
+        );
         foreach (var warning in reply.Warnings)
             session.Warn(warning);
-        return new LogLevelsJson(
-            [.. reply.Overrides.Select(it => new LogLevelJson(it.Category, it.Level, it.ExpiresIn.ToTimeSpan().TotalSeconds))]);
+        return new LogLevelsJson([
+            .. reply.Overrides.Select(it => new LogLevelJson(
+                it.Category,
+                it.Level,
+                it.ExpiresIn.ToTimeSpan().TotalSeconds
+            )),
+        ]);
     }
 
     /// <summary>Of a service, or of the daemons of a set of nodes.</summary>
-    public static async Task<Outcome<GroupLevelsJson>> AskGroupAsync(Session session, LogLevelQuery query, CancellationToken cancellationToken)
+    public static async Task<Outcome<GroupLevelsJson>> AskGroupAsync(
+        Session session,
+        LogLevelQuery query,
+        CancellationToken cancellationToken
+    )
     {
         var (request, service) = (query.Setting, query.Service ?? "");
         var client = await MonitorClient.OnAsync(session, session.Node, query.Nodes, cancellationToken);
@@ -41,18 +56,11 @@ public static class LogOverrides
             cancellationToken
         );
         var answer = new GroupLevelsJson(
-                    [
-                        .. reply.Levels.Select(it => new GroupLevelJson(
-                            it.Category,
-                            it.Level,
-                            it.LeftMs / 1000.0,
-                            it.Nodes
-                        )),
-                    ],
-                    reply.Answered,
-                    reply.Processes,
-                    reply.Missing
-                );
+            [.. reply.Levels.Select(it => new GroupLevelJson(it.Category, it.Level, it.LeftMs / 1000.0, it.Nodes))],
+            reply.Answered,
+            reply.Processes,
+            reply.Missing
+        );
         client.Warn(reply);
         if (service.Length > 0 && reply.Processes == 0)
             session.Warn(

@@ -1,8 +1,5 @@
-using System.Text.Json;
-using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Monitoring;
-using Grpc.Core;
 
 namespace Crux.Operations.Monitoring;
 

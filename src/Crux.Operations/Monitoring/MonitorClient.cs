@@ -1,5 +1,4 @@
 using Crux.Monitoring;
-using Crux.Monitoring.Surveys;
 using Crux.Operations.Files;
 using Crux.Operations.Services;
 

@@ -1,7 +1,5 @@
 using System.Text.Json;
 using Crux.Contracts.Instances;
-using Crux.Launcher.Disks;
-using Crux.Monitoring;
 using Crux.Protos;
 
 namespace Crux.Operations.Monitoring;
@@ -22,13 +20,13 @@ public sealed record NodeDiskJson(
     {
         var use = disk.Reply.Use;
         return new(
-                    disk.Reply.Node,
-                    use.Folder,
-                    use.TotalBytes,
-                    use.FreeBytes,
-                    disk.IsPruned ? use.FreedBytes : null,
-                    [.. use.Users.Select(ToJson)]
-                );
+            disk.Reply.Node,
+            use.Folder,
+            use.TotalBytes,
+            use.FreeBytes,
+            disk.IsPruned ? use.FreedBytes : null,
+            [.. use.Users.Select(ToJson)]
+        );
     }
 
     private static DiskUserJson ToJson(DiskUser user) =>

@@ -7,5 +7,12 @@ namespace Crux.Operations.Monitoring;
 /// <param name="Nodes">A set of nodes; null for all.</param>
 public sealed record SurveyScope(string Service, string? Nodes, int Limit, long SinceUnixMs = 0)
 {
-    public Question ToQuestion(Topic topic) => new() { Topic = topic, Service = Service, Limit = Limit, SinceUnixMs = SinceUnixMs };
+    public Question ToQuestion(Topic topic) =>
+        new()
+        {
+            Topic = topic,
+            Service = Service,
+            Limit = Limit,
+            SinceUnixMs = SinceUnixMs,
+        };
 }

@@ -1,5 +1,3 @@
-using Crux.Monitoring;
-
 namespace Crux.Operations.Monitoring;
 
 /// <summary>One measurement of many, with its own warnings.</summary>

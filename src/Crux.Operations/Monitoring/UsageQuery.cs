@@ -1,5 +1,3 @@
-using Crux.Monitoring;
-
 namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose use of resources is wanted.</summary>
@@ -9,5 +7,7 @@ public sealed record UsageQuery(SurveyScope Scope, bool ByMemory, bool OfNodes)
 {
     /// <exception cref="Failure">The values don't go together.</exception>
     public UsageQuery Check() =>
-        OfNodes && Scope.Service.Length > 0 ? throw new Failure(ExitCode.Usage, "--nodes takes no service. Choose nodes with --on.") : this;
+        OfNodes && Scope.Service.Length > 0
+            ? throw new Failure(ExitCode.Usage, "--nodes takes no service. Choose nodes with --on.")
+            : this;
 }

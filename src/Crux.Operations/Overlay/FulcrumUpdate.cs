@@ -11,11 +11,15 @@ public static class FulcrumUpdate
     public const string Name = OverlayRules.Api;
 
     /// <summary>The request names an instance, <c>image</c>, or nothing for the newest published build.</summary>
-    public static Task<Outcome<OverlayStatus>> StartAsync(Session session, UpdateServiceRequest request,
+    public static Task<Outcome<OverlayStatus>> StartAsync(
+        Session session,
+        UpdateServiceRequest request,
         CancellationToken cancellationToken
     ) =>
-        OrderAsync(session,
-            (orders, rollout) => orders.ChooseAsync(request.To, rollout, cancellationToken), request.Wait,
+        OrderAsync(
+            session,
+            (orders, rollout) => orders.ChooseAsync(request.To, rollout, cancellationToken),
+            request.Wait,
             cancellationToken
         );
 
@@ -25,7 +29,8 @@ public static class FulcrumUpdate
         WaitChoice wait,
         CancellationToken cancellationToken
     ) =>
-        OrderAsync(session,
+        OrderAsync(
+            session,
             (orders, rollout) => Task.FromResult(orders.Verify(Existing(rollout).Order)),
             wait,
             cancellationToken
@@ -36,7 +41,8 @@ public static class FulcrumUpdate
         WaitChoice wait,
         CancellationToken cancellationToken
     ) =>
-        OrderAsync(session,
+        OrderAsync(
+            session,
             (orders, rollout) =>
                 Task.FromResult(
                     Existing(rollout).Previous.IsEmpty
@@ -56,12 +62,16 @@ public static class FulcrumUpdate
         var status = await GetStatusAsync(session.Node, cancellationToken);
         if (wait.IsAsked && OverlayRules.Read(status.Rollout.Order) is { } order)
             return await OverlayWait.RunAsync(session, order, wait.Limit, known: null, cancellationToken);
-        
+
         session.Warn(OverlayText.ProblemOf(status) ?? status.Obstacle);
         return status;
     }
 
-    public static async Task<Outcome<OverlayStatus>> PauseAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<OverlayStatus>> PauseAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var status = await new Overlays.OverlaysClient(node.Invoker).PauseAsync(
@@ -71,7 +81,11 @@ public static class FulcrumUpdate
         return status;
     }
 
-    public static async Task<Outcome<FulcrumHistoryJson>> HistoryAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<FulcrumHistoryJson>> HistoryAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var updates = (await GetStatusAsync(session.Node, cancellationToken))
             .Rollout.Updates()
@@ -120,8 +134,14 @@ public static class FulcrumUpdate
             {
                 Rollout = new OverlayRollout { Order = signed, Phase = OverlayPhase.Running },
             };
-        session.Report(OneLine.Of($"Updating to {name}, one node at a time.{(wait.IsAsked ? "" : " Follow it with 'crux update status fulcrum'.")}"));
-session.Warn(warning);
-        return wait.IsAsked ? await OverlayWait.RunAsync(session, order, wait.Limit, FulcrumUpdateJson.Of(status), cancellationToken) : status;
+        session.Report(
+            OneLine.Of(
+                $"Updating to {name}, one node at a time.{(wait.IsAsked ? "" : " Follow it with 'crux update status fulcrum'.")}"
+            )
+        );
+        session.Warn(warning);
+        return wait.IsAsked
+            ? await OverlayWait.RunAsync(session, order, wait.Limit, FulcrumUpdateJson.Of(status), cancellationToken)
+            : status;
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Crux.Overlay;
 
 namespace Crux.Operations.Overlay;

@@ -10,20 +10,30 @@ internal static class OverlayWait
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(300);
 
     /// <summary><paramref name="known"/> is what a program gets if the wait ends without a status.</summary>
-    public static async Task<Outcome<OverlayStatus>> RunAsync(Session session, OverlayOrder order, TimeSpan limit, FulcrumUpdateJson? known,
+    public static async Task<Outcome<OverlayStatus>> RunAsync(
+        Session session,
+        OverlayOrder order,
+        TimeSpan limit,
+        FulcrumUpdateJson? known,
         CancellationToken cancellationToken
     )
     {
         try
         {
             var (status, problem) = await FollowAsync(session, order, limit, cancellationToken);
-            return status is null ? throw new Failure(ExitCode.No, problem!) { Details = known } : new Outcome<OverlayStatus>(status, problem is null ? ExitCode.Ok : ExitCode.No, problem);
+            return status is null
+                ? throw new Failure(ExitCode.No, problem!) { Details = known }
+                : new Outcome<OverlayStatus>(status, problem is null ? ExitCode.Ok : ExitCode.No, problem);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             throw new Failure(
                 ExitCode.Interrupted,
-                "Only the waiting was interrupted; the update goes on. See 'crux update status fulcrum'.") { Details = known };
+                "Only the waiting was interrupted; the update goes on. See 'crux update status fulcrum'."
+            )
+            {
+                Details = known,
+            };
         }
     }
 

@@ -61,9 +61,7 @@ internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, Ca
     public async Task<S3KeyJson> ShareAsync(string name, IReadOnlyList<string> nodes)
     {
         var flockId = await GetFlockIdAsync();
-        foreach (
-            var signed in (await _desk.ListKeysAsync(new S3Empty(), node.WithinElection(cancellationToken))).Keys
-        )
+        foreach (var signed in (await _desk.ListKeysAsync(new S3Empty(), node.WithinElection(cancellationToken))).Keys)
         {
             if (!KeyFormat.TryRead(signed.Document.Memory, out var document, out var key) || key.Name != name)
                 continue;

@@ -1,6 +1,3 @@
-using Crux.Pastiche.S3;
-using Crux.Pastiche.S3.Keys;
-
 namespace Crux.Operations.S3;
 
 /// <summary>An S3 key to make.</summary>

@@ -1,6 +1,3 @@
-using Crux.Pastiche.S3;
-using Crux.Pastiche.S3.Keys;
-
 namespace Crux.Operations.S3;
 
 /// <summary>An S3 key, and the nodes whose endpoints are to accept it too.</summary>

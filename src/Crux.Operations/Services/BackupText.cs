@@ -1,6 +1,5 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Backups.Rules;
 using Crux.Launcher.Disks;
 using Grpc.Core;
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using Crux.Placement;
 using Crux.Scheduling;
 using Grpc.Core;
 

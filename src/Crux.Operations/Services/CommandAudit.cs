@@ -1,7 +1,6 @@
 using Crux.Backups;
 using Crux.Backups.Volumes;
 using Crux.Documents;
-using Crux.Khan;
 using Crux.Machines.Flock.Authority;
 using Crux.Placement;
 using Crux.Placement.Commands;

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
 

@@ -15,7 +15,11 @@ public static class Holds
 
     private static readonly StateRequest Summary = new() { OnlySummary = true, IncludeAbsent = true };
 
-    public static async Task<Outcome<HoldResult>> ShowAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<HoldResult>> ShowAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var state = await DemandStateAsync(client, cancellationToken);
@@ -36,7 +40,11 @@ public static class Holds
         return new HoldResult(answer, release);
     }
 
-    public static async Task<Outcome<ChangeJson>> ReleaseAsync(Session session, string[] doneJobs, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeJson>> ReleaseAsync(
+        Session session,
+        string[] doneJobs,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var state = await DemandStateAsync(client, cancellationToken);
@@ -55,7 +63,11 @@ public static class Holds
         return new ChangeJson(reply.Changed, reply.Revision, Done: true, []);
     }
 
-    public static async Task<Outcome<ForgottenNodes>> ForgetAsync(Session session, string[] names, CancellationToken cancellationToken)
+    public static async Task<Outcome<ForgottenNodes>> ForgetAsync(
+        Session session,
+        string[] names,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var absent = (await DemandStateAsync(client, cancellationToken)).Absent;
@@ -83,7 +95,10 @@ public static class Holds
             );
         await Waiting.DemandTakenAsync(client, reply, Summary, cancellationToken);
         reply.Warnings.ToList().ForEach(session.Warn);
-        return new ForgottenNodes(new ChangeJson(reply.Changed, reply.Revision, Done: true, []), nodes.ConvertAll(node => node.Node));
+        return new ForgottenNodes(
+            new ChangeJson(reply.Changed, reply.Revision, Done: true, []),
+            nodes.ConvertAll(node => node.Node)
+        );
     }
 
     private static async Task<PlacementState> DemandStateAsync(

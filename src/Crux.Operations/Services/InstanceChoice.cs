@@ -1,6 +1,3 @@
-using System.Text;
-using Crux.Placement;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Reads a name that means a service, or one of its instances.</summary>

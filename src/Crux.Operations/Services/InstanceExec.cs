@@ -10,13 +10,32 @@ namespace Crux.Operations.Services;
 public static class InstanceExec
 {
     /// <summary>Returns the command's exit code.</summary>
-    public static async Task<int> RunAsync(Session session, ExecOrder order, IExecTerminal? terminal, Action<ExecOutput> show, CancellationToken cancellationToken)
+    public static async Task<int> RunAsync(
+        Session session,
+        ExecOrder order,
+        IExecTerminal? terminal,
+        Action<ExecOutput> show,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var instance = await FindAsync(client, order.Instance, order.Node, cancellationToken);
-        var command = new NodeCommand { NodeId = instance.NodeId, Exec = instance.Status.Id, Arguments = { order.Command } };
+        var command = new NodeCommand
+        {
+            NodeId = instance.NodeId,
+            Exec = instance.Status.Id,
+            Arguments = { order.Command },
+        };
         var input = order is { HasInput: true, HasTerminal: false } ? session.Caller.OpenInput() : Stream.Null;
-        return await SignedCall.RunAsync(client, session.KeyPath, command, input, Show, cancellationToken, terminal: terminal);
+        return await SignedCall.RunAsync(
+            client,
+            session.KeyPath,
+            command,
+            input,
+            Show,
+            cancellationToken,
+            terminal: terminal
+        );
 
         void Show(ExecOutput part)
         {

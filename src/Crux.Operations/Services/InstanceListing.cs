@@ -6,7 +6,12 @@ namespace Crux.Operations.Services;
 public static class InstanceListing
 {
     /// <summary>Passes the instances on in order while they arrive, and returns the rest of the answer.</summary>
-    public static async Task<PsJson> ReadAllAsync(Session session, InstanceQuery query, Action<IEnumerable<InstanceJson>> take, CancellationToken cancellationToken)
+    public static async Task<PsJson> ReadAllAsync(
+        Session session,
+        InstanceQuery query,
+        Action<IEnumerable<InstanceJson>> take,
+        CancellationToken cancellationToken
+    )
     {
         var request = await RequestOfAsync(session, query, cancellationToken);
         var warnings = new PsWarnings();
@@ -25,11 +30,19 @@ public static class InstanceListing
         }
 
         take(PlacementText.InOrder(unordered).Select(InstanceJson.Of));
-        return new([], Complete: head is { Unavailable: "", Holding: "", Unplanned: 0 }, warnings.List(isBounded: false));
+        return new(
+            [],
+            Complete: head is { Unavailable: "", Holding: "", Unplanned: 0 },
+            warnings.List(isBounded: false)
+        );
     }
 
     /// <summary>A large flock is summarized, and its warnings are limited, unless the query asks for each instance.</summary>
-    public static async Task<PlacementState> ReadForPeopleAsync(Session session, InstanceQuery query, CancellationToken cancellationToken)
+    public static async Task<PlacementState> ReadForPeopleAsync(
+        Session session,
+        InstanceQuery query,
+        CancellationToken cancellationToken
+    )
     {
         var request = await RequestOfAsync(session, query, cancellationToken);
         if (query is { IsOfWholeFlock: true, ShowsEach: false })
@@ -39,16 +52,28 @@ public static class InstanceListing
         var warnings = new PsWarnings();
         warnings.Add(state);
         warnings.List(isBounded: !query.ShowsEach).ForEach(session.Warn);
-        if (request.Service.Length > 0 && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 })
+        if (
+            request.Service.Length > 0
+            && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 }
+        )
             session.Warn($"No applied list runs '{request.Service}'. 'crux lists' shows what they run.");
         return state;
     }
 
-    private static async Task<StateRequest> RequestOfAsync(Session session, InstanceQuery query, CancellationToken cancellationToken)
+    private static async Task<StateRequest> RequestOfAsync(
+        Session session,
+        InstanceQuery query,
+        CancellationToken cancellationToken
+    )
     {
         await NodeNames.DemandUnambiguousAsync(session.Node, [query.Node], cancellationToken);
         var (service, index) = InstanceChoice.Split(query.Service);
-        var request = new StateRequest { Service = service, Node = query.Node, IncludeStopped = query.IncludesStopped };
+        var request = new StateRequest
+        {
+            Service = service,
+            Node = query.Node,
+            IncludeStopped = query.IncludesStopped,
+        };
         if (index is not null)
             request.Index = index.Value;
         return request;

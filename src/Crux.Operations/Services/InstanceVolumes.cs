@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Crux.Intent;
-using Crux.Launcher.Disks;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
@@ -13,13 +11,21 @@ public static class InstanceVolumes
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100),
         ReportLimit = TimeSpan.FromSeconds(30);
 
-    public static async Task<Outcome<List<VolumeState>>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<VolumeState>>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var state = await ReadAsync(new(session), cancellationToken);
         return state.Volumes.OrderBy(volume => volume.Id, NaturalOrder.Instance).ToList();
     }
 
-    public static async Task<Outcome<VolumeState>> RemoveAsync(Session session, VolumeRemoval removal, CancellationToken cancellationToken)
+    public static async Task<Outcome<VolumeState>> RemoveAsync(
+        Session session,
+        VolumeRemoval removal,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (id, volume) = (removal.Id, removal.Choose((await ReadAsync(client, cancellationToken)).Volumes));

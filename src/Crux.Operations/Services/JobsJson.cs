@@ -42,12 +42,5 @@ public sealed record JobsJson(IReadOnlyList<JobsJson.Job> Jobs)
         string WaitsFor
     );
 
-    public sealed record Run(
-        long Number,
-        string Cause,
-        string State,
-        string StartedAt,
-        string? EndedAt,
-        string Reason
-    );
+    public sealed record Run(long Number, string Cause, string State, string StartedAt, string? EndedAt, string Reason);
 }

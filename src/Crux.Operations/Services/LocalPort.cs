@@ -11,7 +11,11 @@ public static class LocalPort
     /// <summary>A further connection is reset.</summary>
     private const int MaxConnections = 256;
 
-    public static async Task<int> ServeAsync(Session session, string name, string listen, Action<ConnectJson> opened,
+    public static async Task<int> ServeAsync(
+        Session session,
+        string name,
+        string listen,
+        Action<ConnectJson> opened,
         CancellationToken cancellationToken
     )
     {

@@ -14,5 +14,13 @@ public sealed record LogLineJson(
 )
 {
     public static LogLineJson Of(ServiceLine it) =>
-        new(it.Name, it.Line.Index, it.Line.Id, it.Line.Node, it.Line.Text, it.At, it.Line.Bytes is { } bytes ? Convert.ToBase64String(bytes) : null);
+        new(
+            it.Name,
+            it.Line.Index,
+            it.Line.Id,
+            it.Line.Node,
+            it.Line.Text,
+            it.At,
+            it.Line.Bytes is { } bytes ? Convert.ToBase64String(bytes) : null
+        );
 }

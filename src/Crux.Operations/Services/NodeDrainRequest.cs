@@ -1,5 +1,3 @@
-using Crux.Placement;
-using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Operations.Services;

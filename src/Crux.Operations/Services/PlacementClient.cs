@@ -9,7 +9,6 @@ namespace Crux.Operations.Services;
 /// <summary>The placement service of the node that a command asks. Each call has its own deadline, since commands may wait for minutes.</summary>
 public sealed class PlacementClient(Session session)
 {
-
     public Session Session => session;
 
     public NodeConnection Node => session.Node;

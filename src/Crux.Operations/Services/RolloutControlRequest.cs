@@ -1,5 +1,3 @@
-using Crux.Intent;
-using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 

@@ -1,7 +1,4 @@
-using Crux.Intent;
-using Crux.Placement;
 using Crux.Scheduling;
-using Crux.Scheduling.Rollouts;
 
 namespace Crux.Operations.Services;
 

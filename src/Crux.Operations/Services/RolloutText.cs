@@ -2,7 +2,6 @@ using System.Text;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
-using Crux.Scheduling.Rollouts;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;

@@ -10,31 +10,64 @@ namespace Crux.Operations.Services;
 public static class Rollouts
 {
     /// <summary>The rollout of this service, or of all if the name is empty.</summary>
-    public static async Task<Outcome<RolloutOverview>> ShowAsync(Session session, string name, CancellationToken cancellationToken)
+    public static async Task<Outcome<RolloutOverview>> ShowAsync(
+        Session session,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var services = await ReadAsync(client, name, cancellationToken);
-        var output = name.Length > 0 ? await RolloutText.ReadLastOutputAsync(client, services[0], cancellationToken) : "";
+        var output =
+            name.Length > 0 ? await RolloutText.ReadLastOutputAsync(client, services[0], cancellationToken) : "";
         services.ForEach(service => session.Warn(RolloutText.Refusal(service) ?? ""));
         return new RolloutOverview(services, output);
     }
 
-    public static async Task<Outcome<ChangeResult>> AwaitAsync(Session session, ServiceRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> AwaitAsync(
+        Session session,
+        ServiceRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var name = request.Name;
         // The store's revision, so that a manifest or a publication of a moment ago is included.
-        var reply = name.Length > 0 ? await client.Calls.GetRevisionAsync(new NameRequest { Name = name }, client.Options(cancellationToken)) : throw new Failure(ExitCode.Usage, "--wait needs the name of a service.");
-        return await Waiting.FinishAsync(client, reply, $"Waiting for {name}.", request.Wait, new StateRequest { Service = name }, new RolloutWait(isRevertWanted: false).OfUpdate, cancellationToken);
+        var reply =
+            name.Length > 0
+                ? await client.Calls.GetRevisionAsync(
+                    new NameRequest { Name = name },
+                    client.Options(cancellationToken)
+                )
+                : throw new Failure(ExitCode.Usage, "--wait needs the name of a service.");
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            $"Waiting for {name}.",
+            request.Wait,
+            new StateRequest { Service = name },
+            new RolloutWait(isRevertWanted: false).OfUpdate,
+            cancellationToken
+        );
     }
 
-    public static async Task<Outcome<ChangeResult>> ControlAsync(Session session, RolloutControlRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> ControlAsync(
+        Session session,
+        RolloutControlRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var (name, action, wait) = request;
         if (name == OverlayRules.Api && action == "promote")
-            throw new Failure(ExitCode.Usage, "An update of fulcrum has no canary to promote. See 'crux update status fulcrum'.");
-        var reply = await client.Calls.ControlRolloutAsync(new ControlRequest { Service = name, Action = action }, client.Options(cancellationToken));
+            throw new Failure(
+                ExitCode.Usage,
+                "An update of fulcrum has no canary to promote. See 'crux update status fulcrum'."
+            );
+        var reply = await client.Calls.ControlRolloutAsync(
+            new ControlRequest { Service = name, Action = action },
+            client.Options(cancellationToken)
+        );
         var done = action switch
         {
             "pause" => $"The update of {name} is paused.",
@@ -43,15 +76,30 @@ public static class Rollouts
             _ when reply.Changed => $"The update of {name} is being reverted.",
             _ => $"The last update of {name} was already reverted.",
         };
-        return await Waiting.FinishAsync(client, reply, done, wait, new StateRequest { Service = name }, new RolloutWait(isRevertWanted: action == "revert").OfUpdate, cancellationToken);
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            done,
+            wait,
+            new StateRequest { Service = name },
+            new RolloutWait(isRevertWanted: action == "revert").OfUpdate,
+            cancellationToken
+        );
     }
 
     /// <summary>The newest first.</summary>
-    public static async Task<Outcome<List<(string Name, string State, RolloutSummary Summary)>>> ListHistoryAsync(Session session, string name, CancellationToken cancellationToken)
+    public static async Task<Outcome<List<(string Name, string State, RolloutSummary Summary)>>> ListHistoryAsync(
+        Session session,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var service = (await ReadAsync(client, name, cancellationToken))[0];
-        return service.Rollout.History.Select(past => (service.Name, State: RolloutStates.Of(past.Phase), Summary: past)).Prepend((service.Name, service.Rollout.State, service.Rollout.Summary)).ToList();
+        return service
+            .Rollout.History.Select(past => (service.Name, State: RolloutStates.Of(past.Phase), Summary: past))
+            .Prepend((service.Name, service.Rollout.State, service.Rollout.Summary))
+            .ToList();
     }
 
     private static async Task<List<ServiceState>> ReadAsync(

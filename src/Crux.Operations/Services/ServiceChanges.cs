@@ -1,52 +1,59 @@
 using Crux.Placement;
 using Crux.Scheduling;
-using Google.Protobuf;
 
 namespace Crux.Operations.Services;
 
 /// <summary>Replaces or moves instances without a change to their lists.</summary>
 public static class ServiceChanges
 {
-    public static async Task<Outcome<ChangeResult>> RestartAsync(Session session, ServiceRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> RestartAsync(
+        Session session,
+        ServiceRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-                var name = request.Name;
-                var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
-                return await Waiting.FinishAsync(
-                    client,
-                    reply,
-                    $"Restarting {name}.",
-                    request.Wait,
-                    new StateRequest { Service = name },
-                    state => WaitVerdict.OfServices(state, 1),
-                    cancellationToken
-                );
+        var name = request.Name;
+        var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            $"Restarting {name}.",
+            request.Wait,
+            new StateRequest { Service = name },
+            state => WaitVerdict.OfServices(state, 1),
+            cancellationToken
+        );
     }
 
-    public static async Task<Outcome<ChangeResult>> RebalanceAsync(Session session, WaitChoice wait, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> RebalanceAsync(
+        Session session,
+        WaitChoice wait,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-                var reply = await client.Calls.RebalanceAsync(new RebalanceRequest(), client.Options(cancellationToken));
-                var moved = new HashSet<string>();
-                return await Waiting.FinishAsync(
-                    client,
-                    reply,
-                    "Rebalancing.",
-                    wait,
-                    new StateRequest(),
-                    state =>
-                    {
-                        var leaving = state
-                            .Instances.Where(instance => instance.Outdated)
-                            .Select(instance => instance.Status.Id)
-                            .ToList();
-                        moved.UnionWith(leaving);
-                        return new WaitVerdict(
-                            !state.Rebalancing && leaving.Count == 0,
-                            $"{PlacementText.Count(moved.Count - leaving.Count, "instance")} seen to move, {leaving.Count} moving"
-                        );
-                    },
-                    cancellationToken
+        var reply = await client.Calls.RebalanceAsync(new RebalanceRequest(), client.Options(cancellationToken));
+        var moved = new HashSet<string>();
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            "Rebalancing.",
+            wait,
+            new StateRequest(),
+            state =>
+            {
+                var leaving = state
+                    .Instances.Where(instance => instance.Outdated)
+                    .Select(instance => instance.Status.Id)
+                    .ToList();
+                moved.UnionWith(leaving);
+                return new WaitVerdict(
+                    !state.Rebalancing && leaving.Count == 0,
+                    $"{PlacementText.Count(moved.Count - leaving.Count, "instance")} seen to move, {leaving.Count} moving"
                 );
+            },
+            cancellationToken
+        );
     }
 }

@@ -1,6 +1,3 @@
-using System.Text;
-using Crux.Placement;
-
 namespace Crux.Operations.Services;
 
 /// <summary>A line of output, with the name of its service.</summary>

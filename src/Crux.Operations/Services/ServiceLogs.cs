@@ -1,4 +1,3 @@
-using System.Text;
 using Crux.Placement;
 
 namespace Crux.Operations.Services;
@@ -6,12 +5,19 @@ namespace Crux.Operations.Services;
 /// <summary>The output of a service's instances, wherever they run.</summary>
 public static class ServiceLogs
 {
-    public static async Task<int> ReadAsync(Session session, LogRequest request, Action<ServiceLine> tell, CancellationToken cancellationToken)
+    public static async Task<int> ReadAsync(
+        Session session,
+        LogRequest request,
+        Action<ServiceLine> tell,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
         var name = InstanceName.TryParse(request.Service, out var instance, out _) ? instance.Api : request.Service;
         await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], cancellationToken);
-        await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, session.Caller.LogWarning, cancellationToken))
+        await foreach (
+            var lines in MergedLogs.ReadAsync(client.Calls, request, session.Caller.LogWarning, cancellationToken)
+        )
             lines.ForEach(line => tell(new(name, line)));
         return ExitCode.Ok;
     }

@@ -13,7 +13,11 @@ namespace Crux.Operations.Services;
 /// <summary>Signs the update of a service to a published instance.</summary>
 public static class ServiceUpdates
 {
-    public static async Task<Outcome<ChangeResult>> StartAsync(Session session, UpdateServiceRequest request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> StartAsync(
+        Session session,
+        UpdateServiceRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var (client, keyPath) = (new PlacementClient(session), session.Options.KeyPath);
         var (name, to, wait) = request;

@@ -1,6 +1,3 @@
-using Crux.Placement;
-using Crux.Scheduling;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Which volume to move, and where.</summary>

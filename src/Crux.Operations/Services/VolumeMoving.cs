@@ -6,38 +6,42 @@ namespace Crux.Operations.Services;
 /// <summary>Starts or undoes the move of a volume.</summary>
 public static class VolumeMoving
 {
-    public static async Task<Outcome<ChangeResult>> MoveAsync(Session session, VolumeMoveRequest move, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangeResult>> MoveAsync(
+        Session session,
+        VolumeMoveRequest move,
+        CancellationToken cancellationToken
+    )
     {
         var client = new PlacementClient(session);
-                
-                var request = new MoveRequest
-                {
-                    Volume = move.Volume,
-                    To = move.To ?? "",
-                    Cancel = move.Cancels,
-                };
-                if (move.To is not null && (request.Cancel || request.To.Length == 0))
-                    throw new Failure(ExitCode.Usage, "--to needs a node's name, and does not go with --cancel.");
-                var reply = await client.Calls.MoveVolumeAsync(request, client.Options(cancellationToken));
-                var done = request.Cancel
-                    ? $"Undoing the move of {request.Volume}."
-                    : $"Moving {request.Volume}{(request.To.Length > 0 ? $" to {request.To}" : "")}. 'crux volume ls' shows how far it is.";
-                var watched = new StateRequest
-                {
-                    Service = string.Join('.', request.Volume.Split('.')[..^2]),
-                    IncludeVolumes = true,
-                };
-                if (!request.Cancel)
-                    await DemandBegunAsync(client, reply, request.Volume, cancellationToken);
-                return await Waiting.FinishAsync(
-                    client,
-                    reply,
-                    done,
-                    move.Wait,
-                    watched,
-                    state => VolumeMoves.Judge(state, request.Volume, request.Cancel),
-                    cancellationToken
-                );
+
+        var request = new MoveRequest
+        {
+            Volume = move.Volume,
+            To = move.To ?? "",
+            Cancel = move.Cancels,
+        };
+        if (move.To is not null && (request.Cancel || request.To.Length == 0))
+            throw new Failure(ExitCode.Usage, "--to needs a node's name, and does not go with --cancel.");
+        var reply = await client.Calls.MoveVolumeAsync(request, client.Options(cancellationToken));
+        var done = request.Cancel
+            ? $"Undoing the move of {request.Volume}."
+            : $"Moving {request.Volume}{(request.To.Length > 0 ? $" to {request.To}" : "")}. 'crux volume ls' shows how far it is.";
+        var watched = new StateRequest
+        {
+            Service = string.Join('.', request.Volume.Split('.')[..^2]),
+            IncludeVolumes = true,
+        };
+        if (!request.Cancel)
+            await DemandBegunAsync(client, reply, request.Volume, cancellationToken);
+        return await Waiting.FinishAsync(
+            client,
+            reply,
+            done,
+            move.Wait,
+            watched,
+            state => VolumeMoves.Judge(state, request.Volume, request.Cancel),
+            cancellationToken
+        );
     }
 
     // Proctor checks the node, so a mistake shows a moment after the request is stored.

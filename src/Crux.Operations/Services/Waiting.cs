@@ -82,7 +82,13 @@ public static class Waiting
         }
         catch (Exception) when (wait.IsAsked && cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the change stands. Follow it with 'crux ps' or 'crux update status'.") { Details = ChangeJson.Of(change) };
+            throw new Failure(
+                ExitCode.Interrupted,
+                "Only the waiting was interrupted; the change stands. Follow it with 'crux ps' or 'crux update status'."
+            )
+            {
+                Details = ChangeJson.Of(change),
+            };
         }
         catch (RpcException refusal) when (!cancellationToken.IsCancellationRequested)
         {
@@ -92,11 +98,20 @@ public static class Waiting
         }
     }
 
-    private static async Task<WaitResult> ConcludeAsync(PlacementClient client, PlacementState state, WaitVerdict verdict, StateRequest watched, CancellationToken cancellationToken)
+    private static async Task<WaitResult> ConcludeAsync(
+        PlacementClient client,
+        PlacementState state,
+        WaitVerdict verdict,
+        StateRequest watched,
+        CancellationToken cancellationToken
+    )
     {
         var session = client.Session;
         var outputs = await ReadLastOutputsAsync(client, verdict.Rollouts, cancellationToken);
-        var instances = session.Caller.IsProgram && SummaryText.IsAbridged(state) ? await ReadAllAsync(client, watched, cancellationToken) : state.Instances;
+        var instances =
+            session.Caller.IsProgram && SummaryText.IsAbridged(state)
+                ? await ReadAllAsync(client, watched, cancellationToken)
+                : state.Instances;
         WarnOfEmptyServices(session, state);
         session.Warn(verdict.IsDone ? state.LostNodes : "");
         // A drain or a rebalance watches the services of others.
@@ -107,7 +122,8 @@ public static class Waiting
 
     private static async Task<(PlacementState, WaitVerdict)> WaitAsync(
         PlacementClient client,
-        long revision, WaitChoice wait,
+        long revision,
+        WaitChoice wait,
         StateRequest watched,
         Func<PlacementState, WaitVerdict> judge,
         CancellationToken cancellationToken
@@ -179,7 +195,9 @@ public static class Waiting
                 $"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'."
             );
         if (empty.Count > shown)
-            session.Warn($"The same holds for {PlacementText.Count(empty.Count - shown, "more service")}. See 'crux ps'.");
+            session.Warn(
+                $"The same holds for {PlacementText.Count(empty.Count - shown, "more service")}. See 'crux ps'."
+            );
     }
 
     private static void WarnOfSharedNodes(PlacementClient client, PlacementState state)

@@ -4,4 +4,9 @@ namespace Crux.Operations.Trust;
 
 /// <summary><c>crux audit --json</c>.</summary>
 [AnswerOf("audit")]
-public sealed record AuditJson(IReadOnlyList<AuditOrderJson> Orders, string Problem, IReadOnlyList<AuditedCommandJson> Commands, IReadOnlyList<HordeActionJson> Hordes);
+public sealed record AuditJson(
+    IReadOnlyList<AuditOrderJson> Orders,
+    string Problem,
+    IReadOnlyList<AuditedCommandJson> Commands,
+    IReadOnlyList<HordeActionJson> Hordes
+);

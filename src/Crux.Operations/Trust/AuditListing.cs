@@ -1,5 +1,3 @@
-using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
 using Crux.Protos;
 
 namespace Crux.Operations.Trust;

@@ -1,6 +1,4 @@
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Security;
-using Crux.Protos;
 
 namespace Crux.Operations.Trust;
 

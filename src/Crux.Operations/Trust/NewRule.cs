@@ -1,5 +1,3 @@
-using Crux.Machines.Trust;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>A rule to add, with its parties as they were written.</summary>

@@ -1,5 +1,3 @@
-using Crux.Machines.Trust;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>What is to happen to calls that match no rule.</summary>

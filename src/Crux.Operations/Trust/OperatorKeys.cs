@@ -7,15 +7,21 @@ namespace Crux.Operations.Trust;
 /// <summary>Creates operators' keys. It needs no node.</summary>
 public static class OperatorKeys
 {
-    public static Task<Outcome<OperatorKeyJson>> CreateAsync(Session session, NewKeyFiles files, CancellationToken cancellationToken) =>
-        Task.FromResult<Outcome<OperatorKeyJson>>(MakePair(files.Name, files.Folder));
+    public static Task<Outcome<OperatorKeyJson>> CreateAsync(
+        Session session,
+        NewKeyFiles files,
+        CancellationToken cancellationToken
+    ) => Task.FromResult<Outcome<OperatorKeyJson>>(MakePair(files.Name, files.Folder));
 
     /// <summary>Makes a key file, readable by its owner alone.</summary>
     /// <exception cref="Failure">It can't be written, or something is there; the message says what to do.</exception>
     public static OperatorKey Make(string path)
     {
         if (Path.Exists(path))
-            throw new Failure(ExitCode.Refused, $"{path} is there already, and is not overwritten. Choose another NAME, or move it away.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} is there already, and is not overwritten. Choose another NAME, or move it away."
+            );
         var key = OperatorKey.Create();
         try
         {
@@ -34,11 +40,17 @@ public static class OperatorKeys
         if (OperatorRoster.Empty.With(new(name, 1, OperatorRole.View), out var problem) is null)
             throw new Failure(ExitCode.Usage, problem!);
         if (!Directory.Exists(folder))
-            throw new Failure(ExitCode.Refused, $"There is no folder {Path.GetFullPath(folder)}. Make it with 'mkdir -m 700 -p {folder}'.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"There is no folder {Path.GetFullPath(folder)}. Make it with 'mkdir -m 700 -p {folder}'."
+            );
         var path = Path.GetFullPath(Path.Combine(folder, $"{name}.operator"));
         var publicPath = $"{path}.pub";
         if (Path.Exists(publicPath))
-            throw new Failure(ExitCode.Refused, $"{publicPath} is there already, and is not overwritten. Choose another NAME, or move it away.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{publicPath} is there already, and is not overwritten. Choose another NAME, or move it away."
+            );
         using var key = Make(path);
         key.WritePublic(publicPath);
         var answer = new OperatorKeyJson(name, path, publicPath, OperatorRoster.KeyOf(key.PublicKey).ToString());

@@ -1,6 +1,3 @@
-using Crux.Machines.Trust;
-using Crux.Protos;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>The rules that would allow what has passed on a node.</summary>

@@ -1,6 +1,3 @@
-using Crux.Machines.Trust;
-using Crux.Protos;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>Whose keys are taken back, as it was written.</summary>
@@ -14,5 +11,8 @@ public sealed record RevokedService(string[] Nodes, string Service, string To, b
     public RevokedService Check() =>
         NameRules.Holds(Service) && (To.Length == 0 || NameRules.Holds(To))
             ? this
-            : throw new Failure(ExitCode.Usage, $"--service is an instance ('galumph2_3') or a client's name, --to an api or an instance; each needs {NameRules.InWords}.");
+            : throw new Failure(
+                ExitCode.Usage,
+                $"--service is an instance ('galumph2_3') or a client's name, --to an api or an instance; each needs {NameRules.InWords}."
+            );
 }

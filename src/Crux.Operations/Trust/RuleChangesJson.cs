@@ -1,5 +1,3 @@
-using Crux.Protos;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>A change of the rules that was given.</summary>

@@ -1,5 +1,3 @@
-using Crux.Machines.Trust;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>The access rules as one node has them.</summary>

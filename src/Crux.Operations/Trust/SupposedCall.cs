@@ -1,6 +1,3 @@
-using Crux.Machines.Trust;
-using Crux.Protos;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>A call that is asked about, with its parties as they were written.</summary>

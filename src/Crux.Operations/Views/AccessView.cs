@@ -1,7 +1,6 @@
 using Crux.Hordes;
 using Crux.Operations.Actions;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Operations.Views;
 
@@ -11,12 +10,19 @@ namespace Crux.Operations.Views;
 /// <param name="Audits">Always true.</param>
 public sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
 {
-    public static async Task<AccessView> ReadAsync(Session session, ViewFilter filter, CancellationToken cancellationToken)
+    public static async Task<AccessView> ReadAsync(
+        Session session,
+        ViewFilter filter,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         using var key = session.Options.KeyPath is { } path ? OperatorOrders.Read(path) : null;
         var request = new AccessRequest { Key = ByteString.CopyFrom(key is null ? [] : key.PublicKey) };
-        var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(request, FlockViews.Within(session, cancellationToken));
+        var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(
+            request,
+            FlockViews.Within(session, cancellationToken)
+        );
         var (needed, list) =
             node.Horde.Length > 0
                 ? ($"deploy in the horde {node.Horde}", "crux horde operator list")

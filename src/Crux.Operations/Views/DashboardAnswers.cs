@@ -1,5 +1,4 @@
 using Crux.Intent.Muster;
-using Crux.Operations.Files;
 using Crux.Operations.Ingress;
 
 namespace Crux.Operations.Views;

@@ -19,7 +19,10 @@ public sealed record HistoryView(
     private const long SettleMs = 2_000;
 
     public static async Task<HistoryView> ReadAsync(
-        Session session, ViewFilter filter, CancellationToken cancellationToken)
+        Session session,
+        ViewFilter filter,
+        CancellationToken cancellationToken
+    )
     {
         var monitor = new MonitorClient(session, session.Node);
         var service = filter.Service;
@@ -78,14 +81,7 @@ public sealed record HistoryView(
 
     /// <param name="Cpu">In cores; null if no instance was read.</param>
     /// <param name="Requests">In this step.</param>
-    public sealed record Point(
-        long UnixMs,
-        int Instances,
-        double? Cpu,
-        long? MemoryBytes,
-        long Requests,
-        long Errors
-    );
+    public sealed record Point(long UnixMs, int Instances, double? Cpu, long? MemoryBytes, long Requests, long Errors);
 
     /// <param name="Kind">"rollout", "revert" or "crash".</param>
     public sealed record Mark(long UnixMs, string Kind, string Text);

@@ -1,7 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Pastiche.Audit;
 using Crux.Services.Operator;
-using Crux.Store;
 
 namespace Crux.Pastiche.Hosting;
 
@@ -20,9 +19,7 @@ internal static class AuditClient
         limit.CancelAfter(Limit);
         var view = node.View.Current;
         // Without a store nothing names a file. Without a leader, other warnings say why.
-        var hasStore =
-            parts.Info?.WhenCreatedAsync(limit.Token).IsCompletedSuccessfully
-            == true;
+        var hasStore = parts.Info?.WhenCreatedAsync(limit.Token).IsCompletedSuccessfully == true;
         try
         {
             if (

@@ -1,6 +1,5 @@
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
-using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Pastiche.Hosting;

@@ -45,16 +45,7 @@ internal sealed class PasticheParts : IDisposable
         Reader = new FileReader(Store, Verifier, Fetcher, new RemoteReader(Lookup, Network));
         Info = info;
         Promise = new CopyPromise(context, info);
-        Intake = new FileIntake(
-            Store,
-            Space,
-            Fetcher,
-            Lookup,
-            Network,
-            Inventory,
-            Promise,
-            info
-        );
+        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network, Inventory, Promise, info);
         Tasks = new LocalTasks(Store, Verifier, Fetcher, evictor, options.CollectionGrace, time);
         Relay = new TaskRelay(Tasks, Network, options.FanOut);
         Audit = new FileAudit(Retention, Table, Lookup, Network, Promise);

@@ -1,9 +1,9 @@
-using Crux.Store;
 using Crux.Contracts.Files;
 using Crux.Node.Systems;
 using Crux.Pastiche.Audit;
 using Crux.Pastiche.Swarm;
 using Crux.Services.Operator;
+using Crux.Store;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

@@ -16,8 +16,6 @@ internal sealed class CopyPromise(NodeContext node, IGroupInfo? info)
             Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(info))
         );
 
-    
-
     private GroupSnapshot View => node.View.Current;
 
     /// <summary>The warning for a put that ends with so many copies; null if they are enough.</summary>

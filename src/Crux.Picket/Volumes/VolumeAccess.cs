@@ -3,7 +3,6 @@ using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
-using Crux.Node.Systems;
 using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Volumes;

@@ -1,5 +1,5 @@
-using Crux.Picket;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Store;
@@ -9,7 +9,8 @@ using Grpc.Core;
 namespace Crux.Placement.Commands;
 
 /// <summary>Relays <c>crux exec</c> and <c>crux volume rm</c> to their node.</summary>
-internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPicket picket) : CommandDesk.CommandDeskBase
+internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPicket picket)
+    : CommandDesk.CommandDeskBase
 {
     /// <summary>A further one is refused. Each has its own connection, because unread input would block the node's other calls, and a node accepts only a few connections from another.</summary>
     private const int MaxWithInput = 4;

@@ -9,7 +9,8 @@ using Grpc.Core;
 namespace Crux.Placement.Commands;
 
 /// <summary>Verifies, records and runs a command that is meant for this node.</summary>
-internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPicket picket) : CommandPeers.CommandPeersBase
+internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPicket picket)
+    : CommandPeers.CommandPeersBase
 {
     /// <summary>How long a challenge holds, so that a relaying node can't keep a command for later.</summary>
     private static readonly TimeSpan ChallengeLimit = TimeSpan.FromSeconds(30);

@@ -20,7 +20,6 @@ public sealed class HordeAuditStore(NodeContext node, IGroupInfo info)
     private const string Entries = AuditKeys.HordeActions,
         Counts = AuditKeys.HordeCounts;
 
-
     /// <param name="key">Null for a user of the node's socket.</param>
     public HordeAction ActionOf(string horde, Id128? key, string what) =>
         new()

@@ -21,7 +21,11 @@ public sealed class DeanDriver(
     ShareStore store,
     Wakeup changed,
     MoveDriver moves,
-    NodeContext node, IPicket picket, IPastiche pastiche, ManifestSystem manifests, IngressLink ingress,
+    NodeContext node,
+    IPicket picket,
+    IPastiche pastiche,
+    ManifestSystem manifests,
+    IngressLink ingress,
     PlacementReporter reporter
 )
 {
@@ -243,10 +247,7 @@ public sealed class DeanDriver(
         // Its files may have changed meanwhile, together with the manifest.
         if ((spec = EnvoyValues.Bind(stored.Spec, share)).Secrets.Count == 0)
             return spec;
-        return SpecMapper.Reveal(
-            spec,
-            await InstanceSecrets.ReadAsync(manifests, share, stored, cancellationToken)
-        );
+        return SpecMapper.Reveal(spec, await InstanceSecrets.ReadAsync(manifests, share, stored, cancellationToken));
     }
 
     private async Task AskPicketAsync(string id, Func<Task> request)

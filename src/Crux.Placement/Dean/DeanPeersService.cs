@@ -1,5 +1,5 @@
-using Crux.Picket;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Grpc.Core;
 
 namespace Crux.Placement.Dean;

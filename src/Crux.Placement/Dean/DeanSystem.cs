@@ -1,5 +1,3 @@
-using Crux.Store;
-using Crux.Store.Manifests;
 using Crux.Contracts.Files;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
@@ -12,6 +10,8 @@ using Crux.Placement.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
+using Crux.Store;
+using Crux.Store.Manifests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +19,13 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Crux.Placement.Dean;
 
 /// <summary>Keeps this node's share and its own list running. It starts from what is on disk, and needs no network for that.</summary>
-public sealed class DeanSystem(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, ManifestSystem manifests) : INodeSystem, IDisposable
+public sealed class DeanSystem(
+    NodeContext node,
+    IGroupInfo info,
+    IPicket picket,
+    IPastiche pastiche,
+    ManifestSystem manifests
+) : INodeSystem, IDisposable
 {
     private readonly LocalList _localList = LocalList.Read(node.Options.List);
     private readonly PlacementReporter _reporter = new(node.Loggers);
@@ -49,18 +55,28 @@ public sealed class DeanSystem(NodeContext node, IGroupInfo info, IPicket picket
     private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
     /// <summary>Makes the system, and tells pastiche which files it needs.</summary>
-    public static DeanSystem Create(NodeContext node, IGroupInfo info, IPicket picket, IPastiche pastiche, ManifestSystem manifests)
+    public static DeanSystem Create(
+        NodeContext node,
+        IGroupInfo info,
+        IPicket picket,
+        IPastiche pastiche,
+        ManifestSystem manifests
+    )
     {
         var system = new DeanSystem(node, info, picket, pastiche, manifests);
-        pastiche
-            .Retention.KeepOnNode(() =>
-                [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]
-            );
+        pastiche.Retention.KeepOnNode(() =>
+            [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]
+        );
         return system;
     }
 
     public void AddServices(IServiceCollection services) =>
-        services.AddSingleton(this).AddSingleton(info).AddSingleton(picket).AddSingleton(Moves).AddSingleton<CommandDeskService>();
+        services
+            .AddSingleton(this)
+            .AddSingleton(info)
+            .AddSingleton(picket)
+            .AddSingleton(Moves)
+            .AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
 
@@ -93,7 +109,11 @@ public sealed class DeanSystem(NodeContext node, IGroupInfo info, IPicket picket
             store,
             new Wakeup(node.Clock.Time),
             Moves,
-            node, picket, pastiche, manifests, Ingress,
+            node,
+            picket,
+            pastiche,
+            manifests,
+            Ingress,
             _reporter
         );
         var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, info, picket, _reporter);

@@ -56,8 +56,6 @@ public sealed class DiskWatch
     internal string Users => Space.IsLow ? _users : "";
 
     /// <summary>That of a node that has a dean.</summary>
-    
-
     internal Task RunAsync(CancellationToken cancellationToken) =>
         Loops.UntilFirstEndsAsync(cancellationToken, LookAsync, CountAsync);
 

@@ -12,7 +12,8 @@ internal static class NodeLogs
 {
     /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
     public static IAsyncEnumerable<LogPart> ReadAsync(
-        NodeContext node, IPicket picket,
+        NodeContext node,
+        IPicket picket,
         LogRequest request,
         CancellationToken cancellationToken
     ) =>
@@ -23,7 +24,8 @@ internal static class NodeLogs
         );
 
     private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(
-        NodeContext node, IPicket picket,
+        NodeContext node,
+        IPicket picket,
         LogRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
@@ -54,7 +56,8 @@ internal static class NodeLogs
     }
 
     private static async IAsyncEnumerable<LogPart> ReadAsync(
-        NodeContext node, IPicket picket,
+        NodeContext node,
+        IPicket picket,
         InstanceStatus status,
         int tailLines,
         LogRequest request,
@@ -63,15 +66,14 @@ internal static class NodeLogs
     {
         var isSearch = request.Grep.Length > 0;
         long? position = request.Resume.TryGetValue(status.Id, out var known) ? known : null;
-        var chunks = picket
-            .ReadLogAsync(
-                status.Id,
-                isSearch ? int.MaxValue : tailLines,
-                request.Follow,
-                cancellationToken,
-                request.SinceUnixMs,
-                position
-            );
+        var chunks = picket.ReadLogAsync(
+            status.Id,
+            isSearch ? int.MaxValue : tailLines,
+            request.Follow,
+            cancellationToken,
+            request.SinceUnixMs,
+            position
+        );
         await foreach (
             var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks
         )

@@ -17,7 +17,9 @@ public sealed class ProctorLink(
     DeanDriver dean,
     DiskWatch disk,
     Func<CancellationToken, Task<NodeInventory>> readInventory,
-    NodeContext node, IGroupInfo info, IPicket picket,
+    NodeContext node,
+    IGroupInfo info,
+    IPicket picket,
     PlacementReporter reporter
 )
 {

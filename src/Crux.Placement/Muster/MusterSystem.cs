@@ -19,7 +19,6 @@ public sealed class MusterSystem : INodeSystem, IArtifactPublisher
     /// <summary>Makes the system, after group info and pastiche.</summary>
     public MusterSystem(NodeContext context, IGroupInfo info, PasticheSystem pastiche)
     {
-        
         _store = new MusterStore(info, pastiche, context);
         _removal = new RecordRemoval(_store, info, context);
         _uploads = new UploadPublisher(_store, _removal, pastiche, context);

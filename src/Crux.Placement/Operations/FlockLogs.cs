@@ -1,7 +1,7 @@
-using Crux.Picket;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Placement.Dean;
 using Crux.Plumbing;
 using Crux.Scheduling;
@@ -9,7 +9,13 @@ using Crux.Scheduling;
 namespace Crux.Placement.Operations;
 
 /// <summary>Collects one service's logs from the nodes that run it, for one call of <c>crux logs</c>.</summary>
-internal sealed class FlockLogs(NodeContext node, IPicket picket, ProctorQueries queries, LogConnections connections, LogRequest request)
+internal sealed class FlockLogs(
+    NodeContext node,
+    IPicket picket,
+    ProctorQueries queries,
+    LogConnections connections,
+    LogRequest request
+)
 {
     /// <summary>The nodes that are read at once without following. The others wait for their turn.</summary>
     private const int MaxReadAtOnce = 32;

@@ -19,7 +19,6 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
 
-
     public async Task<IntentReply> UpdateAsync(byte[] raw, CancellationToken cancellationToken)
     {
         var (document, intent) = (new Document(raw), await reader.ReadAsync(cancellationToken));
@@ -101,7 +100,11 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
             if (
                 (
                     needsAdmission
-                        ? await new HordeAdmission(node, info, queries).TryAdmitRevertAsync(previous!, intent, cancellationToken)
+                        ? await new HordeAdmission(node, info, queries).TryAdmitRevertAsync(
+                            previous!,
+                            intent,
+                            cancellationToken
+                        )
                         : []
                 )
                 is not { } warnings

@@ -14,7 +14,6 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
 
-
     public Task<IntentReply> ApplyAsync(ApplyRequest request, CancellationToken cancellationToken)
     {
         var document = new Document(request.Document.ToByteArray());
@@ -102,7 +101,10 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
         if (intent.FindConflict(list) is { } conflict)
             throw CallFault.Refused(conflict);
         GuardRoutes(intent, change, request.AllowStop);
-        if (await new HordeAdmission(node, info, queries).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
+        if (
+            await new HordeAdmission(node, info, queries).TryAdmitAsync(list, intent, cancellationToken)
+            is not { } warnings
+        )
             return null;
 
         if (change.ChangesNothing(signatures))

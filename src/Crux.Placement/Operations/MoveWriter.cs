@@ -19,7 +19,6 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
     /// <summary>Moves in one transaction. It suits etcd's defaults.</summary>
     private const int MaxWrites = 50;
 
-
     private long NowUnixMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public async Task<IntentReply> MoveAsync(MoveRequest request, CancellationToken cancellationToken)

@@ -1,18 +1,24 @@
-using Crux.Store;
-using Crux.Picket;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Plumbing;
 using Crux.Scheduling;
+using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux</c> calls on any node.</summary>
-internal sealed class PlacementsService(NodeContext node, IGroupInfo info, IPicket picket, ProctorQueries queries, IntentReader reader, LogConnections logConnections)
-    : Placements.PlacementsBase
+internal sealed class PlacementsService(
+    NodeContext node,
+    IGroupInfo info,
+    IPicket picket,
+    ProctorQueries queries,
+    IntentReader reader,
+    LogConnections logConnections
+) : Placements.PlacementsBase
 {
     private readonly IntentWriter _intent = new(node, info, queries, reader);
     private readonly ListWriter _lists = new(node, info, queries, reader);
@@ -135,7 +141,11 @@ internal sealed class PlacementsService(NodeContext node, IGroupInfo info, IPick
     {
         if (request.Service.Length == 0)
             throw CallFault.Refused("Name a service; 'crux ps' lists them.");
-        await foreach (var part in new FlockLogs(node, picket, queries, logConnections, request).ReadAsync(context.CancellationToken))
+        await foreach (
+            var part in new FlockLogs(node, picket, queries, logConnections, request).ReadAsync(
+                context.CancellationToken
+            )
+        )
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 }

@@ -18,7 +18,12 @@ internal static class ProctorFindings
     /// <summary>Proctor looks for work twice a second, and a step takes a fraction of that.</summary>
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(10);
 
-    public static async Task<IReadOnlyList<Finding>> ListAsync(NodeContext node, IGroupInfo info, ProctorQueries queries, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Finding>> ListAsync(
+        NodeContext node,
+        IGroupInfo info,
+        ProctorQueries queries,
+        CancellationToken cancellationToken
+    )
     {
         // Without a store or a leader there is no proctor, and other findings say why.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -12,12 +12,11 @@ internal static class ServiceNeeds
 {
     public static void Register(NodeContext node, IPastiche pastiche, ManifestSystem manifests, IntentReader reader)
     {
-        manifests
-            .KeepSecrets(async token =>
-                (await ListVersionsAsync(reader, token))
-                    .SelectMany(service => service.Sources.Manifests)
-                    .SelectMany(it => it.Secrets.Values)
-            );
+        manifests.KeepSecrets(async token =>
+            (await ListVersionsAsync(reader, token))
+                .SelectMany(service => service.Sources.Manifests)
+                .SelectMany(it => it.Secrets.Values)
+        );
 
         manifests.FindReaders = async (owner, token) =>
             from service in (await reader.ReadCatalogAsync(token)).Stored
@@ -27,13 +26,12 @@ internal static class ServiceNeeds
             select service.Name;
 
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
-        pastiche
-            .Retention.KeepInFlock(async token =>
-                from service in await ListVersionsAsync(reader, token)
-                from sum in service.Checksums
-                where Checksum.TryParse(sum, out _, out _)
-                select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'")
-            );
+        pastiche.Retention.KeepInFlock(async token =>
+            from service in await ListVersionsAsync(reader, token)
+            from sum in service.Checksums
+            where Checksum.TryParse(sum, out _, out _)
+            select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'")
+        );
     }
 
     /// <summary>The instances that run, may soon run, or are the way back.</summary>

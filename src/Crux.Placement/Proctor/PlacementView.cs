@@ -1,6 +1,5 @@
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Placement.Operations;
 using Crux.Scheduling;
@@ -25,8 +24,7 @@ public sealed class PlacementView
     }
 
     /// <summary>Proctor's state if it runs on this node, and else null.</summary>
-    public PlacementState? FindState(StateRequest request) =>
-        _proctor.FindDriver()?.GetState(request).Merge();
+    public PlacementState? FindState(StateRequest request) => _proctor.FindDriver()?.GetState(request).Merge();
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken) =>
@@ -41,9 +39,7 @@ public sealed class PlacementView
     public async Task<IEnumerable<(string Service, RolloutSummary Rollout)>> ListRolloutsAsync(
         CancellationToken cancellationToken
     ) =>
-        from pair in IntentSnapshot
-            .Of(await _info.ListAsync(IntentKeys.Rollouts, cancellationToken))
-            .Rollouts
+        from pair in IntentSnapshot.Of(await _info.ListAsync(IntentKeys.Rollouts, cancellationToken)).Rollouts
         from rollout in pair.Value.Record is { } record ? record.History.Prepend(record.Current) : []
         select (pair.Key, rollout);
 }

@@ -45,7 +45,14 @@ public sealed class ProctorDriver
     private long _lastLookTicks;
     private int _haveOperatorsChanged;
 
-    public ProctorDriver(IntentSnapshot intent, NodeContext node, IGroupInfo info, ProctorSystem proctor, IHordeRecords hordes, PlacementReporter reporter)
+    public ProctorDriver(
+        IntentSnapshot intent,
+        NodeContext node,
+        IGroupInfo info,
+        ProctorSystem proctor,
+        IHordeRecords hordes,
+        PlacementReporter reporter
+    )
     {
         _hordes = hordes;
         _proctor = proctor;
@@ -205,7 +212,8 @@ public sealed class ProctorDriver
     private Task FollowIntentAsync(CancellationToken cancellationToken) =>
         new InfoMirror(_store, IntentKeys.All, _node.Clock.Time)
         {
-            Replace = (listing, token) => PostAsync(() => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()), token),
+            Replace = (listing, token) =>
+                PostAsync(() => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()), token),
             Change = (batch, token) => PostAsync(() => _machine.Take(batch, _node.Clock.Now()), token),
             Fail = problem => _reporter.StoreUnavailable(problem.Message),
         }.RunAsync(Deans.Snapshot.Situation.Intent.Revision, cancellationToken);

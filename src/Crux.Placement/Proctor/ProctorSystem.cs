@@ -1,11 +1,11 @@
-using Crux.Placement.Dean;
-using Crux.Pastiche;
 using System.Runtime.CompilerServices;
 using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
+using Crux.Pastiche;
+using Crux.Placement.Dean;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
 using Crux.Plumbing;
@@ -23,7 +23,8 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 namespace Crux.Placement.Proctor;
 
 /// <summary>Runs proctor whenever this node is the flock's elected leader, each time under a new epoch that it raises in group info.</summary>
-public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem dean, IHordeRecords hordes) : INodeSystem
+public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem dean, IHordeRecords hordes)
+    : INodeSystem
 {
     /// <summary>Above the report of a full node, and above all services of one list.</summary>
     private const int MaxMessageBytes = 16 << 20;
@@ -49,11 +50,18 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     public PlacementView View => new(info, dean, this, _queries);
 
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
-    public static ProctorSystem Create(NodeContext node, IGroupInfo info, IPastiche pastiche, ManifestSystem manifests, MusterSystem muster, DeanSystem dean, IHordeRecords hordes)
+    public static ProctorSystem Create(
+        NodeContext node,
+        IGroupInfo info,
+        IPastiche pastiche,
+        ManifestSystem manifests,
+        MusterSystem muster,
+        DeanSystem dean,
+        IHordeRecords hordes
+    )
     {
         var system = new ProctorSystem(node, info, dean, hordes);
-        manifests.RunsApplication = (host, service) =>
-            system._term.Current.Driver?.Runs(host, service) == true;
+        manifests.RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
         muster.KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
         ServiceNeeds.Register(node, pastiche, manifests, system._intent);
         return system;
@@ -65,7 +73,8 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     public void AddServices(IServiceCollection services) =>
         services
             .AddSingleton(this)
-            .AddSingleton(_intent).AddSingleton(_queries)
+            .AddSingleton(_intent)
+            .AddSingleton(_queries)
             .AddSingleton(_logConnections)
             .AddGrpc()
             .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);

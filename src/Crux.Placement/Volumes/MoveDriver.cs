@@ -1,6 +1,6 @@
-using Crux.Picket;
 using Crux.Contracts.Instances;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Picket.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling;

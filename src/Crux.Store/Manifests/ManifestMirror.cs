@@ -1,5 +1,5 @@
-using Crux.Contracts.Info;
 using System.Collections.Immutable;
+using Crux.Contracts.Info;
 using Crux.Documents;
 using Crux.Plumbing;
 
@@ -8,7 +8,6 @@ namespace Crux.Store.Manifests;
 /// <summary>This node's copy of the current manifests, from its first reader on. One watch serves all processes, and the copy stays while the store is away.</summary>
 internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
 {
-
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ImmutableDictionary<string, byte[]>? _documents;
     private volatile string _problem = "This node has not read group info yet. See 'crux info status'.";
@@ -27,7 +26,9 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
     public async Task RunAsync(CancellationToken stopping)
     {
         await _needed.Task.WaitAsync(stopping);
-        await InfoMirror.Of(info, ManifestKeys.Current, clock.Time, Replace, Change, Fail).RunAsync(revision: null, stopping);
+        await InfoMirror
+            .Of(info, ManifestKeys.Current, clock.Time, Replace, Change, Fail)
+            .RunAsync(revision: null, stopping);
     }
 
     private void Replace(InfoListing listing)
@@ -38,7 +39,9 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
 
     private void Change(InfoBatch batch)
     {
-        _documents = batch.Writes.Aggregate(_documents!, (all, write) => write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value));
+        _documents = batch.Writes.Aggregate(_documents!, (all, write) =>
+            write.Value is null ? all.Remove(write.Key) : all.SetItem(write.Key, write.Value)
+        );
         Changed.Raise();
     }
 

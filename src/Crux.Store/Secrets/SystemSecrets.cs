@@ -14,7 +14,6 @@ public sealed class SystemSecrets(NodeContext node, ManifestSystem manifests, st
     /// <summary>The most secrets that one call reads.</summary>
     public const int MaxPerRead = ManifestRules.MaxSecrets;
 
-
     /// <summary>Encrypts a text and gives its key to the voters. The caller commits the write together with what holds the reference.</summary>
     /// <exception cref="SecretException">The leader or most voters are away.</exception>
     public async Task<(string Reference, InfoWrite Write)> SealAsync(string text, CancellationToken cancellationToken)

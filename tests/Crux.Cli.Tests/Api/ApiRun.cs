@@ -1,6 +1,6 @@
-using Crux.Cli.Api;
 using System.Text;
 using System.Text.Json.Nodes;
+using Crux.Cli.Api;
 using Crux.Cli.Dashboard;
 using Crux.Cli.Startup;
 using Crux.Cli.Text;

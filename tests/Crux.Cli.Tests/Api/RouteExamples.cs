@@ -1,5 +1,3 @@
-using Crux.Cli.Running;
-
 namespace Crux.Cli.Tests.Api;
 
 /// <summary>What each route of the API does. A new route needs an entry here.</summary>

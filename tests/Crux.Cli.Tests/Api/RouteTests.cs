@@ -2,8 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Cli.Api;
-using Crux.Cli.Running;
-using Crux.Cli.Startup;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.System.Tests.Lab;
@@ -40,10 +38,17 @@ public sealed class RouteTests
     {
         var document = JsonNode.Parse((await Transcript.OfAsync("api", "--openapi")).Out)!;
 
-        var contents = document["paths"]!.AsObject().SelectMany(path => path.Value!.AsObject()).Select(operation => operation.Value!["responses"]!["200"]?["content"]).OfType<JsonObject>().ToList();
+        var contents = document["paths"]!
+            .AsObject()
+            .SelectMany(path => path.Value!.AsObject())
+            .Select(operation => operation.Value!["responses"]!["200"]?["content"])
+            .OfType<JsonObject>()
+            .ToList();
 
         Assert.Equal(ApiRun.Routes.Count(route => route.Kind != RouteKind.Terminal), contents.Count);
-        Assert.All(contents.SelectMany(content => content), form => Assert.Contains("\"$ref\"", form.Value!.ToJsonString()));
+        Assert.All(contents.SelectMany(content => content), form =>
+            Assert.Contains("\"$ref\"", form.Value!.ToJsonString())
+        );
     }
 
     // The reference lists the keys of a command by AnswerOf, and the API by its binding.
@@ -51,16 +56,26 @@ public sealed class RouteTests
     public void The_reference_and_the_api_name_the_same_answers()
     {
         var documented = Manual.JsonShape.Answers.Select(it => $"{it.Command}: {it.Record.Name}").ToList();
-        var bound = Commands.SelectMany(route => route.Forms.Select(form => $"{route.Verb}: {form.Type.Name}")).Distinct().ToList();
+        var bound = Commands
+            .SelectMany(route => route.Forms.Select(form => $"{route.Verb}: {form.Type.Name}"))
+            .Distinct()
+            .ToList();
 
         Assert.Equal("", string.Join("; ", bound.Except(documented)));
-        Assert.Equal("", string.Join("; ", documented.Where(it => Commands.Exists(route => it.StartsWith($"{route.Verb}:", StringComparison.Ordinal))).Except(bound)));
+        Assert.Equal(
+            "",
+            string.Join(
+                "; ",
+                documented
+                    .Where(it => Commands.Exists(route => it.StartsWith($"{route.Verb}:", StringComparison.Ordinal)))
+                    .Except(bound)
+            )
+        );
     }
 
     // A request does not pass the parser, so a check there would not hold for it.
     [Fact]
-    public void No_served_command_leaves_a_check_to_the_parser() =>
-        Assert.All(ApiRun.Routes, route =>
+    public void No_served_command_leaves_a_check_to_the_parser() => Assert.All(ApiRun.Routes, route =>
         {
             Assert.Empty(route.Command.Validators);
             Assert.Empty(route.Command.Options.SelectMany(option => option.Validators));
@@ -73,7 +88,8 @@ public sealed class RouteTests
     {
         const string Switch = "CRUX_WRITE_REFERENCE";
         var path = Path.Combine(Programs.Root, "tests/Crux.Cli.Tests/Api/v1.txt");
-        var lines = ApiRun.Routes.Select(route =>
+        var lines = ApiRun
+            .Routes.Select(route =>
                 string.Join(' ', [route.Method, route.Path, .. route.Parameters.Select(it => it.Name)])
             )
             .ToList();
@@ -163,7 +179,14 @@ public sealed class RouteTests
             try
             {
                 var given = new RequestValues(route, "", QueryCollection.Empty, Encoding.UTF8.GetBytes(body));
-                var read = await CommandValues.ReadAsync(route, given, folder, Stream.Null, namesHorde: false, TestContext.Current.CancellationToken);
+                var read = await CommandValues.ReadAsync(
+                    route,
+                    given,
+                    folder,
+                    Stream.Null,
+                    namesHorde: false,
+                    TestContext.Current.CancellationToken
+                );
                 route.Command.Binding!.Read(read);
                 accepted++;
             }

@@ -1,6 +1,5 @@
 using Crux.Cli.Tests.Manifests;
 using Crux.Daemon;
-using Crux.Monitoring;
 using Crux.Monitoring.Logging;
 using Crux.Node.Tests.Systems;
 using Crux.Services.Operator;

@@ -22,7 +22,11 @@ public sealed class RepeatedAnswerTests(HordeFlock flock) : IClassFixture<HordeF
             Error = TextWriter.Null,
             Variable = _ => null,
         };
-        var run = CruxCommand.RunAsync([.. line.Split(' '), "--json", "--socket", flock.Flock[1].SocketPath], terminal, stop.Token);
+        var run = CruxCommand.RunAsync(
+            [.. line.Split(' '), "--json", "--socket", flock.Flock[1].SocketPath],
+            terminal,
+            stop.Token
+        );
 
         await Eventually.HoldsAsync(LiveRun.Patience, () => output.Lines.Count >= 2 ? null : "Not yet.", stop.Token);
         await stop.CancelAsync();

@@ -39,5 +39,6 @@ public sealed class BucketKeyTests
         Assert.Equal("the keys", (await SecretsOf(leader).ReadAsync([reference], Cancel))[reference]);
     }
 
-    private static SystemSecrets SecretsOf((NodeContext Context, SystemList Systems) node) => new(node.Context, node.Systems.Get<ManifestSystem>(), App);
+    private static SystemSecrets SecretsOf((NodeContext Context, SystemList Systems) node) =>
+        new(node.Context, node.Systems.Get<ManifestSystem>(), App);
 }

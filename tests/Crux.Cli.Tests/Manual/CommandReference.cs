@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.RegularExpressions;
 using Crux.Cli.Startup;
-using Crux.Cli.Text;
 
 namespace Crux.Cli.Tests.Manual;
 

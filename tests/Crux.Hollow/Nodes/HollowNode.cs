@@ -1,5 +1,3 @@
-using Crux.Picket;
-using Crux.Placement.Dean;
 using System.Net;
 using System.Net.Security;
 using Crux.Hollow.Site;
@@ -8,7 +6,8 @@ using Crux.Machines.Health;
 using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Crux.Node.Systems;
-using Crux.Placement.Proctor;
+using Crux.Picket;
+using Crux.Placement.Dean;
 using Crux.Plumbing;
 using Crux.Services.Health;
 using Crux.Services.Operator;
@@ -127,7 +126,14 @@ internal sealed class HollowNode : IDisposable
         var info = new GroupInfoSystem(Context);
         var manifests = new ManifestSystem(Context, info);
         var files = new HollowFiles(Context);
-        INodeSystem[] systems = [info, manifests, files, _picket, DeanSystem.Create(Context, info, _picket, files, manifests)];
+        INodeSystem[] systems =
+        [
+            info,
+            manifests,
+            files,
+            _picket,
+            DeanSystem.Create(Context, info, _picket, files, manifests),
+        ];
         heartbeater.Start();
         reeve.Start();
         // As a program that reads its settings through the library would: from now on the node watches the store.

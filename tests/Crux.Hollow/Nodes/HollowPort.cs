@@ -30,8 +30,11 @@ internal static class HollowPort
                 }));
         builder.Services.AddSingleton(process).AddHttpContextAccessor().AddRoutingCore().AddGrpc();
         builder.Services.AddScoped(services =>
-            NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Context);
-        builder.Services.AddScoped(services => NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Picket);
+            NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Context
+        );
+        builder.Services.AddScoped(services =>
+            NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Picket
+        );
         var app = builder.Build();
         app.UseRouting();
         app.MapGrpcService<DeanPeersService>();

@@ -7,7 +7,8 @@ using Grpc.Core;
 namespace Crux.Hollow.Nodes;
 
 /// <summary>Answers <c>crux top</c> through the real tree. Between two nodes of one process it uses no connection.</summary>
-internal sealed class HollowSurveyService(NodeContext node, IPicket picket, HollowProcess process) : MonitorPeers.MonitorPeersBase
+internal sealed class HollowSurveyService(NodeContext node, IPicket picket, HollowProcess process)
+    : MonitorPeers.MonitorPeersBase
 {
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) => RelayAsync(request);
 
@@ -17,8 +18,7 @@ internal sealed class HollowSurveyService(NodeContext node, IPicket picket, Holl
     private Task<SurveyReply> AnswerAsync(Question question)
     {
         var reply = new SurveyReply { Answered = 1 };
-        if (
-            question.Topic != Topic.Usage)
+        if (question.Topic != Topic.Usage)
             return Task.FromResult(reply);
         var uses = picket.ReadUsage();
         reply.Nodes.Add(

@@ -1,7 +1,6 @@
 using Crux.Daemon;
 using Crux.Hollow.Site;
 using Crux.Linux;
-using Crux.Monitoring;
 using Crux.Monitoring.Logging;
 using Crux.Node;
 using Crux.Node.Bootstrap;

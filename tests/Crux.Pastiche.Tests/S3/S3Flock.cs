@@ -30,7 +30,14 @@ public sealed class S3Flock : IAsyncLifetime
         Nodes = new SystemsFlock(
             new("info", it => new GroupInfoSystem(it)),
             new("pastiche", (it, earlier) => new PasticheSystem(it, earlier.Get<IGroupInfo>(), Timing)),
-            new("s3", (it, earlier) => new S3System(it, earlier.Get<IGroupInfo>(), earlier.Get<PasticheSystem>(), earlier.Find<IArtifactPublisher>()))
+            new("s3", (it, earlier) =>
+                new S3System(
+                    it,
+                    earlier.Get<IGroupInfo>(),
+                    earlier.Get<PasticheSystem>(),
+                    earlier.Find<IArtifactPublisher>()
+                )
+            )
         )
         {
             Configure = (node, options) =>

@@ -1,4 +1,3 @@
-using Crux.Store;
 using System.Xml.Linq;
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
@@ -7,6 +6,7 @@ using Crux.Pastiche.S3.Keys;
 using Crux.Pastiche.S3.Operations;
 using Crux.Pastiche.S3.Protocol;
 using Crux.Pastiche.S3.Storage;
+using Crux.Store;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -31,15 +31,17 @@ internal sealed class S3Handler : IDisposable
     private readonly UploadStore _uploads;
     private readonly Router _router;
 
-    public S3Handler(NodeContext node, IGroupInfo info, IArtifactPublisher? publisher, PasticheParts pastiche, ObjectIndex index, string folder)
+    public S3Handler(
+        NodeContext node,
+        IGroupInfo info,
+        IArtifactPublisher? publisher,
+        PasticheParts pastiche,
+        ObjectIndex index,
+        string folder
+    )
     {
         (_reporter, _time, Keys) = (pastiche.Reporter, node.Clock.Time, new KeyRing(node, info, folder));
-        _writer = new ObjectWriter(
-            index,
-            pastiche,
-            publisher,
-            Path.Join(folder, "scratch")
-        );
+        _writer = new ObjectWriter(index, pastiche, publisher, Path.Join(folder, "scratch"));
         _writer.ClearScratch();
         _uploads = new UploadStore(Path.Join(folder, "uploads"), pastiche, _time);
         var objects = new ObjectOperations(index, _writer, pastiche);

@@ -17,7 +17,6 @@ internal sealed class EndpointDirectory(NodeContext node, IGroupInfo info, FileN
         RetryPause = TimeSpan.FromSeconds(2),
         AnswerLimit = TimeSpan.FromSeconds(10);
 
-
     public async Task RegisterAsync(CancellationToken stopping)
     {
         await info.WhenCreatedAsync(stopping);

@@ -12,7 +12,6 @@ internal sealed class S3DeskService(NodeContext node, IGroupInfo info, EndpointD
 {
     private const int MaxAttempts = 10;
 
-
     public override async Task<EndpointList> ListEndpoints(S3Empty request, ServerCallContext context) =>
         new() { Endpoints = { await endpoints.ListAsync(context.CancellationToken) } };
 
