@@ -11,6 +11,7 @@ using Crux.Picket;
 using Crux.Picket.Dns;
 using Crux.Picket.Hosting;
 using Crux.Picket.Proxy;
+using Crux.Picket.Volumes;
 using Crux.Placement.Dean;
 using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
@@ -44,6 +45,7 @@ internal static class BuiltInSystems
                 node,
                 earlier.Get<IGroupInfo>(),
                 earlier.Get<IPicket>(),
+                new VolumeAccess(earlier.Get<PicketSystem>()),
                 earlier.Get<PasticheSystem>(),
                 earlier.Get<ManifestSystem>()
             )

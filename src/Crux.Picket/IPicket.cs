@@ -1,7 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Machines.Registry;
-using Crux.Picket.Volumes;
 
 namespace Crux.Picket;
 
@@ -11,9 +10,6 @@ public interface IPicket
 {
     /// <summary>The volumes on this node, as of the last list of <see cref="WatchAsync"/> or later.</summary>
     IReadOnlyList<VolumeStatus> Volumes { get; }
-
-    /// <summary>The way to their content; null for a picket that starts no processes.</summary>
-    VolumeAccess? VolumeAccess => null;
 
     /// <summary>Whether instances can have private networks here.</summary>
     bool HasPrivateNetworks { get; }

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Crux.Backups;
-using Crux.Backups.Repository;
 using Crux.Cli.Running;
 using Crux.Operations.Backups;
 

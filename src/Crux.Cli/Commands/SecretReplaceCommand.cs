@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Keys;
-using Crux.Node.Security;
 using Crux.Operations.Flock;
 
 namespace Crux.Cli.Commands;

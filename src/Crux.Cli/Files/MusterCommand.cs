@@ -2,7 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Files;
-using Crux.Protos;
 
 namespace Crux.Cli.Files;
 

@@ -1,7 +1,4 @@
 using System.CommandLine;
-using Crux.Khan.Planning;
-using Crux.Operations.Files;
-using Crux.Protos;
 
 namespace Crux.Cli.Files;
 

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
 using Crux.Operations;
 using Crux.Operations.Hordes;
 

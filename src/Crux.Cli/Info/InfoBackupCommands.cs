@@ -2,10 +2,6 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Backups;
-using Crux.Store.Recovery;
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;

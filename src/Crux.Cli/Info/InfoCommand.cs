@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Grpc.Core;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;

@@ -3,7 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Info;
-using Google.Protobuf;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;

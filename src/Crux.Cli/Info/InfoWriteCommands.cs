@@ -3,7 +3,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Info;
 using Crux.Store;
-using Grpc.Core;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;

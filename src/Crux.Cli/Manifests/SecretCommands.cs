@@ -5,7 +5,6 @@ using Crux.Operations;
 using Crux.Operations.Files;
 using Crux.Operations.Hordes;
 using Crux.Operations.Manifests;
-using Google.Protobuf;
 using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Manifests;

@@ -2,9 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Compose;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent.Lists;
 using Crux.Operations.Lists;
-using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 

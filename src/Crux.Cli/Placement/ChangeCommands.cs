@@ -5,7 +5,6 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
-using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 

@@ -4,7 +4,6 @@ using Crux.Cli.Text;
 using Crux.Contracts.Instances;
 using Crux.Operations;
 using Crux.Operations.Services;
-using Crux.Scheduling.Dean;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

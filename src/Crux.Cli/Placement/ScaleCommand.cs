@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Khan;
-using Crux.Khan.Model;
 using Crux.Operations.Lists;
 
 namespace Crux.Cli.Placement;

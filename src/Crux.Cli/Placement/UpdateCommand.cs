@@ -2,12 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Overlay;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
-using Crux.Intent.Lists;
-using Crux.Intent.Muster;
 using Crux.Operations.Overlay;
 using Crux.Operations.Services;
-using Crux.Scheduling;
-using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 

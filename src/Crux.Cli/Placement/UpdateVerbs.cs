@@ -4,7 +4,6 @@ using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations.Overlay;
 using Crux.Operations.Services;
-using Crux.Scheduling.Rollouts;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Operations.Services;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 

@@ -1,10 +1,3 @@
-using Crux.Plumbing;
-using Crux.Store;
-using Crux.Store.Recovery;
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Backups;
 
 /// <summary>A backup of group info to write.</summary>

@@ -1,11 +1,3 @@
-using Crux.Operations.Services;
-using Crux.Plumbing;
-using Crux.Store;
-using Crux.Store.Recovery;
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Backups;
 
 /// <summary>A backup that is to replace group info.</summary>

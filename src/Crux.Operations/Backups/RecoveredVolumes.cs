@@ -1,6 +1,4 @@
 using Crux.Backups;
-using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Operations.Backups;
 

@@ -4,9 +4,6 @@ using Crux.Backups.Sites;
 using Crux.Operations.Files;
 using Crux.Operations.Services;
 using Crux.Pastiche;
-using Crux.Plumbing;
-using Crux.Store.Recovery;
-using Grpc.Core;
 
 namespace Crux.Operations.Backups;
 

@@ -6,7 +6,6 @@ using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Crux.Operations.Info;
 using Crux.Operations.Services;
-using Crux.Pastiche.S3.Keys;
 using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;

@@ -1,13 +1,7 @@
-using Crux.Backups.Repository;
-using Crux.Backups.Rules;
-using Crux.Backups.Sites;
-using Crux.Machines.Registry;
-using Crux.Node.Security;
 using Crux.Operations.S3;
 using Crux.Operations.Services;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
-using Grpc.Core;
 
 namespace Crux.Operations.Backups;
 

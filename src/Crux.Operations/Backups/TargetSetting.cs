@@ -1,10 +1,3 @@
-using Crux.Backups;
-using Crux.Backups.Repository;
-using Crux.Backups.Rules;
-using Crux.Khan.Model;
-using Crux.Node.Security;
-using Google.Protobuf;
-
 namespace Crux.Operations.Backups;
 
 /// <summary>Where backups go, and when.</summary>

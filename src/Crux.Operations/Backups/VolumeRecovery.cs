@@ -1,7 +1,3 @@
-using Crux.Contracts.Instances;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Backups;
 
 /// <summary>Which snapshot of an instance's volumes to restore, and where.</summary>

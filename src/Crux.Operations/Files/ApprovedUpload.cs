@@ -1,6 +1,3 @@
-using Crux.Placement.Muster;
-using Google.Protobuf;
-
 namespace Crux.Operations.Files;
 
 /// <summary>An instance that came through S3, and that an operator has signed.</summary>

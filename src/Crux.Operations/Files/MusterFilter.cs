@@ -1,6 +1,3 @@
-using Crux.Placement.Muster;
-using Crux.Protos;
-
 namespace Crux.Operations.Files;
 
 /// <summary>Which published programs to list.</summary>

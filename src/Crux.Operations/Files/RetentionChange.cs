@@ -1,6 +1,3 @@
-using Crux.Placement.Muster;
-using Google.Protobuf;
-
 namespace Crux.Operations.Files;
 
 /// <summary>How many instances of an api stay published.</summary>

@@ -1,8 +1,3 @@
-using Crux.Machines.Flock.Keys;
-using Crux.Node.Security;
-using Crux.Protos;
-using Google.Protobuf;
-
 namespace Crux.Operations.Flock;
 
 /// <summary>Where the flock file with the new secret is written.</summary>

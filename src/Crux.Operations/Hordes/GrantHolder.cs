@@ -1,5 +1,3 @@
-using Grpc.Core;
-
 namespace Crux.Operations.Hordes;
 
 /// <summary>An operator of the session's horde, or of every present and future one.</summary>

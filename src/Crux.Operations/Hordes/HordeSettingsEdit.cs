@@ -1,5 +1,3 @@
-using Crux.Khan;
-
 namespace Crux.Operations.Hordes;
 
 /// <summary>The settings of a horde that are to change. Null or empty leaves one as it is.</summary>

@@ -1,5 +1,3 @@
-using Grpc.Core;
-
 namespace Crux.Operations.Hordes;
 
 /// <summary>A role that an operator gets in a horde.</summary>

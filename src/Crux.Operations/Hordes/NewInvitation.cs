@@ -1,9 +1,3 @@
-using Crux.Intent.Hordes;
-using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Hordes;
 
 /// <summary>An invitation that is to be written.</summary>

@@ -1,9 +1,3 @@
-using Crux.Intent.Hordes;
-using Crux.Machines.Flock.Authority;
-using Crux.Machines.Trust;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Hordes;
 
 /// <summary>A peer, and the apis that a horde shares with it. Null leaves a list of apis as it is.</summary>

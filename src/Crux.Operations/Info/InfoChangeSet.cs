@@ -1,7 +1,3 @@
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Info;
 
 /// <summary>Several changes of group info at one revision.</summary>

@@ -1,7 +1,3 @@
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Info;
 
 /// <summary>A value to store: a text, or else the bytes of a file.</summary>

@@ -1,7 +1,3 @@
-using Crux.Store.Wire;
-using Google.Protobuf;
-using Grpc.Core;
-
 namespace Crux.Operations.Info;
 
 /// <summary>The result of a write to group info.</summary>

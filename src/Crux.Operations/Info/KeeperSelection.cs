@@ -1,5 +1,3 @@
-using Google.Protobuf;
-
 namespace Crux.Operations.Info;
 
 /// <summary>The nodes that become keepers, and the keepers that leave.</summary>

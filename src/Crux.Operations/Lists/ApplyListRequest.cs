@@ -1,8 +1,3 @@
-using Crux.Intent.Lists;
-using Crux.Placement;
-using Crux.Scheduling;
-using Google.Protobuf;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>Which list or Compose project to apply.</summary>

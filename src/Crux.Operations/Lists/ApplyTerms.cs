@@ -1,6 +1,4 @@
-using Crux.Intent.Lists;
 using Crux.Operations.Services;
-using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
 

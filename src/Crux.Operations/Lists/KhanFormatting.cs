@@ -1,5 +1,3 @@
-using Crux.Plumbing;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>The lists that were to be formatted.</summary>

@@ -1,8 +1,3 @@
-using Crux.Khan;
-using Crux.Khan.Model;
-using Crux.Placement;
-using Crux.Scheduling;
-
 namespace Crux.Operations.Lists;
 
 /// <summary>How many instances a service is to have.</summary>

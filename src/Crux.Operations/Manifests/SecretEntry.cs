@@ -1,6 +1,5 @@
 using Crux.Documents;
 using Crux.Operations.Files;
-using Google.Protobuf;
 
 namespace Crux.Operations.Manifests;
 

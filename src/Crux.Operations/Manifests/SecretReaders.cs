@@ -1,7 +1,3 @@
-using Crux.Store.Secrets;
-using Crux.Store.Wire;
-using Google.Protobuf;
-
 namespace Crux.Operations.Manifests;
 
 /// <summary>Who gains or loses the permission to read an application's secrets.</summary>

@@ -1,7 +1,3 @@
-using Crux.Launcher.Disks;
-using Crux.Monitoring;
-using Grpc.Core;
-
 namespace Crux.Operations.Monitoring;
 
 /// <summary>Whose disk is measured.</summary>

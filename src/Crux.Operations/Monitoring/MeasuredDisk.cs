@@ -1,4 +1,3 @@
-using Crux.Launcher.Disks;
 using Crux.Monitoring;
 
 namespace Crux.Operations.Monitoring;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Crux.Contracts.Instances;
-using Crux.Protos;
 
 namespace Crux.Operations.Monitoring;
 

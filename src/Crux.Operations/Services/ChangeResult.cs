@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Grpc.Core;
-
 namespace Crux.Operations.Services;
 
 /// <summary>A change of intent that was stored.</summary>

@@ -1,6 +1,3 @@
-using Crux.Placement;
-using Crux.Scheduling;
-
 namespace Crux.Operations.Services;
 
 /// <summary>The nodes that proctor no longer expects.</summary>

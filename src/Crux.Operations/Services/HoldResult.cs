@@ -1,4 +1,3 @@
-using Crux.Placement;
 using Crux.Scheduling;
 
 namespace Crux.Operations.Services;

@@ -1,5 +1,3 @@
-using Google.Protobuf;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Which node to drain.</summary>

@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Crux.Scheduling.Rollouts;
-
 namespace Crux.Operations.Services;
 
 /// <summary>What to do with a service's rollout.</summary>

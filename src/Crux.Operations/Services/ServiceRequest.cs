@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Grpc.Core;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Names the service or job that an operation acts on.</summary>

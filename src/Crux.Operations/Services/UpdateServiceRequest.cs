@@ -1,10 +1,3 @@
-using Crux.Intent.Lists;
-using Crux.Intent.Muster;
-using Crux.Placement;
-using Crux.Placement.Muster;
-using Crux.Scheduling;
-using Google.Protobuf;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Which service to update, and to what.</summary>

@@ -1,6 +1,3 @@
-using Crux.Scheduling;
-using Grpc.Core;
-
 namespace Crux.Operations.Services;
 
 /// <summary>Whether and how long an operation waits for its change to take effect.</summary>

@@ -1,5 +1,3 @@
-using Crux.Protos;
-
 namespace Crux.Operations.Trust;
 
 /// <summary>What operators ordered.</summary>

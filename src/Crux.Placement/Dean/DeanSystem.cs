@@ -5,6 +5,7 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
 using Crux.Picket.Hosting;
+using Crux.Picket.Volumes;
 using Crux.Placement.Commands;
 using Crux.Placement.Volumes;
 using Crux.Plumbing;
@@ -23,6 +24,7 @@ public sealed class DeanSystem(
     NodeContext node,
     IGroupInfo info,
     IPicket picket,
+    VolumeAccess? volumes,
     IPastiche pastiche,
     ManifestSystem manifests
 ) : INodeSystem, IDisposable
@@ -49,21 +51,23 @@ public sealed class DeanSystem(
             ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance))
             : [];
 
-    private MoveDriver Moves { get; } = new(node, picket);
+    private MoveDriver Moves { get; } = new(node, volumes);
 
     // A proctor that gets this node's reports names the disk itself.
     private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
     /// <summary>Makes the system, and tells pastiche which files it needs.</summary>
+    /// <param name="volumes">Null on a node whose picket starts no processes.</param>
     public static DeanSystem Create(
         NodeContext node,
         IGroupInfo info,
         IPicket picket,
+        VolumeAccess? volumes,
         IPastiche pastiche,
         ManifestSystem manifests
     )
     {
-        var system = new DeanSystem(node, info, picket, pastiche, manifests);
+        var system = new DeanSystem(node, info, picket, volumes, pastiche, manifests);
         pastiche.Retention.KeepOnNode(() =>
             [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]
         );

@@ -1,6 +1,5 @@
 using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Picket.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling;
@@ -9,7 +8,7 @@ namespace Crux.Placement.Volumes;
 
 /// <summary>Carries out this node's <see cref="MoveDuty"/>s, and says how far they are.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class MoveDriver(NodeContext node, IPicket picket) : IDisposable
+public sealed class MoveDriver(NodeContext node, VolumeAccess? access) : IDisposable
 {
     /// <summary>Moves to this node that make early passes at a time. The others wait.</summary>
     private const int MaxCopies = 2;
@@ -24,7 +23,7 @@ public sealed class MoveDriver(NodeContext node, IPicket picket) : IDisposable
     private volatile IReadOnlyList<VolumeReceiver> _receivers = [];
 
     /// <summary>Null on a node without processes.</summary>
-    public VolumeAccess? Access { get; } = picket.VolumeAccess;
+    public VolumeAccess? Access => access;
 
     public IReadOnlyList<MoveDuty> Duties => _duties;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Cli.Api;
-using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.System.Tests.Lab;
 using Microsoft.AspNetCore.Http;

@@ -132,7 +132,7 @@ internal sealed class HollowNode : IDisposable
             manifests,
             files,
             _picket,
-            DeanSystem.Create(Context, info, _picket, files, manifests),
+            DeanSystem.Create(Context, info, _picket, volumes: null, files, manifests),
         ];
         heartbeater.Start();
         reeve.Start();
