@@ -22,7 +22,10 @@ public sealed class RecoveryTests
             () => flock.Nodes.All(node => node.View.Current.Voters.Length == 3) ? null : "not three voters",
             Cancel
         );
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(flock.CrashAsync));
+        // A view may show voters that are not on disk yet. Nodes that lead without node 3 have stored them.
+        await flock.CrashAsync(3);
+        await flock.WhenWholeAsync();
+        await Task.WhenAll(flock.CrashAsync(1), flock.CrashAsync(2));
         systems.Add(InfoFlock.Entry(InfoFlock.Patient with { ReplaceAfter = TimeSpan.FromHours(1) }));
         await flock.StartAsync(2);
         await flock.Info(1).PutAsync("a", "one");

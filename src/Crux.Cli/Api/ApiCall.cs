@@ -77,7 +77,7 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
         if (text.Length == 0)
             return target.Shared.Timeout;
         return GlobalOptions.FindTimeoutProblem(text, out var timeout) is { } problem
-            ? throw ApiFault.BadRequest(problem)
+            ? throw ApiFault.BadRequest($"'timeout' can't be used. {problem}")
             : timeout;
     }
 

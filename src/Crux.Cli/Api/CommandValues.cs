@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using Crux.Cli.Running;
 using Crux.Operations.Lists;
 
@@ -130,7 +131,7 @@ internal sealed class CommandValues : Values
         {
             var name = ListNameOf(given);
             var isCompose = given.IsSet("compose");
-            var source = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(given.TextOf("source")!));
+            var source = new MemoryStream(Encoding.UTF8.GetBytes(given.TextOf("source")!));
             _texts[command.Arguments[0]] =
             [
                 await folder.AddAsync(

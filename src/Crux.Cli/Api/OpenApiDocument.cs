@@ -176,14 +176,11 @@ internal sealed class OpenApiDocument
             };
         var content = new JsonObject();
         foreach (var forms in route.Forms.GroupBy(form => form.IsStream))
-            content[forms.Key ? LineStream.ContentType : JsonType] = new JsonObject
-            {
-                ["schema"] = AnswerOf(forms, isStream: forms.Key),
-            };
+            content[forms.Key ? LineStream.ContentType : JsonType] = new JsonObject { ["schema"] = AnswerOf(forms) };
         return new() { ["description"] = $"What 'crux {route.Verb} --json' prints.", ["content"] = content };
     }
 
-    private JsonObject AnswerOf(IEnumerable<AnswerForm> forms, bool isStream)
+    private JsonObject AnswerOf(IEnumerable<AnswerForm> forms)
     {
         var answers = forms
             .Select(form => form.Type)
@@ -196,6 +193,6 @@ internal sealed class OpenApiDocument
             ["type"] = "object",
             ["properties"] = new JsonObject { ["warnings"] = ArrayOf(Typed("string")) },
         };
-        return isStream ? schema : new() { ["allOf"] = new JsonArray(schema, warnings) };
+        return new() { ["allOf"] = new JsonArray(schema, warnings) };
     }
 }

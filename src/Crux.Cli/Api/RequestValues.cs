@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
@@ -24,7 +25,11 @@ internal sealed class RequestValues
         if (route.Variable is { } name)
             _texts[name] = [variable];
         foreach (var (key, values) in query.Where(it => it.Key is not (Horde or Timeout)))
-            AddTexts(Find(route, key), values.Select(value => value ?? ""));
+        {
+            // A view ignores a filter that it does not have.
+            if (route.Kind != RouteKind.View || route.Parameters.Any(it => it.Name == key))
+                AddTexts(Find(route, key), values.Select(value => value ?? ""));
+        }
         if (body.Length > 0)
             ReadBody(route, body);
         if (
@@ -121,7 +126,9 @@ internal sealed class RequestValues
                     {
                         JsonValueKind.String when parameter.Kind != ParameterKind.Flag => item.GetString()!,
                         JsonValueKind.Number => item.GetRawText(),
-                        JsonValueKind.True or JsonValueKind.False when parameter.Kind == ParameterKind.Flag =>
+                        JsonValueKind.True
+                        or JsonValueKind.False
+                            when parameter.Kind == ParameterKind.Flag || parameter.Symbol is Option<bool?> =>
                             item.GetRawText(),
                         _ => throw WrongType(parameter),
                     }

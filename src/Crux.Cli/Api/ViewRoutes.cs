@@ -21,7 +21,11 @@ internal static class ViewRoutes
                 "history",
                 "CPU, memory, requests, errors, rollouts and crashes of a service's last hour.",
                 HistoryView.ReadAsync,
-                new Option<string?>("--service") { Description = "The service", Required = true }
+                new Option<string?>("--service")
+                {
+                    Description = "Name it in the query: ?service=web1",
+                    Required = true,
+                }
             ),
             Of(
                 "overview",

@@ -157,6 +157,9 @@ internal sealed class DashboardServer : IAsyncDisposable
             );
         if (_gate.IsSignedIn(request))
         {
+            // The framework ignores a last slash, so /lists/$NAME with an unset variable would reach all lists.
+            if (isVersioned && request.Path.Value!.EndsWith('/'))
+                return ApiServer.ExplainAsync(context);
             return isVersioned
                 ? api(context)
                 : FailAsync(StatusCodes.Status404NotFound, $"The routes begin with {ApiRoutes.Prefix}.");

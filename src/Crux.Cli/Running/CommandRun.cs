@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Operations;
@@ -21,8 +22,6 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public ParseResult Parsed => parsed;
 
     public bool IsJson => parsed.GetValue(options.Json);
-
-    public bool AllowsStop => parsed.GetValue(options.AllowStop);
 
     public TimeSpan Timeout =>
         IsGiven(options.Timeout) ? parsed.GetValue(options.Timeout) : GlobalOptions.DefaultTimeout;
@@ -127,7 +126,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public IReply StartDraft()
     {
-        var text = new StringWriter(System.Globalization.CultureInfo.InvariantCulture);
+        var text = new StringWriter(CultureInfo.InvariantCulture);
         return new CommandRun(terminal with { Out = text, Error = text }, options, parsed);
     }
 

@@ -63,9 +63,15 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
             foreach (var step in steps)
                 await RunStepAsync(step, cancellationToken);
         }
-        catch
+        catch (Exception problem)
         {
-            session.Caller.Log("The restore is not finished. Repeat the command to resume it.");
+            const string Advice = "The restore is not finished. Repeat the command to resume it.";
+            if (
+                !cancellationToken.IsCancellationRequested
+                && NodeErrors.FailureOf(problem, session.Options, new("backup restore")) is { } failure
+            )
+                throw new Failure(failure.ExitCode, $"{failure.Message} {Advice}");
+            session.Caller.Log(Advice);
             throw;
         }
 

@@ -61,8 +61,9 @@ public static class QuorumCheck
         {
             store = await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new StatusRequest(), call);
         }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
+        catch (RpcException problem) when (problem.StatusCode == StatusCode.Unimplemented)
         {
+            // The node runs without group info.
             return null;
         }
         if (store.Etcd.Length > 0)

@@ -27,7 +27,7 @@ public static class HordeOperators
         else
         {
             using var own = publicKeyPath is null
-                ? OperatorKeys.Make(made = Path.GetFullPath($"{grant.Name}.operator"))
+                ? OperatorKeys.Make(made = OperatorKeys.PathOfNew(session.Caller, grant.Name))
                 : null;
             grant.Key = OperatorRoster.KeyOf(own?.PublicKey ?? OperatorChange.ReadPublic(publicKeyPath!)).ToString();
         }

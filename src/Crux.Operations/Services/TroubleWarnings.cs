@@ -29,8 +29,9 @@ internal static class TroubleWarnings
                 client.Session.Caller.IsProgram ? int.MaxValue : MaxExplained
             );
         }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
+        catch (RpcException problem) when (problem.StatusCode == StatusCode.Unimplemented)
         {
+            // The node places no lists.
             return [];
         }
         catch (Exception problem)

@@ -56,4 +56,14 @@ public static class OperatorKeys
         var answer = new OperatorKeyJson(name, path, publicPath, OperatorRoster.KeyOf(key.PublicKey).ToString());
         return answer;
     }
+
+    /// <summary>Where the key of a new operator is made, if the caller has named none.</summary>
+    /// <exception cref="Failure">The caller is a request of the API, and the key would stay on the server's machine.</exception>
+    public static string PathOfNew(ICaller caller, string name) =>
+        caller.IsRemote
+            ? throw new Failure(
+                ExitCode.Usage,
+                $"The API makes no keys. Run 'crux operator key {name}', and send the content of {name}.operator.pub as 'key'."
+            )
+            : Path.GetFullPath($"{name}.operator");
 }

@@ -332,6 +332,10 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
     {
         await using var api = await StartAsync();
         await api.AskAsync("GET nothing", status: 404, part: "openapi.json");
+        await api.AskAsync("GET lists/", status: 404);
+        await api.AskAsync("DELETE lists/shop/", status: 404);
+        await api.AskAsync("GET views/members?service=web1");
+        await api.AskAsync("POST commands/operator/add", new { name = "kim", role = "view" }, 400, "makes no keys");
         await api.AskAsync("GET services/web1/restart", status: 405, part: "takes POST");
         await api.AskAsync("POST services/web1/scale", "{\"count\": ", 400, "not valid JSON at line 1");
         await api.AskAsync("POST services/web1/scale", "[]", 400, "one JSON object");

@@ -102,6 +102,8 @@ public sealed class PackageTests
         await RunAsync(
             lab,
             [
+                // The usual level takes a minute.
+                "DPKG_DEB_COMPRESSOR_LEVEL=0",
                 Path.Combine(Programs.Root, "deploy/package"),
                 "--no-build",
                 "--output",
