@@ -40,8 +40,8 @@ log_of() { echo "$results/$(basename "${1%% *}").log"; }
 await_programs() {
     local command
     for command in "${programs[@]}"; do
-        wait "${running[$command]}" || refuse "$(cat "$(log_of "$command")")"$'\n'"'$command' failed; its output is above."
-        unset "running[$command]"
+        await_end "$command"
+        [ "${codes[$command]}" -eq 0 ] || refuse "$(cat "$(log_of "$command")")"$'\n'"'$command' failed; its output is above."
     done
     programs=()
 }

@@ -4,6 +4,29 @@ passed=0
 failed=0
 # The pids of what runs in the background, by name. Each has a process group of its own, which a terminal's Ctrl-C does not reach.
 declare -A running=()
+# The exit code of each one that has ended, and the second at which it did.
+declare -A codes=() ended=()
+
+# Call it often: pids are used again within minutes, and the shell then forgets the exit code that it kept for one.
+note_ends() {
+    local name
+    for name in "${!running[@]}"; do
+        kill -0 "${running[$name]}" 2>/dev/null && continue
+        codes[$name]=0
+        wait "${running[$name]}" || codes[$name]=$?
+        ended[$name]=$SECONDS
+        unset "running[$name]"
+    done
+}
+
+has_ended() { [ -n "${ended[$1]:-}" ]; }
+
+await_end() {
+    until has_ended "$1"; do
+        sleep 0.1
+        note_ends
+    done
+}
 
 say() { printf '%s\n' "$*"; }
 

@@ -32,18 +32,17 @@ start() {
 is_virtual() { [[ $1 =~ ^Crux\.(Machines|Simulator)\.Tests$ ]]; }
 
 collect() {
-    local code=0
-    wait "${running[$1]}" || code=$?
-    unset "running[$1]"
-    report "$1" "$code" $((SECONDS - started[$1]))
+    await_end "$1"
+    report "$1" "${codes[$1]}" $((ended[$1] - started[$1]))
 }
 
 # Collects the active projects as they end, until at most $1 are left.
 collect_down_to() {
     local index
     while [ ${#active[@]} -gt "$1" ]; do
+        note_ends
         for index in "${!active[@]}"; do
-            kill -0 "${running[${active[$index]}]}" 2>/dev/null && continue
+            has_ended "${active[$index]}" || continue
             collect "${active[$index]}"
             unset "active[$index]"
         done
