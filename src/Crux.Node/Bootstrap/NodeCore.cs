@@ -80,6 +80,7 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
             var flock = new FlockDriver(machine, confab, store, clock, loggers) { Scheduled = options.Precedence && confab is UdpConfab ? new CallingThread() : null };
             var keys = KeyBookFile.Read(FlockStore.DirectoryOf(options.StateDirectory, bloc, options.Flock), out var keysProblem);
             var group = FileGroupStore.Open(options.StateDirectory, bloc, options.Flock);
+            ArrivalRecord.Begin(group, machine.Sealing.Uuid);
             var memory = new NodeMemory(
                 group, TrustDriver.Read(group, file.OperatorPublicKey, identity.Signer), machine.Sealing.Uuid, machine.RememberedOrders, file.OperatorPublicKey, LocalNames.Open(options.Identities),
                 AuditFile.Open(options.StateDirectory, bloc, options.Flock), keys, keysProblem, HealthJournalFile.Open(options.StateDirectory, bloc, options.Flock));

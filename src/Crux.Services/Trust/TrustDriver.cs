@@ -48,6 +48,7 @@ public sealed class TrustDriver : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private Task _fetching = Task.CompletedTask;
     private Task _arriving = Task.CompletedTask;
+    private Id128? _unrecorded;
     private string? _notKept;
     private Instant _writeDue = Instant.Never;
 
@@ -75,8 +76,15 @@ public sealed class TrustDriver : IAsyncDisposable
         if (lineage != 0)
             _machine.Enter(lineage);
         // Before anybody can ask: a node that knows of rules and has lost them must not answer as one that has none.
-        // One that knows of none serves at once: a flock without rules may have no order at all, and no leader to say so.
-        Step(() => _machine.Recall(clock.Now(), remembered, _outbox));
+        // One that knows of none serves at once, unless it stopped while it joined: a flock without rules may have no leader to say so.
+        Step(() =>
+        {
+            _machine.Recall(clock.Now(), remembered, _outbox);
+            if (_machine.Current is not null || !ArrivalRecord.IsPending(store, lineage))
+                return;
+            _machine.Arrive(clock.Now(), WithoutOrders(lineage), _outbox);
+            _unrecorded = lineage;
+        });
     }
 
     /// <summary>Where the rules are put up.</summary>
@@ -106,7 +114,12 @@ public sealed class TrustDriver : IAsyncDisposable
     }
 
     /// <summary>Starts the loop.</summary>
-    public void Start() => _loop.Start();
+    public void Start()
+    {
+        if (_machine.Arrival == Arrival.AwaitingOrders)
+            _arriving = Task.Run(AwaitOrdersAsync);
+        _loop.Start();
+    }
 
     /// <summary>Takes an order that the flock has authenticated; orders of other kinds are none of its business.</summary>
     public Task LearnAsync(OperatorOrder order, CancellationToken cancellationToken) =>
@@ -115,7 +128,7 @@ public sealed class TrustDriver : IAsyncDisposable
     /// <summary>This node is of the flock with this uuid from now on; rules of another one hold no more.</summary>
     public async Task EnterAsync(Id128 lineage, CancellationToken cancellationToken)
     {
-        var authority = await FindAuthorityAsync(cancellationToken) ?? new("", "", lineage, 0, default) { HasAllOrders = false };
+        var authority = await FindAuthorityAsync(cancellationToken) ?? WithoutOrders(lineage);
         await HearAsync(Enter, cancellationToken);
 
         // In one step, so that the board is never without both the old flock's rules and the wait for the new ones.
@@ -124,6 +137,7 @@ public sealed class TrustDriver : IAsyncDisposable
             var wasAwaiting = _machine.Arrival == Arrival.AwaitingOrders;
             _machine.Enter(lineage);
             _machine.Arrive(now, authority, _outbox);
+            _unrecorded = lineage;
             if (_machine.Arrival == Arrival.AwaitingOrders && !wasAwaiting)
                 _arriving = Task.Run(AwaitOrdersAsync, CancellationToken.None);
         }
@@ -179,6 +193,8 @@ public sealed class TrustDriver : IAsyncDisposable
         await _keeping;
         _stopping.Dispose();
     }
+
+    private static FlockAuthority WithoutOrders(Id128 lineage) => new("", "", lineage, 0, default) { HasAllOrders = false };
 
     // Null if the flock's machine stops or is too busy.
     private async Task<FlockAuthority?> FindAuthorityAsync(CancellationToken cancellationToken)
@@ -256,6 +272,17 @@ public sealed class TrustDriver : IAsyncDisposable
         if (_outbox.Ask is { } node)
             _fetching = Task.Run(() => FetchAsync(node));
         _outbox.Clear();
+        RecordArrival();
+    }
+
+    // Only in a flock without rules. In one with rules, those on disk are the record, and they may not be there yet.
+    private void RecordArrival()
+    {
+        if (_unrecorded is not { } lineage || _machine.Arrival != Arrival.Complete)
+            return;
+        _unrecorded = null;
+        if (_machine.Current is null)
+            _keeping = _keeping.ContinueWith(_ => ArrivalRecord.Write(_store, lineage), TaskScheduler.Default);
     }
 
     // Not by the loop: the next change must not wait for the disk to take this one.
