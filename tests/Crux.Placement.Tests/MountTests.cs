@@ -87,6 +87,10 @@ public sealed class MountTests
         _flock.ReplaceProctor();
         _flock.Run(600);
         Assert.Equal($"the mount {MountId} binds it to n1, which is away", _flock.State.Services[0].Rules[^1].Rule);
+
+        _flock.Nodes.Add(new SimulatedNode(4) { Name = "n1" });
+        _flock.Run(90);
+        Assert.Contains("binds it to an earlier node called n1", _flock.State.Services[0].Rules[^1].Rule);
     }
 
     [Fact]

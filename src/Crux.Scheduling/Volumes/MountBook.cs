@@ -43,8 +43,10 @@ public sealed class MountBook
         foreach (var (id, binding) in _bindings.Where(it => _mounts.Exists(mount => mount.Name == it.Key.Name)))
         {
             // A binding from a backup may be older than the instance that runs.
-            if (!Intent.IsRestored(IntentKeys.Mounts + id) || FindRunning(id.Index) is null)
-                _homes.TryAdd(id.Index, (VolumeBook.NodeOf(binding), $"the mount {id} binds it to {binding.Node}"));
+            if (Intent.IsRestored(IntentKeys.Mounts + id) && FindRunning(id.Index) is not null)
+                continue;
+            var rule = $"the mount {id} binds it to {VolumeBook.NameOf(binding, book)}";
+            _homes.TryAdd(id.Index, (VolumeBook.NodeOf(binding), rule));
         }
 
         // An instance that ran before it had a binding has its data where it runs.

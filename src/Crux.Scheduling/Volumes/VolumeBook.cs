@@ -45,7 +45,7 @@ public sealed class VolumeBook
         {
             // A binding from a backup may be older than the volume's last move. The instance that uses a copy knows better.
             var user = IsConfirmed(id) ? null : FindUser(id);
-            AddHome(id, user ?? NodeOf(binding), user is { } node ? NameOf(node) : NameOf(binding));
+            AddHome(id, user ?? NodeOf(binding), user is { } node ? NameOf(node) : NameOf(binding, book));
         }
         // A volume without a binding, as after a restore, is adopted.
         foreach (var copies in _copies)
@@ -167,9 +167,9 @@ public sealed class VolumeBook
     private string NameOf(NodeId node) => _book.Nodes[node].Inventory.Name;
 
     // A plain name would point the operator to the new node, which is up and lacks the data.
-    private string NameOf(VolumeBinding binding) =>
-        !IsConnected(NodeOf(binding))
-        && _book.Nodes.Values.Any(node => node.AwaySince is null && node.Inventory.Name == binding.Node)
+    internal static string NameOf(VolumeBinding binding, NodeBook book) =>
+        book.Nodes.GetValueOrDefault(NodeOf(binding)) is not { AwaySince: null }
+        && book.Nodes.Values.Any(node => node.AwaySince is null && node.Inventory.Name == binding.Node)
             ? $"an earlier node called {binding.Node} (see 'crux volume ls')"
             : binding.Node;
 
