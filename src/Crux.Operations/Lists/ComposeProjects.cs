@@ -104,7 +104,7 @@ public static class ComposeProjects
         var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
         return await ListChanges.ApplyFileAsync(client, file, keyPath, terms, cancellationToken, PrepareAsync);
 
-        async Task PrepareAsync(ListBody body)
+        async Task<bool> PrepareAsync(ListBody body)
         {
             const string Advice =
                 $"Undo the change, or add {Objection.SwitchVolumes}; the old volume is kept either way.";
@@ -120,7 +120,7 @@ public static class ComposeProjects
                 left.Select(it => (it.Line, $"{it.Text} {Advice}"))
             );
             if (pending.Count == 0)
-                return;
+                return false;
 
             // A new secret restarts its service, so it is stored only if the list will be taken.
             await DemandAcceptedAsync(
@@ -140,6 +140,7 @@ public static class ComposeProjects
                     cancellationToken
                 );
             session.Report($"Set {PlacementText.Count(pending.Count, "secret")}.");
+            return true;
         }
     }
 

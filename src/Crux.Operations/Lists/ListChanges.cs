@@ -63,22 +63,23 @@ public static class ListChanges
         );
     }
 
-    /// <param name="prepare">Runs once the list is resolved, before it is sent.</param>
+    /// <param name="prepare">Runs once the list is resolved, before it is sent. It returns whether it changed the flock.</param>
     public static async Task<Outcome<ChangeResult>> ApplyFileAsync(
         PlacementClient client,
         ListFile file,
         string keyPath,
         ApplyTerms terms,
         CancellationToken cancellationToken,
-        Func<ListBody, Task>? prepare = null
+        Func<ListBody, Task<bool>>? prepare = null
     )
     {
         var (overrides, conditions, wait) = terms;
         using var key = OperatorOrders.Read(keyPath);
         var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
         var revision = await conditions.DemandAsync(client, file.Name, body, cancellationToken);
-        await (prepare?.Invoke(body) ?? Task.CompletedTask);
+        var hasChanged = prepare is not null && await prepare(body);
         var reply = await SendAsync(client, key, body, revision, overrides, cancellationToken);
+        reply.Changed |= hasChanged;
         var (watched, rollouts) = (new StateRequest { List = file.Name }, new RolloutWait(isRevertWanted: false));
         if (!wait.IsAsked)
             await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
