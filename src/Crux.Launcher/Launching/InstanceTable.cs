@@ -28,6 +28,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>So much longer if it is a container with files of its own. Its start may wait for secrets, and so for other nodes.</summary>
     private const int FilesReturnMs = 24 * 3_600_000;
 
+    private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<string, Instance> _instances = new();
     private readonly HashSet<uint> _users = [];
     private readonly KeyedLock _ids = new(),
@@ -260,6 +262,16 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         _ports.Release(id);
     }
 
+    // An instance is shown as stopped a moment before the supervisor releases its ports, and its replacement may come at once.
+    private void AwaitStoppedHolders(InstanceSpec spec)
+    {
+        var numbers = PortMap.OnNode(spec).Select(port => port.Number).ToHashSet();
+        SpinWait.SpinUntil(() => !numbers.Any(IsHeldByStopped), ReleasePatience);
+
+        bool IsHeldByStopped(int port) =>
+            _ports.HolderOf(port) is { } id && Find(id) is { View.State.Phase: InstancePhase.Stopped };
+    }
+
     private bool TryChange(Instance instance, Action change)
     {
         using var held = _ids.TryEnter(instance.Spec.Id);
@@ -347,6 +359,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         {
             if (previous is null)
                 folder.Delete(site.Trash);
+            AwaitStoppedHolders(call.Spec);
             stored.Ports.Add(_ports.Assign(call.Spec, address, previous?.Stored.Ports));
             // Before anybody learns a new port.
             if (stored.Ports.Count > 0 && !stored.Ports.Equals(previous?.Stored.Ports))

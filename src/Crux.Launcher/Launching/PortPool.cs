@@ -122,6 +122,13 @@ public sealed class PortPool(PortLedger ledger, int ephemeralFirst, int ephemera
         }
     }
 
+    /// <summary>The id of the instance that has claimed a port; null if none has.</summary>
+    public string? HolderOf(int port)
+    {
+        lock (_gate)
+            return _claims.GetValueOrDefault(port).Id;
+    }
+
     public void Release(string id)
     {
         lock (_gate)
