@@ -47,7 +47,11 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
             )
         )
             _numbers.TryAdd(service.Name, service.Rollout.Summary.Number);
-        return (Judge(state) ?? WaitVerdict.OfServices(state, expected)) with { Rollouts = Awaited(state) };
+        var verdict = Judge(state);
+        // A rollout that comes after a failed job would be waited for in vain.
+        if (verdict is null || (verdict.Problem is null && WaitVerdict.FindFailedJob(state) is not null))
+            verdict = WaitVerdict.OfServices(state, expected);
+        return verdict with { Rollouts = Awaited(state) };
     }
 
     private static bool IsUnderWay(ServiceState service) =>

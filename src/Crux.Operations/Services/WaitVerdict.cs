@@ -24,6 +24,11 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
 
     public bool ShowsInstances { get; init; } = true;
 
+    public static ServiceState? FindFailedJob(PlacementState state) =>
+        state.Services.FirstOrDefault(service =>
+            service.Job?.Record is { Schedule: "", Succeeded: false, Runs: [{ Failure.Length: > 0 }, ..] }
+        );
+
     /// <summary>Done when each service has all its instances ready, and everything that they replace has exited.</summary>
     /// <param name="expected">How many services the state must have.</param>
     public static WaitVerdict OfServices(PlacementState state, int expected)
@@ -63,7 +68,7 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
         {
             HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)),
         };
-        if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
+        if (FindFailedJob(state) is { } failed)
             return verdict with { Problem = JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
         if (FindEndedServer(state) is { } gone)
             return verdict with

@@ -107,8 +107,6 @@ public sealed class ComposeTests
             )
         );
         await AddAndRemoveServiceAsync(flock, shell);
-        Assert.Contains("Applied the list", await shell.RunAsync("DB_PASSWORD=plum crux apply compose.yaml --wait"));
-        await shell.RunAsync("crux apply compose.yaml --wait");
 
         flock.Nodes[1].Start();
         flock.Nodes[2].Start();

@@ -73,6 +73,12 @@ public sealed class SafeChangeTests
             "1\nmigrated by 2\n",
             await shell.RunAsync("crux exec shop-db -- busybox cat /version /data/tables")
         );
+
+        Assert.Contains("Applied the list", await shell.RunAsync("BINDPW=plum crux apply compose.yaml --wait"));
+        var failing =
+            "sed 's/wget -qO- /false /; s/^    env_file.*/&\\n    working_dir: \\//' compose.yaml >failing.yaml";
+        var failure = await shell.RunAsync($"{failing}; BINDPW=plum crux apply failing.yaml --wait", expected: 1);
+        Assert.Contains("crux logs shop-migrate", failure);
     }
 
     private static async Task<OperatorShell> StartAsync(RunningFlock flock)
