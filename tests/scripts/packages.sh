@@ -75,9 +75,29 @@ find_minio() {
         export CRUX_TEST_MINIO=$own/bin/minio
 }
 
+# Sets CRUX_TEST_DOCKER to a folder with Debian's Docker. It is unpacked and not installed, so the machine gets no service and no firewall rules.
+find_docker() {
+    local own=$PWD/artifacts/docker package
+    export CRUX_TEST_DOCKER=$own
+    [ ! -x "$own/usr/sbin/dockerd" ] || return 0
+    rm -rf "$own.new" && mkdir -p "$own.new" && (
+        cd "$own.new" || exit 1
+        set -- docker.io containerd runc tini
+        apt-get download -q "$@" || { apt-get update -q && apt-get download -q "$@"; } || exit 1
+        for package in *.deb; do
+            dpkg-deb -x "$package" . && rm "$package" || exit 1
+        done
+    ) >/dev/null 2>&1 && mv -T "$own.new" "$own" && return
+    unset CRUX_TEST_DOCKER
+    return 1
+}
+
 find_peers() {
-    if chosen Crux.Compose.Tests && ! find_compose; then
+    if { chosen Crux.Compose.Tests || chosen Crux.System.Tests; } && ! find_compose; then
         say "Missing: Docker Compose 2 or later, so the tests that compare with it are skipped. Install it or micromamba, or name it in CRUX_TEST_COMPOSE."
+    fi
+    if chosen Crux.System.Tests && ! find_docker; then
+        say "Missing: Debian's docker.io, so the tests that compare with Docker are skipped. Check that 'apt-get download docker.io' works."
     fi
     if chosen Crux.System.Tests && ! find_minio; then
         say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."
