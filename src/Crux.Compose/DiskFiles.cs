@@ -1,7 +1,8 @@
 namespace Crux.Compose;
 
 /// <summary>The files of this machine.</summary>
-public sealed class DiskFiles : IProjectFiles
+/// <param name="ownerOf">Tells the uid and the gid of a file. Without it, modes and owners don't count.</param>
+public sealed class DiskFiles(Func<string, (uint User, uint Group)>? ownerOf = null) : IProjectFiles
 {
     /// <inheritdoc/>
     public FileEntry? Find(string path)
@@ -13,7 +14,7 @@ public sealed class DiskFiles : IProjectFiles
                 : File.ResolveLinkTarget(path, returnFinalTarget: true);
             var file = new FileInfo(link?.FullName ?? path);
             return Directory.Exists(path) ? new(true, link is not null, 0)
-                : file.Exists ? new(false, link is not null, file.Length)
+                : file.Exists ? WithAccess(new(false, link is not null, file.Length), file)
                 : null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)
@@ -40,6 +41,9 @@ public sealed class DiskFiles : IProjectFiles
             var bytes = new byte[Math.Min(entry.SizeBytes, atMost)];
             return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
         });
+
+    private FileEntry WithAccess(FileEntry entry, FileInfo file) =>
+        ownerOf is null ? entry : entry with { Mode = file.UnixFileMode, Owner = ownerOf(file.FullName) };
 
     private static T Reading<T>(Func<T> read)
     {

@@ -7,7 +7,7 @@ using Crux.Linux;
 
 namespace Crux.Gateway;
 
-/// <summary>The name server of private networks. It passes queries to the machine's servers, which may be on the node's loopback.</summary>
+/// <summary>The name server of private networks. It passes queries to a container's own servers, or to the machine's, which may be on the node's loopback.</summary>
 /// <remarks>Thread-safe.</remarks>
 public sealed class Resolver
 {
@@ -74,9 +74,9 @@ public sealed class Resolver
     }
 
     /// <summary>Passes a TCP connection to the first server that takes it.</summary>
-    public async Task ForwardAsync(Socket client, CancellationToken cancellationToken)
+    public async Task ForwardAsync(InstanceSpec spec, Socket client, CancellationToken cancellationToken)
     {
-        foreach (var server in Servers)
+        foreach (var server in ServersOf(spec))
         {
             using var upstream = new SocketEnd(new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
             using var limit = new CancellationTokenSource(ServerLimit);
@@ -136,10 +136,20 @@ public sealed class Resolver
         }
     }
 
+    // A query is a way out. And this asks from the node, whose loopback is not the one that the container means.
+    private IEnumerable<IPEndPoint> ServersOf(InstanceSpec spec) =>
+        spec switch
+        {
+            { OutboundOff: true, Container.LikeDocker: true } => [],
+            { Container.NameServers: { Count: > 0 } own } => own.Where(text => !NetworkLayout.IsLocal(text))
+                .Select(text => new IPEndPoint(IPAddress.Parse(text), Port)),
+            _ => Servers,
+        };
+
     private async Task AnswerAsync(InstanceSpec spec, Socket socket, byte[] query, EndPoint client)
     {
         var answer = NameAnswers.For(query, spec);
-        foreach (var server in answer is null ? Servers : [])
+        foreach (var server in answer is null ? ServersOf(spec) : [])
         {
             answer = await AskAsync(server, query) ?? answer;
             if (answer is not null && (answer[3] & 0xF) is not (ServerFailure or Refused))

@@ -36,7 +36,7 @@ public sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, Ca
         var destination = RawSockets.DestinationOf(socket);
         if (NetworkLayout.UseAt(spec, destination) is not { } use)
             return destination.ToString() == ResolverAddress
-                ? resolver.ForwardAsync(socket, stopping)
+                ? resolver.ForwardAsync(spec, socket, stopping)
                 : Task.CompletedTask;
         var hasName = use.Name.Length > 0;
         var address = hasName ? $"{use.Name}:{destination.Port}" : use.Address;

@@ -25,8 +25,17 @@ public static unsafe partial class DeviceFile
         var (kind, major, minor) = (status[ModeField] & KindMask, status[MajorField], status[MajorField + 1]);
         if (kind is not (Character or Block))
             return false;
+        Create(path, kind, major, minor);
+        return true;
+    }
+
+    /// <summary>Makes a file for a character device that only its owner may use.</summary>
+    public static void CreateCharacter(string path, uint major, uint minor) => Create(path, Character, major, minor);
+
+    private static void Create(string path, uint kind, uint major, uint minor)
+    {
         var device = (minor & 0xFF) | (major << 8) | ((minor & ~0xFFu) << 12);
-        fixed (byte* name = System.Text.Encoding.UTF8.GetBytes(path + '\0'))
+        fixed (byte* name = RawPath.Encode(path + '\0'))
             Libc.Demand(
                 Libc.Syscall(
                     MakeNodeAt,
@@ -37,7 +46,6 @@ public static unsafe partial class DeviceFile
                 ),
                 "make a device file"
             );
-        return true;
     }
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

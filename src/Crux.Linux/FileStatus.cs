@@ -5,9 +5,15 @@ namespace Crux.Linux;
 public readonly record struct FileStatus(ushort TypeAndMode, uint User, uint Group, long SizeBytes, DateTime Modified)
 {
     private const int TypeMask = 0xF000,
+        PipeType = 0x1000,
         DirectoryType = 0x4000,
         RegularType = 0x8000,
         LinkType = 0xA000;
+
+    /// <summary>The same for all names of one file, and for no other file.</summary>
+    public (long Device, long Inode) Identity { get; init; }
+
+    public bool IsPipe => (TypeAndMode & TypeMask) == PipeType;
 
     public bool IsDirectory => (TypeAndMode & TypeMask) == DirectoryType;
 

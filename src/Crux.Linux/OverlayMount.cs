@@ -16,12 +16,14 @@ public static class OverlayMount
     /// <param name="changes">A directory with <c>upper</c> and <c>work</c> in it; null for a read-only mount.</param>
     /// <param name="makesLayer">Whether <c>upper</c> will be a lower directory of later mounts.</param>
     /// <param name="obeysFiles">Whether the capabilities and setuid bits of files take effect.</param>
+    /// <param name="hasDevices">Whether its device files can be opened.</param>
     public static void Mount(
         IEnumerable<string> lower,
         string? changes,
         string target,
         bool makesLayer = false,
-        bool obeysFiles = false
+        bool obeysFiles = false,
+        bool hasDevices = false
     )
     {
         List<SafeFileHandle> handles = [];
@@ -38,7 +40,7 @@ public static class OverlayMount
                 "overlay",
                 target,
                 "overlay",
-                NoDevices | (obeysFiles ? 0 : NoSetuid),
+                (hasDevices ? 0 : NoDevices) | (obeysFiles ? 0 : NoSetuid),
                 string.Join(',', options)
             );
             Libc.Demand(result, "mount the image (containers need Linux 5.19 with overlayfs)");

@@ -11,16 +11,18 @@ public static unsafe partial class RawFiles
         NotDirectory = 20;
     private const int MaxPathBytes = 4096,
         Exclusive = 0x80;
+    private const int NoFollow = 0x100;
     private const uint EveryRight = 0x1FF;
 
     /// <summary>Null if nothing is there. It does not follow a link at the end of the path.</summary>
     public static FileStatus? Inspect(string path)
     {
-        const int NoFollow = 0x100,
-            WantBasics = 0x7FF;
+        const int WantBasics = 0x7FF;
         const int UserField = 5,
             GroupField = 6,
             ModeField = 7,
+            InodeField = 4,
+            DeviceField = 17,
             SizeField = 5,
             ModifiedField = 14;
         var status = stackalloc long[32];
@@ -32,7 +34,7 @@ public static unsafe partial class RawFiles
         var seconds = Math.Clamp(status[ModifiedField], 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds());
         var nanoseconds = (uint)status[ModifiedField + 1];
         var modified = DateTime.UnixEpoch.AddSeconds(seconds).AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
-        return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified);
+        return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified) { Identity = (status[DeviceField], status[InodeField]) };
     }
 
     public static string ReadLink(string path)
@@ -70,13 +72,37 @@ public static unsafe partial class RawFiles
     public static void CreateLink(string path, string target) =>
         Libc.Demand(MakeLink(target, path), $"create the link {path}");
 
-    /// <summary>Sets the mode of a file or a directory, and its time if one is given.</summary>
-    public static void SetMode(string path, UnixFileMode mode, DateTime? modified = null)
+    /// <summary>Creates a named pipe that only its owner can use.</summary>
+    public static void CreatePipe(string path) => Libc.Demand(MakePipe(path, Libc.OwnerReadWrite), $"create the pipe {path}");
+
+    /// <summary>The path must not be a symbolic link, which it would follow.</summary>
+    public static void SetMode(string path, UnixFileMode mode) => Libc.Demand(ChangeMode(path, (uint)mode), $"change the mode of {path}");
+
+    /// <summary>Sets the time of the last change and of the last access. It does not follow a link at the end of the path.</summary>
+    public static void SetTime(string path, DateTime time)
     {
-        using var handle = Libc.Open(path, Libc.ReadOnly);
-        File.SetUnixFileMode(handle, mode);
-        if (modified is { } time)
-            File.SetLastWriteTimeUtc(handle, time);
+        var (seconds, ticks) = Math.DivRem(Math.Max(0, (time - DateTime.UnixEpoch).Ticks), TimeSpan.TicksPerSecond);
+        var nanoseconds = ticks * TimeSpan.NanosecondsPerTick;
+        var times = stackalloc long[] { seconds, nanoseconds, seconds, nanoseconds };
+        Libc.Demand(ChangeTimes(Libc.CurrentDirectory, path, times, NoFollow), $"set the time of {path}");
+    }
+
+    /// <summary>The extended attributes of a file, or of a symbolic link itself. None if the file system has none.</summary>
+    public static List<(string Name, byte[] Value)> ReadAttributes(string path)
+    {
+        const int MaxBytes = 64 << 10;
+        if (ListAttributes(path, [], 0) <= 0)
+            return [];
+        var buffer = new byte[MaxBytes];
+        var names = RawPath.Decode(buffer.AsSpan(0, Length(ListAttributes(path, buffer, MaxBytes))));
+        return
+        [
+            .. names
+                .Split('\0', StringSplitOptions.RemoveEmptyEntries)
+                .Select(name => (name, buffer[..Length(GetAttribute(path, name, buffer, MaxBytes))])),
+        ];
+
+        int Length(nint result) => Libc.Demand((int)result, $"read the attributes of {path}");
     }
 
     /// <summary>Removes what is there, unless it is a directory.</summary>
@@ -90,6 +116,21 @@ public static unsafe partial class RawFiles
 
     [LibraryImport(Library, EntryPoint = "symlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
     private static partial int MakeLink(string target, string path);
+
+    [LibraryImport(Library, EntryPoint = "mkfifo", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int MakePipe(string path, uint mode);
+
+    [LibraryImport(Library, EntryPoint = "chmod", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int ChangeMode(string path, uint mode);
+
+    [LibraryImport(Library, EntryPoint = "utimensat", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int ChangeTimes(int directory, string path, long* times, int flags);
+
+    [LibraryImport(Library, EntryPoint = "llistxattr", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial nint ListAttributes(string path, Span<byte> names, nint size);
+
+    [LibraryImport(Library, EntryPoint = "lgetxattr", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial nint GetAttribute(string path, string name, Span<byte> value, nint size);
 
     [LibraryImport(Library, EntryPoint = "unlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
     private static partial int Unlink(string path);

@@ -31,7 +31,7 @@ public interface IPicket
     /// <summary>Unpacks an image that will start soon.</summary>
     /// <param name="paths">The local copies of the image's configuration and layers.</param>
     /// <exception cref="InstanceRefusedException">The image is malformed, the disk is full, or the launcher can't be reached.</exception>
-    Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken);
+    Task UnpackAsync(string image, bool isLikeDocker, IReadOnlyList<string> paths, CancellationToken cancellationToken);
 
     /// <summary>What the node has at the source of a mount. A launcher of the release before finds neither files nor a problem.</summary>
     /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>

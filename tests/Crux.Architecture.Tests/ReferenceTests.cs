@@ -15,7 +15,7 @@ public sealed class ReferenceTests
         ["Crux.Plumbing"] = ["Crux.Contracts", "Crux.Linux"],
         ["Crux.Machines"] = ["Crux.Abstractions"],
         ["Crux.Documents"] = ["Crux.Contracts", "Crux.Machines"],
-        ["Crux.Khan"] = ["Crux.Abstractions"],
+        ["Crux.Khan"] = ["Crux.Contracts"],
         ["Crux.Compose"] = ["Crux.Khan"],
         ["Crux.Intent"] = ["Crux.Documents", "Crux.Khan", "Crux.Protos"],
         ["Crux.Scheduling"] = ["Crux.Intent"],

@@ -35,6 +35,13 @@ internal static class ContainerTranslator
             );
         });
         RightsTranslator.Translate(statement);
+        ResolverTranslator.Translate(statement);
+        if (statement.Service["pid"] is { Text: "host" } pid)
+        {
+            statement.Service.Take("pid");
+            AskConsent(statement, pid, "pid host");
+            statement.Add(pid, "pid host");
+        }
         // As with Compose the program has pid 1, which images with an init of their own need.
         var init = statement.Service.Take("init");
         statement.Add(init ?? statement.Service, init?.AsFlag("init") is true ? "init on" : "init off");

@@ -8,24 +8,26 @@ internal static class EnvironmentTranslator
 {
     public static void Translate(Statement statement)
     {
-        foreach (
-            var (name, value) in statement
-                .Service.TakeAll("environment")
-                ?.AsMap("environment")
-                .Where(it => !it.Value.IsNull)
-                ?? []
-        )
+        if (statement.Service.TakeAll("environment") is not { } environment)
+            return;
+        var variables = environment.AsMap("environment");
+        foreach (var (name, value) in variables.Where(it => !it.Value.IsNull))
             statement.Try(() => Variable(statement, name, value));
+        // A variable without a value takes the image's away.
+        var unset = variables.Where(it => it.Value.IsNull && IsName(it.Key)).Select(it => KhanText.Quote(it.Key)).ToList();
+        if (unset.Count > 0)
+            statement.Add(environment, $"unset {string.Join(' ', unset)}");
     }
+
+    private static bool IsName(string name) =>
+        name is [var first, ..]
+        && (char.IsAsciiLetter(first) || first == '_')
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-');
 
     private static void Variable(Statement statement, string name, Node value)
     {
         var text = value.AsText(name);
-        if (
-            name is not [var first, ..]
-            || !(char.IsAsciiLetter(first) || first == '_')
-            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-')
-        )
+        if (!IsName(name))
         {
             const string Advice = "Use letters, digits, '_', '.' and '-', with a letter or '_' first.";
             throw new ComposeException(

@@ -43,6 +43,8 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
                     );
                 return;
             }
+            if (access.Length == 0 && path is not null && files.Find(path) is { } entry)
+                access = Permissions.AccessText(entry);
             var content = declared["content"]
                 ?? (
                     path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null

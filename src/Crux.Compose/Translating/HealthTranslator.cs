@@ -7,9 +7,9 @@ internal static class HealthTranslator
 {
     private const long DefaultMs = 30_000,
         MinIntervalMs = 100,
-        MinTimeoutMs = 1_000,
-        MaxTimeoutMs = 60_000,
-        HourMs = 3_600_000;
+        SecondMs = 1_000,
+        HourMs = 3_600_000,
+        DayMs = 24 * HourMs;
     private const int DefaultRetries = 3,
         MaxRetries = 1_000;
 
@@ -24,8 +24,7 @@ internal static class HealthTranslator
     {
         var test = check.Take("test")?.AsList("test") ?? [];
         var isOff = check.Take("disable")?.AsFlag("disable") is true || test is [{ Text: "NONE" }, ..];
-        // Failures never count before the first check has passed, and until then it runs every second.
-        check.Take("start_period");
+        // Until the check has passed once, it runs every second.
         check.Take("start_interval");
         if (isOff || statement.IsJob)
         {
@@ -33,36 +32,27 @@ internal static class HealthTranslator
             statement.Add(check, "check none", isOff ? "" : "a job has no health check");
             return;
         }
-        var interval = check.Take("interval") is { } given
-            ? Time(statement, given, "interval", MinIntervalMs, HourMs)
-            : null;
-        if (test.Count == 0)
+        // Without 'test', what the file does not say stays as the image has it.
+        var usual = test.Count == 0 ? null : Units.DurationText(DefaultMs);
+        var retries = check.Take("retries") is { } count ? Math.Min(Units.Whole(count, "retries"), MaxRetries) : 0;
+        if (retries == 0 && test.Count > 0)
+            retries = DefaultRetries;
+        var timing =
+            Clause("every", "interval", MinIntervalMs, HourMs, usual)
+            + Clause("timeout", "timeout", SecondMs, HourMs, usual)
+            + (retries > 0 ? $" failures {retries}" : "")
+            + Clause("start", "start_period", SecondMs, DayMs);
+        var kind =
+            test.Count == 0
+                ? "image"
+                : $"exec {CommandText.Of(statement, CommandOf(check, test), "healthcheck", "COMPOSE_CHECK", hasProgram: true)}";
+        statement.Add(check, $"check {kind}{timing}");
+
+        string Clause(string word, string key, long minMs, long maxMs, string? otherwise = null)
         {
-            statement.Add(check, interval is null ? "check image" : $"check image every {interval}");
-            if ((check.Take("timeout") ?? check["retries"]) is not null)
-                statement.Note(check, "healthcheck", "Without 'test', the image's own timeout and retries hold.");
-            check.Take("retries");
-            return;
+            var given = check.Take(key) is { } value ? Time(statement, value, key, minMs, maxMs) : null;
+            return (given ?? otherwise) is { } time ? $" {word} {time}" : "";
         }
-        var timeout = check.Take("timeout") is { } limit
-            ? Time(statement, limit, "timeout", MinTimeoutMs, MaxTimeoutMs)
-            : null;
-        var retries =
-            check.Take("retries") is { } count && Units.Whole(count, "retries") is > 0 and var number
-                ? number
-                : DefaultRetries;
-        var usual = Units.DurationText(DefaultMs);
-        var command = CommandText.Of(
-            statement,
-            CommandOf(check, test),
-            "healthcheck",
-            "COMPOSE_CHECK",
-            hasProgram: true
-        );
-        statement.Add(
-            check,
-            $"check exec {command} every {interval ?? usual} timeout {timeout ?? usual} failures {Math.Min(retries, MaxRetries)}"
-        );
     }
 
     private static List<Node> CommandOf(Node check, List<Node> test) =>

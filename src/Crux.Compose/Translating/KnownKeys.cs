@@ -9,12 +9,11 @@ internal static class KnownKeys
     /// <summary>Why the service runs well without them. None may limit who reaches the service, or what it may do or use.</summary>
     private static readonly (string Keys, string Reason)[] Harmless =
     [
-        ("tty stdin_open attach", "the program gets no terminal. 'crux exec -t' gives a command one"),
+        ("attach", "'crux logs' shows the output"),
         ("logging", "Crux keeps the output itself, and 'crux logs' shows it"),
         ("pull_policy pull_refresh_after", "each apply looks the tag up again"),
         ("develop", "it is for 'docker compose watch'"),
-        ("annotations domainname mac_address networks.*.mac_address deploy.endpoint_mode", "it has no counterpart"),
-        ("dns dns_search dns_opt", "the instance asks its node's name servers"),
+        ("annotations mac_address networks.*.mac_address deploy.endpoint_mode", "it has no counterpart"),
         (
             "mem_reservation deploy.resources.reservations.memory deploy.resources.reservations.cpus",
             "Crux reserves what the limit says"
@@ -27,7 +26,6 @@ internal static class KnownKeys
         ("cpu_rt_period cpu_rt_runtime", "a container gets no real-time scheduling"),
         ("memswap_limit mem_swappiness", "an instance with a memory limit gets no swap"),
         ("oom_kill_disable oom_score_adj", "the kernel treats all instances alike when memory runs out"),
-        ("group_add", "the user has the groups that the image gives it. Every user may use a 'device'"),
         ("deploy.restart_policy.delay deploy.restart_policy.window", "Crux waits longer after each crash"),
         (
             "deploy.rollback_config deploy.update_config.max_failure_ratio",

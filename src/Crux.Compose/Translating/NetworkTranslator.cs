@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Crux.Compose.Reading;
 using Crux.Khan;
 
@@ -44,8 +43,10 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         if (statement.IsOnHostNetwork || statement.NetworkOwner != statement)
         {
             service.Take("container_name");
+            if (statement.NetworkOwner == statement)
+                OwnNames(statement, []);
             foreach (
-                var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service.TakeAll(key) is not null)
+                var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service[key] is { IsTaken: false } && service.TakeAll(key) is not null)
             )
                 statement.Note(
                     service[key]!,
@@ -62,12 +63,7 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         if (statement.IsInternal)
             statement.Add(service, "outbound off");
         var taken = new HashSet<string>(["localhost", ""], StringComparer.OrdinalIgnoreCase);
-        statement.With("hostname", name =>
-        {
-            if (taken.Add(name.AsPlain("hostname")))
-                statement.Add(name, $"hostname {name.AsString("hostname")}");
-        });
-        statement.WithEach("extra_hosts", host => ExtraHost(statement, host, taken));
+        OwnNames(statement, taken);
         // Its own names lead straight to it, also before it serves, which a health check needs.
         foreach (var name in NamesOf(statement, networks).Where(taken.Add))
             statement.Add(service, $"host {KhanText.Quote(name)}");
@@ -102,21 +98,32 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             ? name
             : KhanText.Quote(name);
 
+    private static void OwnNames(Statement statement, HashSet<string> taken)
+    {
+        statement.With("hostname", name =>
+        {
+            taken.Add(name.AsPlain("hostname"));
+            if (name.Text != "")
+                statement.Add(name, $"hostname {name.AsString("hostname")}");
+        });
+        statement.WithEach("extra_hosts", host => ExtraHost(statement, host, taken));
+    }
+
     private static void ExtraHost(Statement statement, Node host, HashSet<string> taken)
     {
         var parts = host.AsPlain("extra_hosts").Split('=', 2);
         if (parts[1] == "host-gateway")
-            statement.Note(
-                host,
-                "host-gateway",
-                $"'{parts[0]}' is left out: a private instance can't connect to its node. Run that program with Crux too."
-            );
+        {
+            ContainerTranslator.AskConsent(statement, host, "host-gateway");
+            statement.Add(host, $"host-gateway {KhanText.Quote(parts[0])}");
+        }
         else if (!IPAddress.TryParse(parts[1], out var address))
             throw host.Wrong("extra_hosts", "a list of NAME=ADDRESS");
-        else if (address.AddressFamily != AddressFamily.InterNetwork)
-            statement.Note(host, "extra_hosts", $"{parts[1]} is left out: a private network has no IPv6.");
-        else if (taken.Add(parts[0]))
+        else
+        {
+            taken.Add(parts[0]);
             statement.Add(host, $"host {KhanText.Quote(parts[0])} = \"{address}\"");
+        }
     }
 
     private IEnumerable<string> NamesOf(Statement statement, List<string> networks) =>

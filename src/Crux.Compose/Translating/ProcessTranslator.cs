@@ -2,13 +2,14 @@ using Crux.Compose.Reading;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Translates the command, its user and its directory.</summary>
+/// <summary>Translates the command, its user, its directory and its standard streams.</summary>
 internal static class ProcessTranslator
 {
     public const string Script = "COMPOSE_COMMAND";
 
     public static void Translate(Statement statement)
     {
+        statement.Add(statement.Service, "like docker");
         statement.Try(() => Command(statement));
         foreach (var (key, setting) in new[] { ("user", "user"), ("working_dir", "workdir") })
         {
@@ -16,6 +17,15 @@ internal static class ProcessTranslator
             {
                 if (value.AsText(key) is not ("" or ":"))
                     statement.Add(value, $"{setting} {value.AsString(key)}");
+            });
+        }
+        statement.WithEach("group_add", group => statement.Add(group, $"group {group.AsString("group_add")}"));
+        foreach (var (key, line) in new[] { ("stdin_open", "stdin open"), ("tty", "terminal") })
+        {
+            statement.With(key, flag =>
+            {
+                if (flag.AsFlag(key))
+                    statement.Add(flag, line);
             });
         }
     }

@@ -1,4 +1,6 @@
 using Crux.Compose.Reading;
+using Crux.Contracts.Instances;
+using Crux.Khan;
 using Crux.Khan.Model;
 
 namespace Crux.Compose.Translating;
@@ -16,16 +18,6 @@ internal static class RightsTranslator
         "SYS_NICE",
         "SYS_RESOURCE",
         "IPC_LOCK",
-        "MKNOD",
-    ];
-
-    /// <summary>Kernel settings without which a program only runs with other defaults.</summary>
-    private static readonly string[] Tunings =
-    [
-        "net.core.",
-        "net.ipv4.tcp_",
-        "net.ipv4.ip_local_port_range",
-        "net.ipv6.",
     ];
 
     public static void Translate(Statement statement)
@@ -43,7 +35,7 @@ internal static class RightsTranslator
         if (statement.IsOnHostNetwork && !statement.Lines.Exists(line => line.Code == "seccomp off"))
             statement.Add(statement.Service, "seccomp on");
         foreach (var (name, value) in statement.Service.TakeAll("sysctls")?.AsMap("sysctls") ?? [])
-            Sysctl(statement, name, value);
+            statement.Try(() => Sysctl(statement, name, value));
     }
 
     private static string NameOf(Node item, string key) =>
@@ -59,7 +51,7 @@ internal static class RightsTranslator
                 "Name each capability that the program needs, such as NET_ADMIN."
             );
         // The rule that keeps it inside is in its own network namespace.
-        if (statement.IsInternal && (name is "NET_ADMIN" or "NET_RAW"))
+        if (statement.IsInternal && name is "NET_ADMIN")
         {
             throw new ComposeException(
                 item.Place,
@@ -72,7 +64,7 @@ internal static class RightsTranslator
         {
             statement.Note(item, "cap_add", $"{name} is left out: it gives a container no rights over the machine.");
         }
-        else if (!CapabilityNames.Default.Contains(name))
+        else if (!CapabilityNames.OfDocker.Contains(name))
         {
             ContainerTranslator.AskConsent(statement, item, $"capability {name}");
             statement.Add(item, $"capability {name}");
@@ -90,8 +82,8 @@ internal static class RightsTranslator
                 "cap_drop",
                 $"There is no capability '{unknown}'. Correct it, or write ALL."
             );
-        var kept = CapabilityNames.Default.Intersect(added).ToList();
-        var dropped = CapabilityNames.Default.Intersect(names).Except(kept).ToList();
+        var kept = CapabilityNames.OfDocker.Intersect(added).ToList();
+        var dropped = CapabilityNames.OfDocker.Intersect(names).Except(kept).ToList();
         if (names.Contains(Every))
             statement.Add(
                 list,
@@ -111,15 +103,10 @@ internal static class RightsTranslator
             case ["no-new-privileges"] or ["no-new-privileges", "true"]:
                 statement.Add(option, "file-capabilities off");
                 break;
-            case ["no-new-privileges", "false"]
-            or ["seccomp", "builtin"]
-            or ["apparmor" or "systempaths", "unconfined"]
-            or ["label", "disable"]:
-                statement.Note(
-                    option,
-                    "security_opt",
-                    $"'{option.Text}' is ignored. The container gets Crux's seccomp filter, and setuid bits are dropped."
-                );
+            case ["no-new-privileges", "false"] or ["seccomp", "builtin"] or ["apparmor", "unconfined"] or ["label", "disable"]:
+                break;
+            case ["systempaths", "unconfined"]:
+                statement.Note(option, "security_opt", $"'{option.Text}' is ignored: the machine's files in /proc and /sys stay hidden.");
                 break;
             default:
                 throw new ComposeException(
@@ -133,22 +120,18 @@ internal static class RightsTranslator
 
     private static void Sysctl(Statement statement, string name, Node value)
     {
-        if (Tunings.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
-            statement.Note(value, "sysctls", $"{name} keeps the kernel's default.");
-        else if (!IsGrantedAnyway(name, value.Text ?? ""))
-            statement.Refuse(
-                value,
+        if (!SysctlRules.IsOwn(name))
+            throw new ComposeException(
+                value.Place,
                 "sysctls",
-                $"Crux sets no {name} for a container. Remove it; with 'cap_add: [NET_ADMIN]' the program can set those below net."
+                $"{name} is a setting of the whole machine, which Docker refuses too. Set it on the nodes, and remove it here."
             );
-    }
+        var text = value.AsPlain("sysctls");
+        // The kernel takes only the gids that the container has.
+        if (name == "net.ipv4.ping_group_range" && text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is [var first, var last])
+            text = $"{Within(first)} {Within(last)}";
+        statement.Add(value, $"sysctl {KhanText.Quote(name)} = {KhanText.Quote(text)}");
 
-    // In a private network every user may ping, and listen on any port. Other values than these are meant to forbid that.
-    private static bool IsGrantedAnyway(string name, string value) =>
-        name switch
-        {
-            "net.ipv4.ip_unprivileged_port_start" => int.TryParse(value, provider: null, out var port) && port < 1024,
-            "net.ipv4.ping_group_range" => value.Split(' ', '\t') is not ["1", .., "0"],
-            _ => false,
-        };
+        static string Within(string gid) => long.TryParse(gid, provider: null, out var number) && number > ushort.MaxValue ? $"{ushort.MaxValue}" : gid;
+    }
 }

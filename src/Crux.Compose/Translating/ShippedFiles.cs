@@ -93,7 +93,7 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 
     /// <summary>The same for one file.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
-    /// <param name="access">The end of its line, with its mode and its owner.</param>
+    /// <param name="access">The end of its line, with its mode and its owner; empty for the file's own.</param>
     public string? ShipFile(Statement statement, Node at, string source, string target, string access = "")
     {
         var bytes = files.Read(source, MaxBytes + 1);
@@ -103,6 +103,8 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         if (isSecret && bytes.Length > Statement.MaxSecretBytes)
             return "seems to hold a secret, and is too large for one";
         _bytesLeft -= bytes.Length;
+        if (access.Length == 0 && files.Find(source) is { } entry)
+            access = Permissions.AccessText(entry);
         var content =
             isSecret ? $"= {statement.AddSecret(at, Path.GetFileName(target), text)}"
             : PathInList(source) is { } path ? $"from {KhanText.Quote(path)} verbatim"
@@ -145,16 +147,17 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
             }
         }
         var secrets = found.Where(file => HoldsSecret(file.Key, Encoding.UTF8.GetString(file.Value))).ToList();
-        if (secrets.Count == 0 && PathInList(use.Source) is { } inside)
+        var mayBeSingle = found.Count > 0 && found.Count + emptyFolders.Count <= MaxSingleFiles && found.Values.All(bytes => TextOf(bytes) is not null);
+        // Only a line of its own gives a file its mode.
+        var needsModes = mayBeSingle && found.Keys.Any(path => files.Find(path) is { } file && !Permissions.IsPublic(file));
+        if (secrets.Count == 0 && !needsModes && PathInList(use.Source) is { } inside)
         {
             _bytesLeft -= size;
             use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
             return null;
         }
         if (
-            found.Count == 0
-            || found.Count + emptyFolders.Count > MaxSingleFiles
-            || found.Values.Any(bytes => TextOf(bytes) is null)
+            !mayBeSingle
             || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes)
         )
             return secrets.Count > 0

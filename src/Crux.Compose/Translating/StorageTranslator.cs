@@ -1,4 +1,5 @@
 using Crux.Compose.Reading;
+using Crux.Contracts.Instances;
 using Crux.Khan;
 
 namespace Crux.Compose.Translating;
@@ -173,17 +174,13 @@ internal sealed class StorageTranslator(
                     + "Remove it: 'route' does a proxy's work, and 'crux dashboard' shows what runs."
             );
         }
-        if (source is "/etc/localtime" or "/etc/timezone")
-            statement.Note(
-                use.At,
-                "time zone",
-                "The node's time zone is not mounted. For another one than the image's, set TZ in 'environment'."
-            );
-        else if (source is "/" or "/dev")
+        if (ConsentRules.IsTimeZone(source))
+            statement.Add(use.At, $"timezone {KhanText.Quote(source)} at {KhanText.Quote(use.Target)}");
+        else if (source is "/dev" || (source is "/" && !use.IsReadOnly))
             throw new ComposeException(
                 use.At.Place,
                 "whole machine",
-                $"A container can't mount all of {source}. Name the paths below it that the program needs."
+                $"A container can't mount all of {source}. Name the paths below it that the program needs{(source is "/" ? ", or add :ro" : "")}."
             );
         else if (
             source.StartsWith("/dev/", StringComparison.Ordinal)
@@ -198,6 +195,12 @@ internal sealed class StorageTranslator(
     {
         var (path, access) = (KhanText.Quote(use.Source), use.IsReadOnly ? " read-only" : "");
         ContainerTranslator.AskConsent(use.Service, use.At, $"mount {path}{access}");
+        // The usual way to run node-exporter has it.
+        if (use.IsReadOnly && use.At["bind"]?["propagation"] is { Text: "rslave" or "slave" })
+        {
+            use.At["bind"]!.Take("propagation");
+            use.Service.Note(use.At, "propagation", $"What the node mounts below {use.Source} later appears only after a restart.");
+        }
         var handling = ShippedFiles.ChoiceOf(use) switch
         {
             "shared" => " shared",

@@ -77,14 +77,14 @@ internal static class TmpfsTranslator
                 ? $" {Units.SizeText(bytes)}"
                 : "";
         var mode = Permissions.ModeText(options.Mode, Permissions.MaxDirectoryMode);
-        var access = (mode == " mode 1777" ? "" : mode) + Permissions.OwnerText(options.User, options.Group);
+        var owner = Permissions.OwnerText(options.User, options.Group);
         if (path != SharedMemory)
         {
             var flags = (options.MayRunPrograms is true ? "" : " noexec") + (options.IsReadOnly ? " read-only" : "");
-            statement.Add(at, $"tmpfs {KhanText.Quote(path)}{size}{access}{flags}");
+            statement.Add(at, $"tmpfs {KhanText.Quote(path)}{size}{mode}{owner}{flags}");
             return;
         }
-        if (access.Length > 0 || options.IsReadOnly || options.MayRunPrograms is false)
+        if (mode is not ("" or " mode 1777") || owner.Length > 0 || options.IsReadOnly || options.MayRunPrograms is true)
             throw new ComposeException(
                 at.Place,
                 "tmpfs",

@@ -7,6 +7,13 @@ public static class ConsentRules
     /// <summary>Further lines are ignored. Each is an attribute in the node's reports.</summary>
     public const int MaxGrants = 64;
 
+    /// <summary>The grants for a container that sees the node's processes, and for one that connects to the node's ports.</summary>
+    public const string HostPid = "pid host",
+        HostGateway = "host-gateway";
+
+    /// <summary>As the source of a mount, it is only for reading, and its grant covers no other path.</summary>
+    public const string WholeMachine = "/";
+
     private const string ReadOnly = " read-only";
 
     /// <summary>A line with an error grants nothing, and the others hold.</summary>
@@ -33,7 +40,7 @@ public static class ConsentRules
                     $"Line {index + 1} of {file} is ignored. "
                     + (
                         grants is null
-                            ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME or publish PORT."
+                            ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME, pid host, host-gateway or publish PORT."
                             : $"The file may have {PortConsent.MaxPorts} ports and {MaxGrants} entries besides; name the directories above them."
                     );
         }
@@ -52,6 +59,8 @@ public static class ConsentRules
                     GrantsFor(device, isDevice: true).Select(it => it.Grant).ToList()
                 ),
                 .. container.Capabilities.Select(name => new List<string> { $"capability {name}" }),
+                .. container.HostPid ? [[HostPid]] : Array.Empty<List<string>>(),
+                .. container.NodeNames.Count > 0 ? [[HostGateway]] : Array.Empty<List<string>>(),
             ];
 
     /// <summary>The first grant that the container needs and lacks; null if there is none.</summary>
@@ -69,11 +78,20 @@ public static class ConsentRules
         && !path.Any(char.IsControl)
         && rest.Split('/').All(part => part is not ("" or "." or ".."));
 
+    /// <summary>Whether a node can consent to the source of this mount.</summary>
+    public static bool IsMountable(MountSpec mount) =>
+        IsPlainPath(mount.Source) || mount is { Source: WholeMachine, ReadOnly: true };
+
+    /// <summary>Whether it is one of the two files with the node's time zone.</summary>
+    public static bool IsTimeZone(string path) => path is "/etc/localtime" or "/etc/timezone";
+
     public static bool IsCapability(string name) =>
         name.Length > 0 && name.All(c => char.IsAsciiLetterUpper(c) || c == '_');
 
     private static IEnumerable<(string Root, string Grant)> GrantsFor(MountSpec mount, bool isDevice)
     {
+        if (mount.Source == WholeMachine)
+            yield return (WholeMachine, $"mount \"{WholeMachine}\"{ReadOnly}");
         var parts = mount.Source.Split('/', StringSplitOptions.RemoveEmptyEntries);
         for (var count = 1; count <= parts.Length; count++)
         {
@@ -92,6 +110,8 @@ public static class ConsentRules
         var (before, path) = (WordsOf(parts[0]), parts.ElementAtOrDefault(1)?.TrimEnd('/') ?? "");
         if (parts.Length == 1 || parts[0].Contains('#'))
         {
+            if (string.Join(' ', before) is (HostPid or HostGateway) and var words)
+                return words;
             var name = before is ["capability", var word]
                 ? word.StartsWith("CAP_", StringComparison.Ordinal)
                     ? word[4..]
@@ -99,6 +119,8 @@ public static class ConsentRules
                 : "";
             return IsCapability(name) ? $"capability {name}" : null;
         }
+        if (before is ["mount"] && parts is [_, WholeMachine, var rest] && WordsOf(rest) is ["read-only"])
+            return $"mount \"{WholeMachine}\"{ReadOnly}";
         return parts.Length < 3 || (parts.Length > 3 && !parts[2].Contains('#')) || !IsPlainPath(path)
             ? null
             : (before, WordsOf(parts[2])) switch

@@ -46,7 +46,7 @@ internal static class ContainerMapper
             Directory = settings.Directory,
             Tmpfs = { settings.Tmpfs.Select(ToSpec) },
             SharedMemoryBytes = settings.SharedMemoryBytes,
-            Init = settings.HasInit ?? isPrivate,
+            Init = settings.HasInit ?? (isPrivate && !settings.HasHostPid),
             Seccomp = settings.HasSeccomp ?? isPrivate,
             ImageCheck = settings.HasImageCheck switch
             {
@@ -55,7 +55,10 @@ internal static class ContainerMapper
                 null when program is { Network.IsPrivate: true, Check: null, IsJob: false } => ImageCheckUse.IfAny,
                 _ => ImageCheckUse.Never,
             },
-            CheckPeriodMs = (int)settings.CheckPeriod.TotalMilliseconds,
+            CheckPeriodMs = (int)settings.CheckTiming.Period.TotalMilliseconds,
+            CheckTimeoutMs = (int)settings.CheckTiming.Timeout.TotalMilliseconds,
+            CheckFailures = settings.CheckTiming.Failures,
+            CheckStartPeriodMs = (int)settings.CheckTiming.StartPeriod.TotalMilliseconds,
             Mounts =
             {
                 settings.Mounts.Select(it => new MountSpec
@@ -73,6 +76,19 @@ internal static class ContainerMapper
             DroppedCapabilities = { settings.DroppedCapabilities },
             FileFolders = { settings.FileFolders },
             NoFileLinks = settings.HasFileLinks is false,
+            LikeDocker = settings.IsLikeDocker,
+            Groups = { settings.Groups },
+            UnsetVariables = { settings.UnsetVariables },
+            Sysctls = { settings.Sysctls.Select(it => new SysctlSpec { Name = it.Name, Value = it.Value }) },
+            OpenInput = settings.HasOpenInput,
+            Terminal = settings.HasTerminal,
+            HostPid = settings.HasHostPid,
+            TimeZones = { settings.TimeZones.Select(it => new MountSpec { Source = it.Source, Target = it.Target }) },
+            NameServers = { settings.Names.Servers },
+            SearchDomains = { settings.Names.SearchDomains },
+            ResolverOptions = { settings.Names.Options },
+            DomainName = settings.Names.Domain,
+            NodeNames = { settings.Names.OfNode },
         };
     }
 

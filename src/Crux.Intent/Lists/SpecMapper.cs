@@ -127,6 +127,7 @@ public sealed class SpecMapper(ManifestBinder binder)
             Path = file.Path,
             Content = content,
             Owner = ContainerMapper.ToSpec(file.Owner),
+            Readable = file.IsReadable,
         };
         if (file.Mode is { } mode)
             spec.Mode = (uint)mode;
@@ -143,6 +144,7 @@ public sealed class SpecMapper(ManifestBinder binder)
             PeriodMs = (int)check.Period.TotalMilliseconds,
             TimeoutMs = (int)check.Timeout.TotalMilliseconds,
             MaxFailures = check.Failures,
+            StartPeriodMs = (int)check.StartPeriod.TotalMilliseconds,
         };
 
     private Template ToTemplate(TemplateText text)

@@ -38,6 +38,8 @@ public static class AdmissionChecks
             (Mounts, program.Container.Mounts.Count > 0, "mounts a path of its node"),
             (Devices, program.Container.Devices.Count > 0, "uses a device of its node"),
             (Capabilities, program.Container.Capabilities.Count > 0, "asks for a capability"),
+            (Capabilities, program.Container.HasHostPid, "sees the processes of its node"),
+            (HostNetwork, program.Container.Names.OfNode.Count > 0, "connects to the ports of its node"),
             (
                 AbsoluteExec,
                 !isImage && ((program.Executable ?? service.Artifact.Exec) is ['/', ..] || hasAbsoluteCheck),

@@ -19,6 +19,9 @@ public static class CapabilityNames
         "SYS_CHROOT",
     ];
 
+    /// <summary>The same with <c>like docker</c>.</summary>
+    public static IReadOnlyList<string> OfDocker { get; } = [.. Default, "AUDIT_WRITE", "MKNOD", "NET_RAW"];
+
     /// <summary>All that a block can name.</summary>
     public static IReadOnlyList<string> All { get; } =
     [

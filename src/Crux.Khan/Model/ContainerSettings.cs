@@ -33,8 +33,8 @@ public sealed record ContainerSettings
     /// <summary>True for <c>check image</c>, and false for <c>check none</c>.</summary>
     public bool? HasImageCheck { get; init; }
 
-    /// <summary>Takes the place of the interval of the image's check.</summary>
-    public TimeSpan CheckPeriod { get; init; }
+    /// <summary>Takes the place of the times of the image's check.</summary>
+    public CheckTiming CheckTiming { get; init; }
 
     /// <summary>Files and directories of the node, each with its path in the container.</summary>
     public IReadOnlyList<MountLine> Mounts { get; init; } = [];
@@ -48,7 +48,7 @@ public sealed record ContainerSettings
     /// <summary>Further capabilities, without the prefix <c>CAP_</c>.</summary>
     public IReadOnlyList<string> Capabilities { get; init; } = [];
 
-    /// <summary>Those of <see cref="CapabilityNames.Default"/> that it does not get.</summary>
+    /// <summary>Those of <see cref="CapabilityNames.OfDocker"/> that it does not get.</summary>
     public IReadOnlyList<string> DroppedCapabilities { get; init; } = [];
 
     /// <summary>Whether the image's files can't be changed, and none can be added.</summary>
@@ -62,4 +62,31 @@ public sealed record ContainerSettings
 
     /// <summary>False if its files are mounts, and not symbolic links.</summary>
     public bool? HasFileLinks { get; init; }
+
+    /// <summary>Whether it gets Docker's defaults where Crux has others.</summary>
+    public bool IsLikeDocker { get; init; }
+
+    /// <summary>Further groups of its user, by name or by number.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>Variables of the image that it does not get.</summary>
+    public IReadOnlyList<string> UnsetVariables { get; init; } = [];
+
+    /// <summary>Kernel settings of its own namespaces.</summary>
+    public IReadOnlyList<(string Name, string Value)> Sysctls { get; init; } = [];
+
+    /// <summary>Whether its standard input stays open.</summary>
+    public bool HasOpenInput { get; init; }
+
+    /// <summary>Whether its standard streams are a terminal.</summary>
+    public bool HasTerminal { get; init; }
+
+    /// <summary>Whether it sees the processes of its node.</summary>
+    public bool HasHostPid { get; init; }
+
+    /// <summary>The node's files for its time zone, each with its path in the container.</summary>
+    public IReadOnlyList<(string Source, string Target)> TimeZones { get; init; } = [];
+
+    /// <summary>What it has besides the names of <see cref="NetworkSettings"/>.</summary>
+    public NameSettings Names { get; init; } = new();
 }

@@ -13,4 +13,7 @@ public sealed record FileLine(string Path, string Source, int? Mode)
 
     /// <summary>In a container: whom it belongs to; null if the line has no <c>owner</c>.</summary>
     public FileOwner? Owner { get; init; }
+
+    /// <summary>Whether it belongs to the container's user instead, if that user could not read it.</summary>
+    public bool IsReadable { get; init; }
 }

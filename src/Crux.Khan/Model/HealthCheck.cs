@@ -19,4 +19,7 @@ public sealed record HealthCheck(
 
     /// <summary>So many failures in a row make the instance unhealthy; zero if the line doesn't say.</summary>
     public int Failures { get; init; }
+
+    /// <summary>How long the program may need before the check passes for the first time; zero if the line doesn't say.</summary>
+    public TimeSpan StartPeriod { get; init; }
 }

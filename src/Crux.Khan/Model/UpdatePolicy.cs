@@ -3,6 +3,9 @@ namespace Crux.Khan.Model;
 /// <summary>A block's <c>update</c>, <c>deadline</c>, <c>watch</c> and <c>follow</c>. Waves count from 0.</summary>
 public sealed record UpdatePolicy
 {
+    /// <summary>That of a block without <c>deadline</c>.</summary>
+    public static readonly TimeSpan DefaultDeadline = TimeSpan.FromMinutes(3);
+
     /// <summary>The step of a service that names none, or only a canary.</summary>
     public static UpdateStep Quarter { get; } = new(25, IsPercent: true);
 
@@ -10,7 +13,7 @@ public sealed record UpdatePolicy
     public IReadOnlyList<UpdateStep> Steps { get; init; } = [Quarter];
 
     /// <summary>A rollout that makes no progress for this long is reverted.</summary>
-    public TimeSpan Deadline { get; init; } = TimeSpan.FromMinutes(3);
+    public TimeSpan Deadline { get; init; } = DefaultDeadline;
 
     /// <summary>How long all new instances must serve without a crash before an update is done.</summary>
     public TimeSpan Watch { get; init; } = TimeSpan.FromSeconds(10);

@@ -274,17 +274,13 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             _values.PortUses.Add(tokens.Expect(TokenKind.Word, "the name of a port", Example));
             check = check with { Path = path, Port = _values.PortUses[^1].Text };
         }
-        if (!tokens.TryTake("every"))
-            return check;
+        var timing = new CheckTimingParser(tokens).Read();
         return check with
         {
-            Period = _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h"),
-            Timeout = tokens.TryTake("timeout")
-                ? _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), "from 1s to 1m")
-                : default,
-            Failures = tokens.TryTake("failures")
-                ? _values.Whole(1, MaxRetries, "a number of failures", $"{Example} timeout 3s failures 5")
-                : 0,
+            Period = timing.Period,
+            Timeout = timing.Timeout,
+            Failures = timing.Failures,
+            StartPeriod = timing.StartPeriod,
         };
     }
 

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
@@ -26,14 +27,17 @@ public sealed class ContainerParser(TokenReader tokens)
         "drop-capabilities",
         "folder",
         "file-links",
+        "timezone",
+        .. DockerParser.Settings,
     ];
 
     /// <summary>The settings that a block may have several times.</summary>
-    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "folder", "ulimit"];
+    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "folder", "ulimit", "timezone", .. DockerParser.Repeatable];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ResourceParser _resources = new(tokens);
     private readonly RightsParser _rights = new(tokens);
+    private readonly DockerParser _docker = new(tokens);
     private readonly List<(Token At, string Path)> _targets = [];
     private Token? _fileLinks;
 
@@ -60,12 +64,14 @@ public sealed class ContainerParser(TokenReader tokens)
             "device" => before with { Devices = [.. before.Devices, Device()] },
             "capability" => before with { Capabilities = [.. before.Capabilities, Capability(before)] },
             "read-only" => before with { IsReadOnly = true },
-            "drop-capabilities" => before with { DroppedCapabilities = _rights.DroppedCapabilities() },
+            "drop-capabilities" => before with { DroppedCapabilities = _rights.DroppedCapabilities(before.IsLikeDocker) },
             "folder" => before with
             {
                 FileFolders = [.. before.FileFolders, Target(tokens.Next, Absolute("folder \"/etc/app\""))],
             },
             "file-links" => before with { HasFileLinks = FileLinks(word) },
+            "timezone" => before with { TimeZones = [.. before.TimeZones, TimeZone()] },
+            _ when DockerParser.Settings.Contains(words) => _docker.Read(word, before),
             _ => ImageCheck(before),
         };
         return program with { Container = after with { Words = [.. before.Words, words] } };
@@ -74,6 +80,7 @@ public sealed class ContainerParser(TokenReader tokens)
     /// <summary>Reports what only the whole block shows.</summary>
     public void Check(ProgramSettings program)
     {
+        _docker.Check(program);
         foreach (var (at, path) in _targets)
         {
             if (
@@ -108,7 +115,7 @@ public sealed class ContainerParser(TokenReader tokens)
     private static bool IsWithin(string inner, string outer) =>
         $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);
 
-    private static bool IsUserName(string name) =>
+    internal static bool IsUserName(string name) =>
         name.Length is > 0 and <= MaxUserNameLength
         && name[0] != '-'
         && (
@@ -174,6 +181,8 @@ public sealed class ContainerParser(TokenReader tokens)
                 );
             }
         }
+        if (mount is { Source: ConsentRules.WholeMachine, IsReadOnly: false })
+            throw new SyntaxException(first, "A container can only read the whole machine.", "Add 'read-only'.");
         if (mount is { IsSaved: true, IsStorage: false })
             throw new SyntaxException(
                 first,
@@ -185,9 +194,19 @@ public sealed class ContainerParser(TokenReader tokens)
 
     private (string, string) Device() => SourceAndTarget("device \"/dev/dri\"", isDevice: true);
 
+    private (string, string) TimeZone()
+    {
+        const string Example = "timezone \"/etc/localtime\"";
+        var (token, mount) = (tokens.Next, SourceAndTarget(Example, isDevice: false));
+        return ConsentRules.IsTimeZone(mount.Source)
+            ? mount
+            : throw new SyntaxException(token, $"{token.Quoted} is not a file with the node's time zone.", $"For example: {Example}");
+    }
+
     private (string Source, string Target) SourceAndTarget(string example, bool isDevice)
     {
-        var (token, source) = Place();
+        var isWhole = !isDevice && tokens.Next.Text == "\"/\"" && tokens.AfterNext.Is("at");
+        var (token, source) = isWhole ? (tokens.Take(), ConsentRules.WholeMachine) : Place();
         if (source.Contains('"', StringComparison.Ordinal))
             throw new SyntaxException(
                 token,
@@ -246,11 +265,7 @@ public sealed class ContainerParser(TokenReader tokens)
     private ContainerSettings ImageCheck(ContainerSettings before)
     {
         var isWanted = tokens.Take().Is("image");
-        var period =
-            isWanted && tokens.TryTake("every")
-                ? _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h")
-                : default;
-        return before with { HasImageCheck = isWanted, CheckPeriod = period };
+        return before with { HasImageCheck = isWanted, CheckTiming = isWanted ? new CheckTimingParser(tokens).Read() : default };
     }
 
     private bool FileLinks(Token word)

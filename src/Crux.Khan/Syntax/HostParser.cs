@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
@@ -65,7 +67,7 @@ internal sealed class HostParser(TokenReader tokens)
                 $"{token.Quoted} conflicts with an earlier 'uses' line.",
                 "Change or remove one of them."
             );
-        return network with { Hosts = [.. network.Hosts, (name, tokens.TryTake("=") ? Address(HostExample) : "")] };
+        return network with { Hosts = [.. network.Hosts, (name, tokens.TryTake("=") ? HostAddress() : "")] };
     }
 
     /// <summary>An IPv4 address, with or without quotes.</summary>
@@ -77,6 +79,15 @@ internal sealed class HostParser(TokenReader tokens)
         return NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1"
             ? text
             : throw new SyntaxException(token, $"{token.Quoted} is not an IPv4 address.", $"For example: {example}");
+    }
+
+    private string HostAddress()
+    {
+        var text = tokens.Next.Text.Trim('"');
+        if (!IPAddress.TryParse(text, out var address) || address.AddressFamily != AddressFamily.InterNetworkV6)
+            return Address(HostExample);
+        tokens.Take();
+        return $"{address}";
     }
 
     private static bool IsLabel(string label) =>

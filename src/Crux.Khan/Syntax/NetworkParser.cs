@@ -44,7 +44,9 @@ internal sealed class NetworkParser(TokenReader tokens)
 
     public ProgramSettings Host(Token word, string setting, ProgramSettings program)
     {
-        _needPrivate.Add((word, "remove this line"));
+        // Such a container has its own files for names on the machine's network too.
+        if (!(setting is "host" or "hostname" && program is { Container.IsLikeDocker: true, Beside: null }))
+            _needPrivate.Add((word, "remove this line"));
         return program with { Network = _hosts.Read(setting, program.Network) };
     }
 

@@ -112,7 +112,9 @@ internal sealed class ResourceParser(TokenReader tokens)
             : new FileLine(path, Source("A template", Example), null) { IsVerbatim = tokens.TryTake("verbatim") };
         if (tokens.TryTake("mode"))
             line = line with { Mode = Mode() };
-        return tokens.TryTake("owner") ? line with { Owner = new RightsParser(tokens).Owner() } : line;
+        if (!tokens.TryTake("owner"))
+            return line;
+        return line with { Owner = new RightsParser(tokens).Owner(), IsReadable = tokens.TryTake("readable") };
     }
 
     public (string, string) Folder(ProgramSettings program)

@@ -16,21 +16,22 @@ internal sealed class RightsParser(TokenReader tokens)
         ?? throw tokens.Unexpected("the name of a capability", example, [.. CapabilityNames.All]);
 
     /// <summary>Reads the rest of a <c>drop-capabilities</c> line, and returns which of the default ones it drops.</summary>
-    public List<string> DroppedCapabilities()
+    /// <remarks>It drops Docker's further ones too, because <c>like docker</c> may come on a later line.</remarks>
+    public List<string> DroppedCapabilities(bool isLikeDocker)
     {
         if (!tokens.TryTake("all"))
-            return [.. CapabilityNames.Default.Intersect(Capabilities())];
+            return [.. CapabilityNames.OfDocker.Intersect(Capabilities())];
         if (!tokens.TryTake("except"))
-            return [.. CapabilityNames.Default];
+            return [.. CapabilityNames.OfDocker];
         var first = tokens.Next;
         var kept = Capabilities();
-        return kept.Except(CapabilityNames.Default).FirstOrDefault() is { } other
+        return kept.Except(isLikeDocker ? CapabilityNames.OfDocker : CapabilityNames.Default).FirstOrDefault() is { } other
             ? throw new SyntaxException(
                 first,
                 $"A container has no {other} that it could keep.",
                 $"Add a line: capability {other}"
             )
-            : [.. CapabilityNames.Default.Except(kept)];
+            : [.. CapabilityNames.OfDocker.Except(kept)];
     }
 
     /// <summary>Reads what follows the word <c>owner</c>.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
@@ -23,12 +24,12 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
     private const nuint NoSetuidOrDevices = 2 | 4;
     private const int Lazily = 2;
 
-    private static readonly string[] SharedPaths = ["/sys", "/etc/hosts", "/etc/resolv.conf"];
-
     private readonly WritableLayer _layer = new(folder);
     private UnpackedImage? _image;
 
     private string Bundle => Path.Combine(folder.Scratch, "bundle");
+
+    private ContainerSpec Settings => stored.Start.Spec.Container ?? new();
 
     private string State => folder.RuntimeState;
 
@@ -80,13 +81,29 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         var image = UserNamespace.Detach(Load().Source);
         try
         {
-            return new(image, HostMounts.Open(stored.Start.Spec.Container ?? new(), site.Consent));
+            return new(image, HostMounts.Open(Settings, site.Consent));
         }
         catch
         {
             image.Dispose();
             throw;
         }
+    }
+
+    /// <summary>The standard input of the main process's runtime; null for none. It never ends, and nothing arrives.</summary>
+    public SafeFileHandle? OpenInput()
+    {
+        // The runtime copies between its streams and the container's terminal, and demands a terminal as its input.
+        if (Settings.Terminal)
+            return PseudoTerminal.Create().Master;
+        if (!Settings.OpenInput)
+            return null;
+        var ends = Libc.CreatePipe();
+        using SafeFileHandle reader = ends.Reader,
+            writer = ends.Writer;
+        File.SetUnixFileMode(reader, Modes.Open);
+        // The process holds both ends, so the pipe outlives the launcher.
+        return Libc.Open(reader.ProcPath(), Libc.ReadWrite);
     }
 
     /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
@@ -99,63 +116,39 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
     )
     {
         var spec = stored.Start.Spec;
-        // A sidecar has its own uids, and so no rights over the network. It can't mount that network's /sys either.
-        var own = SidecarRules.SharesNetwork(spec) ? null : network;
-        using var users = own is null
-            ? UserNamespace.Create(stored.User, site.Isolation.Group)
-            : NetworkNamespace.OwnerOf(own.Handle);
-        IEnumerable<(string Source, string Target)> shared =
-            network is null ? SharedPaths.Select(path => (path, path))
-            : own is null ? NameFiles.Of(folder).Append(("/sys", "/sys"))
-            : NameFiles.Of(folder);
+        // A sidecar has its own uids, and so no rights over the network.
+        using var users =
+            network is null || SidecarRules.SharesNetwork(spec)
+                ? UserNamespace.Create(stored.User, site.Isolation.Group)
+                : NetworkNamespace.OwnerOf(network.Handle);
         var crun = Enter(users);
         var root = MountRoot(sources.Image, users);
         foreach (var path in FilePlaces.Linked(spec))
             Link(root, path);
         // Every user of the container may open /dev/stdout.
         File.SetUnixFileMode(streams.Output, Modes.Open);
-        var container = spec.Container ?? new();
-        var replaced = spec.Files.Select(file => file.Path).Concat(container.Mounts.Select(mount => mount.Target));
-        List<BindMount> binds =
-        [
-            new(folder.Work, ContainerPaths.Work, IsWritable: !container.ReadOnly),
-            new(folder.Files, ContainerPaths.Files, false),
-            new(socketFolder, ContainerPaths.Node, false),
-            .. shared
-                .Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
-                .Select(it => new BindMount(it.Source, it.Target, false)),
-            .. FilePlaces.Mounted(spec).Select(path => new BindMount(folder.Files + path, path, false)),
-            .. SidecarRules
-                .AllVolumesOf(spec)
-                .Select(it => new BindMount(
-                    site.Volumes.PathOf(SidecarRules.IdOf(spec, it)),
-                    ContainerPaths.Of(it),
-                    !it.ReadOnly
-                )),
-            .. sources.Host.Attach(Bundle, users, stored.User),
-        ];
-        if (container.Init)
-            binds.Add(
-                new(
-                    ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing),
-                    ContainerPaths.Init,
-                    false
-                )
-            );
-        var bundle = RuntimeConfig.Bundle(container, ProcessOf(invocation, isMain: true), root.Root, binds);
-        if (network is not null)
-            RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec), mountsSys: own is not null);
-        File.WriteAllText(Path.Combine(Bundle, "config.json"), bundle.ToJsonString());
+        ReportAltered(streams.Output);
+        var container = WithTmpfsModes();
+        var own = new ContainerMounts(stored, folder, Bundle, network);
+        List<BindMount> binds = [.. own.List(site.Volumes, socketFolder), .. sources.Host.Attach(Bundle, users, stored.User)];
+        var config = RuntimeConfig.Create(
+            container,
+            ProcessOf(invocation, network, isMain: true),
+            root.Root,
+            RuntimeMounts.Create(container, own.MountSys(), binds),
+            HostNameIn(network)
+        );
+        File.WriteAllText(Path.Combine(Bundle, "config.json"), config.ToJsonString());
         return [.. crun, "run", "--bundle", Bundle, Name];
     }
 
     /// <summary>Returns the command that runs a further process in the container of <paramref name="main"/>.</summary>
-    public string[] PrepareExec(ProcessHandle main, Invocation invocation)
+    public string[] PrepareExec(ProcessHandle main, Invocation invocation, PrivateNetwork? network)
     {
         using var users = UserNamespace.Of(main, stored.User)
             ?? throw new InstanceRefusedException("the container is not running yet");
         var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
-        var json = ProcessOf(invocation, isMain: false);
+        var json = ProcessOf(invocation, network, isMain: false);
         var terminal = invocation.Console?.AddTo(json) ?? [];
         File.WriteAllText(process, json.ToJsonString());
         return [.. crun, "exec", .. terminal, "--process", process, Name];
@@ -173,8 +166,36 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         }
     }
 
-    private JsonObject ProcessOf(Invocation invocation, bool isMain) =>
-        RuntimeConfig.Process(stored.Start.Spec, Load(), invocation, isMain);
+    private JsonObject ProcessOf(Invocation invocation, PrivateNetwork? network, bool isMain) =>
+        RuntimeProcess.Create(stored.Start.Spec, Load(), invocation, HostNameIn(network) ?? "", isMain);
+
+    // Null for the machine's.
+    private string? HostNameIn(PrivateNetwork? network) =>
+        Settings.LikeDocker ? new DockerNameFiles(stored.Start.Spec, network, System.Net.Dns.GetHostName()).HostName
+        : network is null ? null
+        : NetworkLayout.HostNameOf(stored.Start.Spec);
+
+    private void ReportAltered(SafeFileHandle log)
+    {
+        if (Load().Altered == 0)
+            return;
+        var notice = Encoding.UTF8.GetBytes(
+            $"crux: The image was changed in {Load().Altered} of its entries. Device files are left out, "
+                + $"and what has an owner above {UserBlocks.Size - 1} belongs to nobody.\n"
+        );
+        Libc.Write(log, notice, notice.Length);
+    }
+
+    private ContainerSpec WithTmpfsModes()
+    {
+        var container = Settings.Clone();
+        foreach (var tmpfs in container.Tmpfs)
+        {
+            if (Load().TmpfsModes.TryGetValue(tmpfs.Path, out var mode))
+                tmpfs.Mode = (uint)mode;
+        }
+        return container;
+    }
 
     private void Own(string path) => Libc.GiveTo(path, stored.User, stored.User);
 
@@ -210,7 +231,9 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             Load().Trees.Select(tree => Path.Join(lower, tree)),
             _layer.Root,
             root,
-            obeysFiles: Load().HasFileCapabilities
+            obeysFiles: Load().MayGainRights || Settings.LikeDocker,
+            // Such an image has only harmless ones, and a container can make no others.
+            hasDevices: Settings.LikeDocker
         );
         // It shows the layers of all images, and the container's root could read them.
         OverlayMount.Unmount(lower);

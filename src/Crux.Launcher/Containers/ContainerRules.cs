@@ -33,9 +33,12 @@ internal static class ContainerRules
             container.Devices.Count,
             container.Capabilities.Count,
             container.FileFolders.Count,
+            container.Groups.Count,
+            container.Sysctls.Count,
+            container.NodeNames.Count,
         ];
         if (counts.Max() > MaxOfAKind)
-            return $"A container may have {MaxOfAKind} each of 'tmpfs', 'mount', 'device', 'capability' and 'folder'.";
+            return $"A container may have {MaxOfAKind} each of 'tmpfs', 'mount', 'device', 'capability', 'folder', 'group', 'sysctl' and 'host-gateway'.";
         if (
             container.SharedMemoryBytes < 0
             || container.CheckPeriodMs < 0
@@ -44,6 +47,8 @@ internal static class ContainerRules
             return "A container's sizes and times can't be negative.";
         if (container.User.Any(char.IsControl) || !container.Capabilities.All(ConsentRules.IsCapability))
             return "The container's user or one of its capabilities is not valid.";
+        if (FindSharingProblem(spec) is { } problem)
+            return problem;
         var shared = container.Mounts.Concat(container.Devices).ToList();
         string[] directory = container.Directory is "" or "/" ? [] : [container.Directory];
         string[] paths =
@@ -51,11 +56,28 @@ internal static class ContainerRules
             .. directory,
             .. container.FileFolders,
             .. container.Tmpfs.Select(it => it.Path),
-            .. shared.SelectMany(it => new[] { it.Source, it.Target }),
+            .. shared.Concat(container.TimeZones).Select(it => it.Target),
+            .. container.Devices.Select(it => it.Source),
         ];
         // A quote would make one grant read as another.
-        return paths.All(ConsentRules.IsPlainPath) && !shared.Exists(it => it.Source.Contains('"'))
+        return paths.All(ConsentRules.IsPlainPath) && container.Mounts.All(ConsentRules.IsMountable) && !shared.Exists(it => it.Source.Contains('"'))
             ? null
             : "The paths of 'workdir', 'folder', 'tmpfs', 'mount' and 'device' must be absolute, and none may contain '..'.";
+    }
+
+    // The launcher takes no node's word for what keeps a container from the machine.
+    private static string? FindSharingProblem(InstanceSpec spec)
+    {
+        var container = spec.Container;
+        var hasOwnNetwork = spec.PrivateNetwork && !SidecarRules.SharesNetwork(spec);
+        var areOwn = container.Sysctls.All(it => SysctlRules.IsOwn(it.Name) && SysctlRules.IsValue(it.Value) && (hasOwnNetwork || !SysctlRules.IsOfNetwork(it.Name)));
+        if (!areOwn || container.Sysctls.DistinctBy(it => it.Name).Count() != container.Sysctls.Count)
+            return "Each 'sysctl' needs a setting of the container's own namespaces, and may name it only once.";
+        if (!container.TimeZones.All(it => ConsentRules.IsTimeZone(it.Source)))
+            return "A 'timezone' is /etc/localtime or /etc/timezone.";
+        if (container is { HostPid: true, Init: true })
+            return "A container with 'pid host' can't have an init.";
+        string[] words = [.. container.NameServers, .. container.SearchDomains, .. container.ResolverOptions, .. container.NodeNames, container.DomainName];
+        return words.Any(word => word.Any(c => c <= ' ')) ? "A host name or a 'dns' setting is not valid." : null;
     }
 }

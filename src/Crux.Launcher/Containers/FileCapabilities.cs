@@ -7,6 +7,7 @@ namespace Crux.Launcher.Containers;
 /// <remarks>
 /// A file gives <c>NET_BIND_SERVICE</c>, and otherwise only what the list names. With <c>SETUID</c> or <c>DAC_OVERRIDE</c>
 /// an image could overrule a <c>user</c> line, and the container's root is root in a <c>mount</c>.
+/// With <c>like docker</c> these rules don't apply.
 /// </remarks>
 internal static class FileCapabilities
 {
@@ -64,11 +65,11 @@ internal static class FileCapabilities
 
     /// <summary>The attribute to store for the one in a layer, and the capabilities that it names. Null if it is malformed.</summary>
     /// <remarks>
-    /// Permitted capabilities become inheritable ones, which the kernel gives only if the process's inheritable set has them too.
+    /// Unless <paramref name="isExact"/>, permitted capabilities become inheritable ones, which the kernel gives only if the process's inheritable set has them too.
     /// So a program also starts if it lacks one; with a permitted one outside the bounding set, exec would fail.
     /// The root uid of the third revision belongs to the machine that built the image, and is dropped.
     /// </remarks>
-    public static (byte[] Value, ulong Named)? Restrict(byte[] value)
+    public static (byte[] Value, ulong Named)? ToStore(byte[] value, bool isExact = false)
     {
         if (
             value
@@ -83,13 +84,14 @@ internal static class FileCapabilities
         )
             return null;
         var (permitted, inheritable) = (Word(1) | (Word(3) << 32), Word(2) | (Word(4) << 32));
-        inheritable |= permitted & ~AlwaysGiven;
+        var given = isExact ? permitted : permitted & AlwaysGiven;
+        inheritable |= permitted & ~given;
         ulong[] words =
         [
             SecondRevision | (Word(0) & Effective),
-            permitted & AlwaysGiven,
+            given,
             inheritable,
-            0,
+            given >> 32,
             inheritable >> 32,
         ];
         var stored = new byte[words.Length * sizeof(uint)];

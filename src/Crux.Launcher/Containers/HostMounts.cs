@@ -57,7 +57,9 @@ public sealed class HostMounts : IDisposable
                 Directory.CreateDirectory(place);
             else
                 File.WriteAllBytes(place, []);
-            MountTree.TryMapOwners(tree, users);
+            // Without its owners, the whole machine shows only what every user may read.
+            if (spec.Source != ConsentRules.WholeMachine)
+                MountTree.TryMapOwners(tree, users);
             MountTree.Attach(tree, place);
             binds.Add(new(place, spec.Target, !spec.ReadOnly));
         }
@@ -84,7 +86,7 @@ public sealed class HostMounts : IDisposable
     /// <exception cref="InstanceRefusedException">The node does not consent, or the path is missing or leads elsewhere.</exception>
     public static SafeFileHandle OpenSource(MountSpec mount, ConsentFile file)
     {
-        if (!ConsentRules.IsPlainPath(mount.Source))
+        if (!ConsentRules.IsMountable(mount))
             throw new InstanceRefusedException("The path of a mount must be absolute, and may not contain '..'.");
         return OpenSource(mount, isDevice: false, DemandConsent(new() { Mounts = { mount } }, file).Grants);
     }

@@ -4,7 +4,6 @@ using Crux.Contracts.Instances;
 namespace Crux.Launcher.Containers;
 
 /// <summary>Turns an image's <c>HEALTHCHECK</c> into an exec check. It does no IO.</summary>
-/// <remarks>The start period needs no counterpart: failures never count before the first check has passed.</remarks>
 internal static class ImageCheck
 {
     private const int DefaultPeriodMs = 30_000,
@@ -13,8 +12,9 @@ internal static class ImageCheck
 
     /// <summary>Larger values are lowered to these.</summary>
     private const int MaxPeriodMs = 3_600_000,
-        MaxTimeoutMs = 60_000,
-        MaxFailures = 100;
+        MaxTimeoutMs = 3_600_000,
+        MaxStartPeriodMs = 86_400_000,
+        MaxFailures = 1_000;
 
     /// <summary>Shorter times are raised to these. A check's time includes the start of the runtime.</summary>
     private const int MinPeriodMs = 100,
@@ -47,10 +47,11 @@ internal static class ImageCheck
                     container.CheckPeriodMs > 0
                         ? container.CheckPeriodMs
                         : Time(check["Interval"], DefaultPeriodMs, MinPeriodMs, MaxPeriodMs),
-                TimeoutMs = Time(check["Timeout"], DefaultTimeoutMs, MinTimeoutMs, MaxTimeoutMs),
-                MaxFailures = (long?)check["Retries"] is long retries and > 0
-                    ? (int)Math.Min(retries, MaxFailures)
+                TimeoutMs = container.CheckTimeoutMs > 0 ? container.CheckTimeoutMs : Time(check["Timeout"], DefaultTimeoutMs, MinTimeoutMs, MaxTimeoutMs),
+                MaxFailures = container.CheckFailures > 0 ? container.CheckFailures
+                    : (long?)check["Retries"] is long retries and > 0 ? (int)Math.Min(retries, MaxFailures)
                     : DefaultFailures,
+                StartPeriodMs = container.CheckStartPeriodMs > 0 ? container.CheckStartPeriodMs : Time(check["StartPeriod"], 0, 0, MaxStartPeriodMs),
             };
         }
         catch (Exception problem) when (problem is InvalidOperationException or FormatException)

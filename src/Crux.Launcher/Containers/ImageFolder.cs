@@ -7,11 +7,13 @@ namespace Crux.Launcher.Containers;
 /// <remarks>
 /// A flat image has its merged layers in <c>rootfs</c>, as release 0.2.0 wrote it.
 /// A layered one lists its layers in <c>layers</c>, and its <c>rootfs</c> is an empty mount point. It has another name, which that release ignores.
+/// An image that is unpacked exactly (see <see cref="LayerStack"/>) has a further word in its name.
 /// </remarks>
 internal static class ImageFolder
 {
     public const string FlatPrefix = "image-",
         LayeredPrefix = "layered1-",
+        Exact = "exact1-",
         ConfigName = "config.json",
         RootName = "rootfs";
 
@@ -37,13 +39,14 @@ internal static class ImageFolder
         config.Position = 0;
         using (var copy = File.Create(Path.Join(folder, ConfigName)))
             config.CopyTo(copy);
+        var isExact = Path.GetFileName(path).Contains(Exact, StringComparison.Ordinal);
         if (IsLayered(path))
         {
-            File.WriteAllLines(Path.Join(folder, ListName), LayerStore.ChainOf(layers));
-            store.Add(layers, receiveLayer, Publish);
+            File.WriteAllLines(Path.Join(folder, ListName), LayerStore.ChainOf(layers, isExact));
+            store.Add(layers, isExact, receiveLayer, Publish);
             return;
         }
-        var stack = new LayerStack(new RootedTree(root));
+        var stack = new LayerStack(new RootedTree(root), isExact: isExact);
         foreach (var expected in layers)
         {
             using var tar = new LayerFile(folder);

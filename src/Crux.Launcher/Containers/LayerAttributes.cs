@@ -10,8 +10,9 @@ internal static class LayerAttributes
     private static readonly int[] Unsupported = [1, 7, 13, 22, 34, 95];
 
     /// <summary>Call it after the owner is set, because a change of owner removes capabilities. Returns those that the file names.</summary>
+    /// <param name="isExact">See <see cref="FileCapabilities.ToStore"/>.</param>
     /// <exception cref="IOException">The disk refuses.</exception>
-    public static ulong Set(string path, IEnumerable<(string Name, byte[] Value)> attributes)
+    public static ulong Set(string path, IEnumerable<(string Name, byte[] Value)> attributes, bool isExact = false)
     {
         var named = 0UL;
         foreach (var (name, value) in attributes)
@@ -20,7 +21,7 @@ internal static class LayerAttributes
                 TrySet(path, name, value);
             else if (
                 name == FileCapabilities.Attribute
-                && FileCapabilities.Restrict(value) is { } kept
+                && FileCapabilities.ToStore(value, isExact) is { } kept
                 && TrySet(path, name, kept.Value)
             )
                 named |= kept.Named;

@@ -24,12 +24,14 @@ public sealed class LayerStore(string root)
 
     /// <summary>The id of each layer: a checksum of its digest and of the id below it.</summary>
     /// <remarks>Unlike in an OCI chain id the lowest digest is hashed too, so that no digest can pose as the id of a higher layer.</remarks>
-    public static List<string> ChainOf(IReadOnlyList<Checksum> layers)
+    /// <param name="isExact">As in <see cref="LayerStack"/>. Such layers have other files, so they have other ids.</param>
+    public static List<string> ChainOf(IReadOnlyList<Checksum> layers, bool isExact)
     {
+        var start = isExact ? "exact" : "";
         List<string> chain = [];
         foreach (var layer in layers)
             chain.Add(
-                Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault()} {layer}")))
+                Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault(start)} {layer}")))
             );
         return chain;
     }
@@ -47,9 +49,9 @@ public sealed class LayerStore(string root)
     /// <summary>Unpacks and flushes the layers that are missing.</summary>
     /// <param name="receiveLayer">Writes the next layer, which may be compressed.</param>
     /// <param name="publish">Makes the image appear. Until it returns, <see cref="Collect"/> spares these layers.</param>
-    public void Add(IReadOnlyList<Checksum> layers, Action<Stream> receiveLayer, Action<LayerTotals> publish)
+    public void Add(IReadOnlyList<Checksum> layers, bool isExact, Action<Stream> receiveLayer, Action<LayerTotals> publish)
     {
-        var chain = ChainOf(layers);
+        var chain = ChainOf(layers, isExact);
         WithScratch(chain, scratch =>
         {
             List<string> folders = [];
@@ -62,7 +64,7 @@ public sealed class LayerStore(string root)
                 if (isKnown)
                     LayerContent.Receive(scratch, expected, totals, receiveLayer, Stream.Null);
                 else
-                    Unpack(folder, folders, totals, scratch, tar =>
+                    Unpack(folder, folders, totals, isExact, scratch, tar =>
                         LayerContent.Receive(scratch, expected, totals, receiveLayer, tar)
                     );
                 totals = LayerTotals.Read(folder);
@@ -118,6 +120,7 @@ public sealed class LayerStore(string root)
         string folder,
         List<string> below,
         LayerTotals totals,
+        bool isExact,
         string scratch,
         Action<Stream> receiveTar
     )
@@ -128,7 +131,7 @@ public sealed class LayerStore(string root)
         LayerBuilder
             .Build(folder, below, tree =>
             {
-                var stack = new LayerStack(tree, totals);
+                var stack = new LayerStack(tree, totals, isExact);
                 stack.Apply(tar);
                 return stack.Totals;
             })
@@ -151,7 +154,7 @@ public sealed class LayerStore(string root)
             _held.AddRange([name, .. layers]);
         try
         {
-            // Only root may reach the files, which have the image's own uids and capabilities.
+            // Only root may reach the files, which have the image's own uids, setuid bits and capabilities.
             Directory.CreateDirectory(root, Modes.Private);
             work(Directory.CreateDirectory(PathOf(name)).FullName);
         }

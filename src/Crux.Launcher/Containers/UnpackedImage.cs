@@ -12,6 +12,7 @@ public sealed class UnpackedImage
 
     private readonly bool _isUserListed;
     private readonly string _root;
+    private readonly ContainerSpec _container;
 
     /// <param name="spec">Its <c>user</c> replaces the image's.</param>
     public UnpackedImage(ArtifactStore artifacts, InstanceSpec spec)
@@ -22,12 +23,19 @@ public sealed class UnpackedImage
         (Source, Trees) = ImageFolder.IsLayered(folder)
             ? (artifacts.Layers.Root, Array.ConvertAll(ImageFolder.LayersOf(folder), LayerBuilder.TreeOf))
             : (_root, [""]);
-        HasFileCapabilities = FileCapabilities.Apply(LayerTotals.Read(folder).Capabilities, spec.Container);
-        _isUserListed = spec.Container is { User.Length: > 0 };
-        var user = _isUserListed ? spec.Container.User : Config.User;
+        var totals = LayerTotals.Read(folder);
+        _container = spec.Container ?? new();
+        Altered = totals.Altered;
+        MayGainRights = _container.LikeDocker
+            ? !_container.NoFileCapabilities
+            : FileCapabilities.Apply(totals.Capabilities, spec.Container);
+        _isUserListed = _container.User.Length > 0;
+        var user = _isUserListed ? _container.User : Config.User;
         User = Read(tree =>
-            ImageUser.Find(user, ReadTable(tree, "/etc/passwd"), ReadTable(tree, "/etc/group"), _isUserListed)
-        );
+        {
+            TmpfsModes = ReadTmpfsModes(tree);
+            return ImageUser.Find(user, ReadTable(tree, "/etc/passwd"), ReadTable(tree, "/etc/group"), _isUserListed, _container.Groups);
+        });
     }
 
     public ImageConfig Config { get; }
@@ -38,10 +46,16 @@ public sealed class UnpackedImage
     /// <summary>The directories that make up its files, lowest first, relative to <see cref="Source"/>.</summary>
     public IReadOnlyList<string> Trees { get; }
 
-    /// <summary>Whether a file has a capability that the spec lets it give.</summary>
-    public bool HasFileCapabilities { get; }
+    /// <summary>Whether a program may get rights from its file. Otherwise the container runs with <c>no_new_privs</c>.</summary>
+    public bool MayGainRights { get; }
+
+    /// <inheritdoc cref="LayerTotals.Altered"/>
+    public int Altered { get; }
 
     public ImageUser User { get; }
+
+    /// <summary>By path. With Docker, a tmpfs without a mode has that of the image's directory.</summary>
+    public Dictionary<string, UnixFileMode> TmpfsModes { get; private set; } = [];
 
     /// <summary>Gives a new volume what the image has at its place; see <see cref="VolumeFiller.Fill"/>.</summary>
     public void Fill(string place, string target, uint firstUser) =>
@@ -51,14 +65,16 @@ public sealed class UnpackedImage
             return true;
         });
 
-    /// <summary>The owner and the mode for a new volume: those of the image's directory at its place, unless that is missing or root's.</summary>
-    /// <remarks>With a <c>user</c> line, that user is always the owner.</remarks>
-    public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path) =>
+    /// <summary>The owner and the mode for a new volume. The mode is that of the image's directory at its place.</summary>
+    /// <remarks>It belongs to the container's user if there is a <c>user</c> line, or that directory is missing or root's. Docker has no such rule.</remarks>
+    public (uint User, uint Group, UnixFileMode Mode) AccessOf(VolumeSpec volume) =>
         Read(tree =>
         {
-            if (RawFiles.Inspect(tree.Resolve(path)) is not { IsDirectory: true, User: > 0 } place)
-                return (User.User, User.Group, Modes.Listable);
-            return _isUserListed ? (User.User, User.Group, place.Mode) : (place.User, place.Group, place.Mode);
+            var place = DirectoryAt(tree, ContainerPaths.Of(volume));
+            var (user, group, mode) = (place?.User ?? 0, place?.Group ?? 0, place?.Mode ?? Modes.Listable);
+            if (_container.LikeDocker && _container.FilledVolumes.Contains(volume.Name))
+                return (user, group, mode);
+            return _isUserListed || user == 0 ? (User.User, User.Group, mode | Modes.Private) : (user, group, mode);
         });
 
     /// <summary>Lets <paramref name="read"/> see the merged files. They may be mounted only for that call.</summary>
@@ -68,6 +84,20 @@ public sealed class UnpackedImage
             : OverlayMount.With(Trees.Select(tree => Path.Join(Source, tree)), changes: null, _root, () =>
                 read(new(_root))
             );
+
+    private static FileStatus? DirectoryAt(RootedTree tree, string path) =>
+        RawFiles.Inspect(tree.Resolve(path)) is { IsDirectory: true } place ? place : null;
+
+    private Dictionary<string, UnixFileMode> ReadTmpfsModes(RootedTree tree)
+    {
+        Dictionary<string, UnixFileMode> modes = [];
+        foreach (var tmpfs in _container.Tmpfs.Where(it => _container.LikeDocker && !it.HasMode))
+        {
+            if (DirectoryAt(tree, tmpfs.Path) is { } covered)
+                modes[tmpfs.Path] = covered.Mode;
+        }
+        return modes;
+    }
 
     private static string[] ReadTable(RootedTree tree, string path)
     {

@@ -35,7 +35,8 @@ public sealed class ArtifactStore(string root)
             spec.Artifact.Length == 0 ? []
             : spec.Image ? [ImageFolder.LayeredPrefix, ImageFolder.FlatPrefix]
             : [""];
-        return Array.ConvertAll(prefixes, prefix => Path.Combine(root, prefix + Checksum.Parse(spec.Artifact).Hex));
+        var kind = spec.Container is { LikeDocker: true } ? ImageFolder.Exact : "";
+        return Array.ConvertAll(prefixes, prefix => Path.Combine(root, prefix + kind + Checksum.Parse(spec.Artifact).Hex));
     }
 
     /// <summary>Where the artifact of <paramref name="spec"/> is once it is unpacked; null if it has none.</summary>

@@ -13,8 +13,8 @@ public sealed class AwaitedImages(LauncherSite site)
     /// <summary>An image that has not started after this time is an unused one.</summary>
     private const int KeepMs = 15 * 60_000;
 
-    // By image id: until when it is kept.
-    private readonly ConcurrentDictionary<string, long> _until = new();
+    // By image: until when it is kept.
+    private readonly ConcurrentDictionary<(string Id, bool IsExact), long> _until = new();
 
     public IEnumerable<InstanceSpec> Specs
     {
@@ -28,9 +28,10 @@ public sealed class AwaitedImages(LauncherSite site)
 
     /// <param name="archive">See <see cref="ArtifactStore.Ensure"/>.</param>
     /// <exception cref="InstanceRefusedException">The image can't run here.</exception>
-    public void Unpack(string image, IEnumerable<ReadOnlyMemory<byte>> archive)
+    public void Unpack(string id, bool isExact, IEnumerable<ReadOnlyMemory<byte>> archive)
     {
-        if (!Checksum.TryParse(image, out _, out var problem))
+        var image = (id, isExact);
+        if (!Checksum.TryParse(id, out _, out var problem))
             throw new InstanceRefusedException(problem);
         if (Container.FindObstacle(SpecOf(image), site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
@@ -47,7 +48,7 @@ public sealed class AwaitedImages(LauncherSite site)
     }
 
     /// <summary>Call it when a start keeps the image.</summary>
-    public void Release(string image) => _until.TryRemove(image, out _);
+    public void Release(InstanceSpec spec) => _until.TryRemove((spec.Artifact, spec.Container is { LikeDocker: true }), out _);
 
-    private static InstanceSpec SpecOf(string image) => new() { Artifact = image, Image = true };
+    private static InstanceSpec SpecOf((string Id, bool IsExact) image) => new() { Artifact = image.Id, Image = true, Container = new() { LikeDocker = image.IsExact } };
 }

@@ -8,7 +8,8 @@ internal static class FolderWriter
 {
     /// <summary>Replaces <paramref name="target"/>. No process of the instance may be running.</summary>
     /// <param name="owner">Null for the launcher's own user.</param>
-    public static void Write(FolderSpec folder, string target, uint? owner)
+    /// <param name="added">Further mode bits of each file.</param>
+    public static void Write(FolderSpec folder, string target, uint? owner, UnixFileMode added)
     {
         // Always anew, because a power loss may have left empty files.
         Trash.Delete(target);
@@ -21,7 +22,7 @@ internal static class FolderWriter
             else if (entry.HasDirectory)
                 Directory.CreateDirectory(path);
             else
-                WriteFile(path, entry);
+                WriteFile(path, entry, added);
         }
         if (owner is not { } user)
             return;
@@ -29,10 +30,10 @@ internal static class FolderWriter
             Libc.GiveTo(path, user, user);
     }
 
-    private static void WriteFile(string path, FolderEntry entry)
+    private static void WriteFile(string path, FolderEntry entry, UnixFileMode added)
     {
         using var file = Libc.Open(path, Libc.WriteOnly | Libc.Create);
         RandomAccess.Write(file, entry.Content.Span, 0);
-        File.SetUnixFileMode(file, entry.Executable ? Modes.Runnable : Modes.Readable);
+        File.SetUnixFileMode(file, added | (entry.Executable ? Modes.Runnable : Modes.Readable));
     }
 }

@@ -72,7 +72,7 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
         }
         // A container's mount is read-only. A process could change what it owns.
         foreach (var copy in spec.Folders)
-            FolderWriter.Write(copy, Path.Join(folder.Files, copy.Path), spec.Image ? stored.User : null);
+            FolderWriter.Write(copy, Path.Join(folder.Files, copy.Path), spec.Image ? stored.User : null, spec.Container is { LikeDocker: true } ? UnixFileMode.UserWrite : 0);
         Write();
     }
 
@@ -111,9 +111,12 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
     }
 
     private (uint User, uint Group) OwnerOf(FileSpec file) =>
-        file.Owner is { } named ? (stored.User + named.User, stored.User + named.Group)
+        file.Owner is { } named && !IsWithheld(file) ? (stored.User + named.User, stored.User + named.Group)
         : file.HasMode ? sandbox.Owner
         : (stored.User, stored.User);
+
+    private bool IsWithheld(FileSpec file) =>
+        file is { Readable: true, HasMode: true } && sandbox.ContainerUser?.MayRead(file.Owner, (UnixFileMode)file.Mode) is false;
 
     // The instance owns the file, so it may have locked it or made it huge.
     private static bool HasContent(string path, byte[] bytes)

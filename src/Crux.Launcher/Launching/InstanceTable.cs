@@ -138,7 +138,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 "Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network."
             );
         _starting[spec.Id] = spec;
-        Awaited.Release(spec.Artifact);
+        Awaited.Release(spec);
         try
         {
             // After it counts as starting: either this sees a restore's commit, or the commit sees this.
@@ -436,7 +436,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         RootedTree.Empty(path);
         if (image is not null && spec.Container?.FilledVolumes.Contains(volume.Name) is true)
             image.Fill(ContainerPaths.Of(volume), path, stored.User);
-        var (user, group, mode) = image?.AccessAt(ContainerPaths.Of(volume)) ?? (0, 0, Modes.Private);
+        var (user, group, mode) = image?.AccessOf(volume) ?? (0, 0, Modes.Private);
         if (site.Isolation.Users)
             Libc.GiveTo(path, stored.User + user, stored.User + group);
         File.SetUnixFileMode(path, mode);

@@ -172,7 +172,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 Start(request.Start, stream);
                 break;
             case Request.CallOneofCase.UnpackImage:
-                supervisor.Table.Awaited.Unpack(request.UnpackImage, ReceiveArchive(stream));
+                supervisor.Table.Awaited.Unpack(request.UnpackImage, request.LikeDocker, ReceiveArchive(stream));
                 break;
             case Request.CallOneofCase.InspectMount:
                 return new() { Mount = new MountSources(site.Consent).Inspect(request.InspectMount) };

@@ -19,6 +19,9 @@ public static class Modes
     /// <summary>0777.</summary>
     public const UnixFileMode Open = Listable | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
+    /// <summary>7777.</summary>
+    public const UnixFileMode All = Open | UnixFileMode.SetUser | UnixFileMode.SetGroup | UnixFileMode.StickyBit;
+
     /// <summary>0755.</summary>
     public const UnixFileMode Listable = Runnable | UnixFileMode.UserWrite;
 }

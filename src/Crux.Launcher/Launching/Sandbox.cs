@@ -57,6 +57,9 @@ public sealed class Sandbox
             ? (_stored.User + inside.User, _stored.User + inside.Group)
             : (_stored.User, _stored.User);
 
+    /// <summary>Whom its processes start as, in the container's numbers; null unless it is a container.</summary>
+    public ImageUser? ContainerUser => _container?.Load().User;
+
     /// <summary>What asks the main process to stop; 0 for SIGTERM.</summary>
     public int StopSignal =>
         _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
@@ -69,6 +72,9 @@ public sealed class Sandbox
         var network = SidecarRules.SharesNetwork(_stored.Start.Spec)
             ? FindNetwork()
             : _site.Networks.Ensure(_stored, _site.Isolation.Group);
+        // Such a container gets files of its own with each run.
+        if (_stored.Start.Spec.Container is { LikeDocker: true })
+            return network.State;
         lock (_namesGate)
             NameFiles.Write(_folder, _stored.Start.Spec, network);
         return network.State;
@@ -121,10 +127,11 @@ public sealed class Sandbox
             link,
             "--no-new-privs",
         ];
-        if (_container?.Load().HasFileCapabilities is true)
+        if (_container?.Load().MayGainRights is true)
             first = first[..^1];
         // Out here, because the instance's view hides the images and the trash.
         using var sources = beside is null ? _container?.Reset() : null;
+        using var input = beside is null ? _container?.OpenInput() : null;
         var pid = Inside(invocation, () =>
         {
             var network = JoinNetwork();
@@ -132,8 +139,8 @@ public sealed class Sandbox
                 return StartProgram(first, invocation, streams);
             var crun = beside is null
                 ? _container.PrepareRun(sources!, invocation, streams, network)
-                : _container.PrepareExec(beside, invocation);
-            return Spawner.Start([.. first, "--", .. crun], [], streams);
+                : _container.PrepareExec(beside, invocation, network);
+            return Spawner.Start([.. first, "--", .. crun], [], streams with { Input = input ?? streams.Input });
         });
         ProcessHandle? process = null;
         ExitKeeper? keeper = null;

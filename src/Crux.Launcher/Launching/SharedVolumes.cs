@@ -73,7 +73,7 @@ internal static class SharedVolumes
             RootedTree.Remove(fresh);
             Directory.CreateDirectory(fresh, Modes.Private);
             image.Fill(volume.Path, fresh, sidecar.MainBlock);
-            var (user, group, mode) = image.AccessAt(volume.Path);
+            var (user, group, mode) = image.AccessOf(volume);
             Libc.GiveTo(fresh, sidecar.MainBlock + user, sidecar.MainBlock + group);
             File.SetUnixFileMode(fresh, mode);
             // The kernel refuses if somebody has written into the volume meanwhile.

@@ -20,6 +20,7 @@ internal static class InsideRules
     private const string NoLinkLocal = $$"""
         chain to_link_local {
           type filter hook output priority 0
+          ip daddr {{NetworkLayout.Node}} accept
           ip daddr {{NetworkLayout.LinkLocal}} ct state new meta l4proto tcp reject with tcp reset
           ip daddr {{NetworkLayout.LinkLocal}} ct state new reject
         }

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Crux.Launcher.Networks;
 
 /// <summary>The veth pairs between the node and its private networks, in the calling thread's namespace. See rtnetlink(7).</summary>
-/// <remarks>The node's end has no address, and each end knows the other's MAC. So there is no bridge and no ARP.</remarks>
+/// <remarks>The node's end usually has no address, and each end knows the other's MAC. So there is no bridge and no ARP.</remarks>
 public sealed class Links : IDisposable
 {
     public const string Prefix = "crux",
@@ -39,6 +39,8 @@ public sealed class Links : IDisposable
         Static = 4,
         Unicast = 1,
         LinkScope = 253,
+        // The kernel never chooses such an address as the source of a call of the node's own.
+        HostScope = 254,
         OnLink = 4,
         Permanent = 0x80,
         Up = 1;
@@ -96,17 +98,16 @@ public sealed class Links : IDisposable
         );
     }
 
+    /// <summary>On the node: gives its end of the link the address by which that instance calls it.</summary>
+    public void AddNodeAddress(IPAddress instance) =>
+        Assign(Libc.InterfaceIndex(NameOf(instance)), IPAddress.Parse(NetworkLayout.Node), HostScope);
+
     /// <summary>Inside: takes the address, and routes everything to the node.</summary>
     public void ConnectInside(IPAddress address)
     {
         Raise("lo");
         var (index, router) = (Raise(Inner), IPAddress.Parse(NetworkLayout.Router));
-        var own = new NetlinkMessage(
-            NewAddress,
-            NetlinkMessage.Create,
-            [Internet, 32, 0, 0, .. BitConverter.GetBytes(index)]
-        );
-        _kernel.Ask(own.Add(LocalAddress, address.GetAddressBytes()), $"assign {address}");
+        Assign(index, address, scope: 0);
         AddNeighbour(index, router, OuterMac);
         var route = new NetlinkMessage(
             NewRoute,
@@ -151,6 +152,12 @@ public sealed class Links : IDisposable
             $"bring {name} up"
         );
         return index;
+    }
+
+    private void Assign(int index, IPAddress address, byte scope)
+    {
+        var request = new NetlinkMessage(NewAddress, NetlinkMessage.Create, [Internet, 32, 0, scope, .. BitConverter.GetBytes(index)]);
+        _kernel.Ask(request.Add(LocalAddress, address.GetAddressBytes()), $"assign {address}");
     }
 
     private void AddNeighbour(int index, IPAddress address, byte[] mac)

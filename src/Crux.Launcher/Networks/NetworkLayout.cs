@@ -1,3 +1,4 @@
+using System.Net;
 using Crux.Contracts.Instances;
 
 namespace Crux.Launcher.Networks;
@@ -7,6 +8,9 @@ public static class NetworkLayout
 {
     /// <summary>The next hop of every instance. No interface has this address; it is also the source of calls from the node's loopback.</summary>
     public const string Router = "169.254.1.1";
+
+    /// <summary>The node, for a container with <c>host-gateway</c>. It reaches what listens on all addresses, and not the node's loopback.</summary>
+    public const string Node = "169.254.1.2";
 
     /// <summary>Clouds hand out a machine's credentials at such an address.</summary>
     public const string LinkLocal = "169.254.0.0/16";
@@ -30,6 +34,15 @@ public static class NetworkLayout
     public static UseSpec? UseAt(InstanceSpec spec, NetAddress destination) =>
         spec.Uses.FirstOrDefault(use => use.Address.Length > 0 && use.Address == destination.ToString())
         ?? NamesOf(spec).FirstOrDefault(it => it.Address == destination.WithPort(0)).Use;
+
+    /// <summary>Whether an address means the caller's own machine, or is no address.</summary>
+    public static bool IsLocal(string text)
+    {
+        if (!IPAddress.TryParse(text, out var parsed))
+            return true;
+        var address = parsed.IsIPv4MappedToIPv6 ? parsed.MapToIPv4() : parsed;
+        return IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    }
 
     public static bool ReachesLinkLocal(InstanceSpec spec) => !spec.Confined || spec.LinkLocal;
 

@@ -29,12 +29,16 @@ internal sealed record NodeRules(
     /// <summary>The instances with <c>outbound off</c>. They have that rule inside too, where a capability could lift it.</summary>
     public IReadOnlyList<IPAddress> OutboundOff { get; init; } = [];
 
+    /// <summary>The instances that may connect to all ports of the node, at <see cref="NetworkLayout.Node"/>.</summary>
+    public IReadOnlyList<IPAddress> ReachNode { get; init; } = [];
+
     public static string TableOf(int group) => $"crux_{group:x8}";
 
     /// <summary>A script that removes the table, whether or not it exists.</summary>
     public static string Removal(int group) => $"table inet {TableOf(group)}\ndelete table inet {TableOf(group)}\n";
 
     /// <summary>A script that replaces the table. It changes no other, and its "accept" only ends its own chain.</summary>
+    /// <remarks>A container with raw sockets can send any source address, so each chain checks that first.</remarks>
     public string Script() =>
         Removal(Group)
         + $$"""
@@ -72,8 +76,10 @@ internal sealed record NodeRules(
               chain to_node {
                 type filter hook input priority -10
                 iifgroup != {{Group}} accept
+                fib saddr . iif oif missing drop
                 ct state established,related accept
                 {{Lines(OutboundOff.Select(NoOutbound))}}
+                {{Lines(ReachNode.Select(instance => $"ip saddr {instance} ip daddr {NetworkLayout.Node} accept"))}}
                 {{Lines(OpenPorts.Select(port => $"ip daddr != 127.0.0.0/8 tcp dport {port} accept"))}}
                 goto refuse
               }
@@ -84,9 +90,9 @@ internal sealed record NodeRules(
               chain before_others {
                 type filter hook forward priority -250
                 iifgroup {{Group}} tcp flags & syn == syn tcp option maxseg size set rt mtu
+                iifgroup {{Group}} fib saddr . iif oif missing drop
                 ct state established,related accept
                 iifgroup {{Group}} ct state invalid drop
-                iifgroup {{Group}} fib saddr . iif oif missing drop
                 {{Lines(OutboundOff.Select(NoOutbound))}}
                 oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
                 oifgroup {{Group}} goto refuse

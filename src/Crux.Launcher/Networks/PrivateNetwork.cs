@@ -67,6 +67,8 @@ public sealed class PrivateNetwork : IDisposable
         Forwarding.Set(name, "forwarding", true);
         Forwarding.Set(name, "route_localnet", Published.Count > 0);
         links.ConnectOutside(Address);
+        if (stored.Start.Spec.Container is { NodeNames.Count: > 0 })
+            links.AddNodeAddress(Address);
         _gatewaySockets = NetworkNamespace.Enter(Handle, () =>
         {
             Cgroup.TryWrite($"/proc/sys/net/ipv6/conf/{Links.Inner}/disable_ipv6", "1");

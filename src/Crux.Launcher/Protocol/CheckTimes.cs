@@ -13,6 +13,10 @@ public static class CheckTimes
     public static TimeSpan Period(CheckSpec check) =>
         TimeSpan.FromMilliseconds(check.PeriodMs > 0 ? Math.Max(MinPeriodMs, check.PeriodMs) : DefaultPeriodMs);
 
+    /// <summary>The time after which Docker would call a container unhealthy whose check has never passed; zero if the check does not say.</summary>
+    public static TimeSpan StartWithin(CheckSpec check) =>
+        TimeSpan.FromMilliseconds(check.StartPeriodMs) + (check.MaxFailures * Period(check));
+
     public static TimeSpan Timeout(CheckSpec check) =>
         TimeSpan.FromMilliseconds(
             check.TimeoutMs > 0

@@ -1,6 +1,7 @@
 using Crux.Compose;
 using Crux.Intent;
 using Crux.Khan;
+using Crux.Linux;
 
 namespace Crux.Operations.Lists;
 
@@ -87,7 +88,7 @@ internal sealed class ProjectList
     }
 
     private static IProjectFiles FilesOf(Session session) =>
-        session.Caller.IsRemote ? new SentFiles(session.Caller) : new DiskFiles();
+        session.Caller.IsRemote ? new SentFiles(session.Caller) : new DiskFiles(Libc.OwnersOf);
 
     private ListFile FileOf(Translation translation) =>
         new(_options.Files[0], translation.Name, translation.Text)

@@ -66,7 +66,7 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             $"{ready - ended} of {wanted} serving{(ended > 0 ? $", {ended} exited with 0" : "")}{finished}{stopping}";
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress)
         {
-            HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)),
+            HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) || instances.Exists(IsInStartPeriod),
         };
         if (FindFailedJob(state) is { } failed)
             return verdict with { Problem = JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
@@ -237,4 +237,8 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
 
     private static string Blocked(ServiceState service) =>
         $"{service.Name} keeps its instances, and waits for {service.WaitsFor.TrimEnd('.')}.";
+
+    private static bool IsInStartPeriod(InstanceState instance) =>
+        instance.Status is { StartWithinMs: > 0 } status
+        && DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() < status.StartedUnixMs + status.StartWithinMs;
 }

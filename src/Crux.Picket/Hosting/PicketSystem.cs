@@ -187,13 +187,13 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
-    public async Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken)
+    public async Task UnpackAsync(string image, bool isLikeDocker, IReadOnlyList<string> paths, CancellationToken cancellationToken)
     {
         _launcher.Demand();
         await _starts.WaitAsync(cancellationToken);
         try
         {
-            await using var call = await _launcher.OpenAsync(new Request { UnpackImage = image }, cancellationToken);
+            await using var call = await _launcher.OpenAsync(new Request { UnpackImage = image, LikeDocker = isLikeDocker }, cancellationToken);
             await ArtifactSender.AnswerAsync(call, paths, cancellationToken);
         }
         finally

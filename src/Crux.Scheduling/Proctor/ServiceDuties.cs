@@ -45,6 +45,7 @@ internal static class ServiceDuties
             {
                 Checksums = { service.Checksums },
                 Mounts = { MountsOf(service) },
+                LikeDocker = service.Statement.Program.Container.IsLikeDocker,
             };
         foreach (var node in facts.Mounts.Survey is { IsNeeded: true } survey ? survey.Nodes : [])
             On(node.Id).Survey.AddRange(facts.Mounts.Survey!.Paths);

@@ -1,6 +1,7 @@
 using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
 using Crux.Machines.Registry;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -101,7 +102,7 @@ internal sealed class RolloutTracker
         if (isOverdue && fault is not null && record.IsGuarded)
             _failure ??= fault with
             {
-                Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}",
+                Reason = $"no progress for {DeadlineOf(facts).TotalSeconds:0} s: {fault.Reason}",
             };
         MeasureGaps(facts, step, now);
 
@@ -216,7 +217,17 @@ internal sealed class RolloutTracker
             facts.Leaving.Count > 0
                 ? facts.Versions.Runnable.Max(it => TimeSpan.FromMilliseconds(it.SpecFor("", 0).StopWithinMs))
                 : TimeSpan.Zero;
-        return now >= _progressAt + facts.Policy.Deadline + stopping;
+        return now >= _progressAt + DeadlineOf(facts) + stopping;
+    }
+
+    // Unless the block has a deadline of its own, an instance that is starting gets the time that its check allows it.
+    private static TimeSpan DeadlineOf(ServiceFacts facts)
+    {
+        var deadline = facts.Policy.Deadline;
+        if (deadline != UpdatePolicy.DefaultDeadline)
+            return deadline;
+        var allowed = facts.Instances.Select(it => TimeSpan.FromMilliseconds(it.Report?.Status.StartWithinMs ?? 0));
+        return allowed.Append(deadline).Max();
     }
 
     private void MeasureGaps(ServiceFacts facts, Reconciler step, Instant now)

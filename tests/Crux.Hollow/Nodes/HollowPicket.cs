@@ -51,7 +51,7 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
             .WatchAsync(cancellationToken)
             .Select(IReadOnlyList<InstanceStatus> (all) => [.. all.Select(it => it.Status)]);
 
-    public Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken) =>
+    public Task UnpackAsync(string image, bool isLikeDocker, IReadOnlyList<string> paths, CancellationToken cancellationToken) =>
         Task.CompletedTask;
 
     public Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken) =>

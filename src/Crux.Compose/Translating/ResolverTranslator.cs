@@ -1,0 +1,27 @@
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Translates <c>dns</c>, <c>dns_search</c>, <c>dns_opt</c> and <c>domainname</c>.</summary>
+internal static class ResolverTranslator
+{
+    private const int MaxServers = 3;
+
+    public static void Translate(Statement statement)
+    {
+        Each("dns", "dns", MaxServers);
+        Each("dns_search", "dns search");
+        Each("dns_opt", "dns option");
+        Each("domainname", "domainname");
+
+        void Each(string key, string setting, int atMost = int.MaxValue) =>
+            statement.With(key, value =>
+            {
+                var items = LongForms.ListOf(value).AsList(key).FindAll(item => item.Text != "");
+                if (items.Count > atMost)
+                    statement.Note(value, key, $"Only the first {atMost} of '{key}' are used.");
+                foreach (var item in items.Take(atMost))
+                    statement.Add(item, $"{setting} {item.AsString(key)}");
+            });
+    }
+}
