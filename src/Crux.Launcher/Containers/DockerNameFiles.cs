@@ -36,7 +36,7 @@ internal sealed class DockerNameFiles(InstanceSpec spec, PrivateNetwork? network
         var fullName = Settings.DomainName.Length > 0 ? $"{HostName}.{Settings.DomainName} {HostName}" : HostName;
         return
         [
-            .. network is null ? machine : Loopback,
+            .. network is null && _owner.Hosts.Count + Settings.NodeNames.Count == 0 ? machine : Loopback,
             .. _owner.Hosts.Where(host => host.Address.Length > 0).Select(host => $"{host.Address}\t{host.Name}"),
             .. Settings.NodeNames.Select(name => $"{node}\t{name}"),
             .. network is null ? [] : new[] { $"{own}\t{fullName}" },
