@@ -38,6 +38,7 @@ public sealed class TranslationTests
 
             run shop-web after shop-migrate {
               image "registry.example/shop:2"
+              like docker
               network private
               host "web"
               uses shop-db as db
@@ -49,6 +50,7 @@ public sealed class TranslationTests
 
             once shop-migrate after shop-db {
               image "registry.example/shop:2"
+              like docker
               args "manage" "migrate" "--all"
               network private
               host "migrate"
@@ -60,6 +62,7 @@ public sealed class TranslationTests
 
             run shop-db {
               image "registry.example/postgres:17"
+              like docker
               network private
               host "db"
               uses shop-web as web
@@ -79,7 +82,7 @@ public sealed class TranslationTests
             translation.Secrets.Select(it => (it.Api, it.Key, it.Value))
         );
         Assert.Equal(translation.Text, KhanFormatter.Format(translation.Text));
-        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[8]);
+        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[9]);
     }
 
     [Theory]
@@ -151,7 +154,7 @@ public sealed class TranslationTests
     [Theory]
     [InlineData("privileged: true", "Name what the program needs")]
     [InlineData("volumes: ['/var/run/docker.sock:/var/run/docker.sock']", "no Docker socket")]
-    [InlineData("pid: host", "its own namespaces")]
+    [InlineData("ipc: host", "its own namespaces")]
     [InlineData("enviroment: {A: b}", "Did you mean 'environment'?")]
     [InlineData("healthcheck: {test: ok, intervall: 1s}", "Did you mean 'interval'?")]
     [InlineData("ports: ['http:80']", "is not a port")]
@@ -192,9 +195,9 @@ public sealed class TranslationTests
     }
 
     [Theory]
-    [InlineData("tty: true")]
+    [InlineData("attach: true")]
     [InlineData("cpu_shares: 512")]
-    [InlineData("security_opt: ['apparmor:unconfined']")]
+    [InlineData("security_opt: ['systempaths=unconfined']")]
     [InlineData("labels: {team: a}")]
     [InlineData("deploy: {resources: {reservations: {memory: 1g}}}")]
     [InlineData("networks: {default: {ipv4_address: 10.0.0.5}}")]

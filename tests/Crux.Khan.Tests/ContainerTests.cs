@@ -54,7 +54,7 @@ public sealed class ContainerTests
                 is {
                     HasFileCapabilities: false,
                     HasImageCheck: true,
-                    CheckPeriod.TotalSeconds: 2,
+                    CheckTiming.Period.TotalSeconds: 2,
                     Capabilities: ["NET_ADMIN", "IPC_LOCK"]
                 }
         );

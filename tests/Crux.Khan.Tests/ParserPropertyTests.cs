@@ -7,6 +7,7 @@ public sealed class ParserPropertyTests
 {
     private const string Sample =
         ParserTests.Everything
+        + DockerSettingTests.List
         + """
 
             run shop4 x(manifest.copies + 1) where zone in manifest.zones or not cores < manifest.cores {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Containers;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Picket.Tests;
 
@@ -19,6 +20,9 @@ public sealed class ContainerRulesTests
     [InlineData("mount \"/srv", null)]
     [InlineData("device \"/devices\"", null)]
     [InlineData("capability net_admin", null)]
+    [InlineData("pid  host # for the exporter", "pid host")]
+    [InlineData("host-gateway", "host-gateway")]
+    [InlineData("mount \"/\" read-only", "mount \"/\" read-only")]
     public void A_line_of_the_consent_file_is_a_grant_or_is_named_and_ignored(string line, string? grant)
     {
         var consent = ConsentRules.Parse($"# A comment.\n\n{line}\r\ncapability KILL", "f");
@@ -27,11 +31,41 @@ public sealed class ContainerRulesTests
         Assert.Equal(grant is null, consent.Problem.StartsWith("Line 3 of f", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Consent_to_the_whole_machine_covers_no_path_below_it()
+    {
+        string[] grants = ["mount \"/\" read-only"];
+        Assert.Null(ConsentRules.FindMissing(Mounting("/"), grants));
+        Assert.Equal("mount \"/etc\" read-only", ConsentRules.FindMissing(Mounting("/etc"), grants));
+        Assert.Equal("pid host", ConsentRules.FindMissing(new() { HostPid = true }, grants));
+        Assert.Equal("host-gateway", ConsentRules.FindMissing(new() { NodeNames = { "node" } }, grants));
+
+        static ContainerSpec Mounting(string source) => new() { Mounts = { new MountSpec { Source = source, ReadOnly = true } } };
+    }
+
+    [Theory]
+    [InlineData("""{"mounts":[{"source":"/","target":"/host"}]}""")]
+    [InlineData("""{"timeZones":[{"source":"/etc/shadow","target":"/etc/localtime"}]}""")]
+    [InlineData("""{"sysctls":[{"name":"vm.swappiness","value":"1"}]}""")]
+    [InlineData("""{"sysctls":[{"name":"net.core.somaxconn","value":"1"}]}""")]
+    [InlineData("""{"searchDomains":["a\nnameserver 10.0.0.1"]}""")]
+    public void The_launcher_refuses_what_would_reach_the_machine(string json) =>
+        Assert.NotNull(ContainerRules.FindProblem(new() { Image = true, Container = ContainerSpec.Parser.ParseJson(json) }));
+
+    [Fact]
+    public void The_times_of_a_block_take_the_place_of_those_of_the_image()
+    {
+        var run = JsonNode.Parse("""{"Healthcheck":{"Test":["CMD","a"],"Retries":2,"StartPeriod":600000000000}}""");
+        Assert.Equal(TimeSpan.FromMinutes(11), CheckTimes.StartWithin(ImageCheck.Read(run, new())));
+        var own = new ContainerSpec { CheckPeriodMs = 1_000, CheckFailures = 5, CheckStartPeriodMs = 55_000 };
+        Assert.Equal(TimeSpan.FromMinutes(1), CheckTimes.StartWithin(ImageCheck.Read(run, own)));
+    }
+
     [Theory]
     [InlineData("""{"Healthcheck":{"Test":["CMD","a","b c"]}}""", "a|b c 30000 30000 3")]
     [InlineData(
         """{"Healthcheck":{"Test":["CMD-SHELL","a b"],"Interval":1,"Timeout":900000000000,"Retries":1}}""",
-        "/bin/sh|-c|a b 100 60000 1"
+        "/bin/sh|-c|a b 100 900000 1"
     )]
     [InlineData(
         """{"Healthcheck":{"Test":["CMD-SHELL","a"],"Interval":-1},"Shell":["bash","-ec"]}""",

@@ -33,6 +33,18 @@ public sealed class FirewallRulesTests
         );
     }
 
+    [Fact]
+    public void A_forged_source_is_dropped_before_any_rule_trusts_it()
+    {
+        var rules = new NodeRules(7, [], [], []) { ReachNode = [First] };
+        foreach (var chain in new[] { ChainOf(rules, "to_node"), ChainOf(rules, "before_others") })
+        {
+            var check = chain.FindIndex(line => line.EndsWith("fib saddr . iif oif missing drop", StringComparison.Ordinal));
+            Assert.InRange(check, 0, chain.IndexOf("ct state established,related accept"));
+        }
+        Assert.Contains("ip saddr 10.207.0.2 ip daddr 169.254.1.2 accept", ChainOf(rules, "to_node"));
+    }
+
     [Theory]
     [InlineData("", "5432 7000-udp 7001-udp chosen")]
     [InlineData("publish 5432 # the database", "7000-udp 7001-udp chosen")]

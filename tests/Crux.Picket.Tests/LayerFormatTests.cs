@@ -103,7 +103,7 @@ public sealed class LayerFormatTests : IDisposable
     [InlineData("", null, 0)]
     public void Only_the_right_to_bind_low_ports_stays_permitted(string value, string? stored, long named)
     {
-        var kept = FileCapabilities.Restrict(Convert.FromHexString(value));
+        var kept = FileCapabilities.ToStore(Convert.FromHexString(value));
         Assert.Equal((stored, (ulong)named), kept is { } it ? (Convert.ToHexString(it.Value), it.Named) : (null, 0));
     }
 }

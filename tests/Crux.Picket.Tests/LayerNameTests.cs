@@ -106,6 +106,29 @@ public sealed class LayerNameTests : IDisposable
         Assert.Equal("café🙂", RawPath.Decode("café🙂"u8));
     }
 
+    [Theory]
+    [InlineData(false, "far pipe setuid", "755", 3)]
+    [InlineData(true, "far null pipe setuid", "4755", 2)]
+    public void What_a_layer_loses_is_counted_and_no_disk_appears_in_it(bool isExact, string names, string mode, int altered)
+    {
+        Assert.SkipUnless(PicketLab.IsIsolated, "Devices need the machine's root.");
+        ShellScript.Run(
+            _folder,
+            """
+            mkdir source image; cd source
+            mknod disk b 8 0; mknod null c 1 3; mkfifo pipe; touch far setuid; chown 100000 far; chmod 4755 setuid
+            tar -cf ../layer.tar *
+            """
+        );
+        var stack = new LayerStack(new RootedTree($"{_folder}/image"), isExact: isExact);
+        using (var tar = File.Open($"{_folder}/layer.tar", FileMode.Open))
+            stack.Apply(tar);
+
+        Assert.Equal(names.Split(' '), RawFiles.List($"{_folder}/image").Order(StringComparer.Ordinal));
+        Assert.Equal(Convert.ToInt32(mode, 8), (int)File.GetUnixFileMode($"{_folder}/image/setuid"));
+        Assert.Equal(altered, stack.Totals.Altered);
+    }
+
     private void Apply(string name)
     {
         using var tar = File.Open($"{_folder}/{name}", FileMode.Open);

@@ -98,6 +98,18 @@ public sealed class RolloutTests
         Assert.Equal(pids, flock.Pids("web1"));
     }
 
+    [Theory]
+    [InlineData("", 200)]
+    [InlineData("deadline 20s", 20)]
+    public void An_update_waits_for_the_start_period_of_the_check_unless_the_block_has_a_deadline(string line, int seconds)
+    {
+        var flock = Started(block: $"check exec \"/ok\" start 200s\n{line}");
+        flock.Update(2, "hang");
+        flock.Run(seconds - 5);
+        flock.RunUntil("reverted");
+        Assert.Contains($"no progress for {seconds} s", flock.Rollout.Summary.Reason);
+    }
+
     [Fact]
     public void Errors_that_the_old_version_has_too_revert_nothing()
     {

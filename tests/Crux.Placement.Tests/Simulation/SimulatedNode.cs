@@ -243,6 +243,7 @@ internal sealed class SimulatedNode(int number)
             var isSuspect =
                 Suspects.Contains(service)
                 || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));
+            status.StartWithinMs = status.Phase == InstancePhase.Starting ? spec.Check?.StartPeriodMs ?? 0 : 0;
             status.Suspect = isSuspect && status.Phase == InstancePhase.Serving;
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];

@@ -17,7 +17,7 @@ services:
   # The image has its own user, directory, variables, arguments, volume and health check.
   settings:
     image: 127.0.0.1:5000/settings:1
-#    platform: ""
+    platform: ""
     environment:
       LOOK: /of-image
       REPLACED: by the file
