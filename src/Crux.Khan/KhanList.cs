@@ -26,6 +26,9 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     /// <summary>Its <c>ingress</c> statement; null if it has none.</summary>
     public IngressSettings? Ingress { get; init; }
 
+    /// <summary>What its <c>join</c> lines say.</summary>
+    public ListNetworks Networks { get; init; } = ListNetworks.None;
+
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
     /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
     /// <param name="confined">The services with the closed defaults, without their horde. In a horde, those have a private network.</param>
@@ -50,11 +53,14 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
         var services = statements.ReadAll();
         ListChecker.Check(services, names, tokens);
         statements.Ingress.Check();
+        var networks = ListNetworks.Of(services.Select(it => it.Service));
+        ListChecker.CheckNames(services, networks, tokens);
         return tokens.Errors.Count > 0
             ? new([], [.. tokens.Errors.OrderBy(error => error.Line).ThenBy(error => error.Column)])
             : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], [])
             {
                 Sets = names.Lines,
+                Networks = networks,
                 Ingress = statements.Ingress.Settings,
             };
     }

@@ -41,7 +41,7 @@ public sealed class TranslationTests
               like docker
               network private
               host "web"
-              uses shop-db as db
+              join default as web
               port tcp80 = 80 publish 8080
               ports all
               init off
@@ -54,8 +54,7 @@ public sealed class TranslationTests
               args "manage" "migrate" "--all"
               network private
               host "migrate"
-              uses shop-web as web
-              uses shop-db as db
+              join default
               init off
               rerun on change
             }
@@ -65,7 +64,7 @@ public sealed class TranslationTests
               like docker
               network private
               host "db"
-              uses shop-web as web
+              join default as db
               ports all
               env POSTGRES_PASSWORD = "${secret.POSTGRES_PASSWORD}"
               volume data at "/var/lib/db" from image
@@ -225,13 +224,11 @@ public sealed class TranslationTests
             ).Text
         );
         var networks = list.Services.ToDictionary(service => service.Name, service => service.Program.Network);
+        var names = list.Services.ToDictionary(service => service.Name, list.Networks.NamesOf);
 
-        Assert.Equal([("shop-app", "upstream"), ("shop-app", "app")], networks["shop-proxy"].Names);
-        Assert.Equal(
-            [("shop-proxy", "proxy"), ("shop-db-1", "db_1"), ("shop-db-1", "shop.db")],
-            networks["shop-app"].Names
-        );
-        Assert.Equal([("shop-app", "app"), ("shop-app", "api")], networks["shop-db-1"].Names);
+        Assert.Equal([("shop-app", "upstream"), ("shop-app", "app")], names["shop-proxy"]);
+        Assert.Equal([("shop-proxy", "proxy"), ("shop-db-1", "db_1"), ("shop-db-1", "shop.db")], names["shop-app"]);
+        Assert.Equal([("shop-app", "app"), ("shop-app", "api")], names["shop-db-1"]);
         Assert.Equal(["shop-db-1"], networks.Where(it => it.Value.IsOutboundOff).Select(it => it.Key));
     }
 

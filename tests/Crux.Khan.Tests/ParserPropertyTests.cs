@@ -18,6 +18,9 @@ public sealed class ParserPropertyTests
               disk 10GiB
               restart unhealthy for 30s
               follow
+              network private
+              join front as shop, "1st"
+              join back
             }
             """;
 

@@ -98,8 +98,8 @@ public sealed class NetworkRulesTests
 
         foreach (var prefix in "abc")
         {
-            var lines = Change([.. Enumerable.Range(0, 240).Select(number => $"{prefix}{number}"), "cache"]);
-            Assert.Equal(("cache 127.77.0.2", 241), (lines[^1], lines.DistinctBy(line => line.Split(' ')[1]).Count()));
+            var lines = Change([.. Enumerable.Range(0, 990).Select(number => $"{prefix}{number}"), "cache"]);
+            Assert.Equal(("cache 127.77.0.2", 991), (lines[^1], lines.DistinctBy(line => line.Split(' ')[1]).Count()));
             Assert.Null(SpecRules.FindProblem(spec));
         }
 

@@ -73,7 +73,7 @@ internal static class PreviewCommands
                 terminal.Out.WriteLine("  " + new Cell($"- {line}", Tone.Bad).For(terminal));
             foreach (var line in service.After.Except(service.Before))
                 terminal.Out.WriteLine("  " + new Cell($"+ {line}", Tone.Good).For(terminal));
-            if (service is { Totals.Count: 0, Before.Count: > 0, After.Count: > 0 } && ChangesNames(service))
+            if (service is { Totals.Count: 0, NamesChange: true })
                 terminal.Out.WriteLine("  Its names change without a restart.");
             foreach (var step in service.Steps)
             {
@@ -100,13 +100,4 @@ internal static class PreviewCommands
 
         int Total(string action) => reply.Services.Sum(service => service.Totals.GetValueOrDefault(action));
     }
-
-    // A 'uses' with an address has a colon, and needs a new process.
-    private static bool ChangesNames(ServiceChange service) =>
-        service
-            .Before.Except(service.After)
-            .Concat(service.After.Except(service.Before))
-            .Any(line =>
-                line.TrimStart().StartsWith("uses ", StringComparison.OrdinalIgnoreCase) && !line.Contains(':')
-            );
 }

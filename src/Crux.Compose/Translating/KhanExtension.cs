@@ -17,6 +17,7 @@ internal static class KhanExtension
         "file",
         "files",
         "uses",
+        "join",
         "host",
         "route",
         .. ContainerParser.Repeatable,

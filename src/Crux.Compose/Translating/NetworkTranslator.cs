@@ -4,10 +4,14 @@ using Crux.Khan;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Translates networks into names: each service gets a <c>uses</c> line for each name on the networks that it is in.</summary>
+/// <summary>Translates networks: a service gets a <c>join</c> line with its names for each, and a <c>uses</c> line for each link.</summary>
 internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, Statement> statements)
 {
-    private readonly List<(Statement Service, string Network, List<string> Aliases)> _members = [];
+    private static readonly string[] Unusable = ["localhost", ""];
+
+    /// <summary>For each service, its aliases by network.</summary>
+    private readonly Dictionary<Statement, OrderedDictionary<string, List<string>>> _networks =
+        statements.Values.ToDictionary(statement => statement, _ => new OrderedDictionary<string, List<string>>());
 
     /// <summary>Call it for all services before <see cref="Translate"/>.</summary>
     public void Read(Statement statement)
@@ -33,7 +37,7 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
                 );
             var aliases = settings.Take("aliases")?.AsList("aliases").ConvertAll(alias => alias.AsPlain("aliases"))
                 ?? [];
-            _members.Add((statement, name, aliases));
+            _networks[statement][name] = aliases;
         }
     }
 
@@ -56,16 +60,16 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             return;
         }
         statement.Add(service, "network private");
-        var networks = _members.Where(member => member.Service == statement).Select(member => member.Network).ToList();
-        statement.IsInternal = networks.TrueForAll(name =>
+        var networks = _networks[statement];
+        statement.IsInternal = networks.Keys.All(name =>
             root["networks"]?[name]?["internal"]?.AsFlag("internal") is true
         );
         if (statement.IsInternal)
             statement.Add(service, "outbound off");
-        var taken = new HashSet<string>(["localhost", ""], StringComparer.OrdinalIgnoreCase);
+        var taken = new HashSet<string>(Unusable, StringComparer.OrdinalIgnoreCase);
         OwnNames(statement, taken);
         // Its own names lead straight to it, also before it serves, which a health check needs.
-        foreach (var name in NamesOf(statement, networks).Where(taken.Add))
+        foreach (var name in NamesOf(statement, networks.Values.SelectMany(aliases => aliases)).Where(taken.Add))
             statement.Add(service, $"host {KhanText.Quote(name)}");
         statement.WithEach("links", link =>
         {
@@ -73,7 +77,7 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             var other = OrderTranslator.Find(statements, parts[0], link, "links");
             if (!statement.After.Contains(other) && other.Count != 0)
                 statement.After.Add(other);
-            if (!_members.Exists(member => member.Service == other.NetworkOwner && networks.Contains(member.Network)))
+            if (!_networks[other.NetworkOwner].Keys.Any(networks.ContainsKey))
                 statement.Note(
                     link,
                     "links",
@@ -82,19 +86,21 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             else if (taken.Add(parts[^1]))
                 statement.Add(link, $"uses {other.Api} as {Word(parts[^1])}");
         });
-        var peers = _members
-            .Where(member => networks.Contains(member.Network))
-            .Select(member => member.Service)
-            .Distinct();
-        foreach (var peer in peers.Where(peer => peer != statement && !peer.IsJob))
-        {
-            foreach (var name in NamesOf(peer, networks).Where(taken.Add))
-                statement.Add(service, $"uses {peer.Api} as {Word(name)}");
-        }
+        foreach (var (network, aliases) in networks)
+            statement.Add(service, JoinLine(statement, network, aliases));
+    }
+
+    private static string JoinLine(Statement statement, string network, List<string> aliases)
+    {
+        var taken = new HashSet<string>(Unusable, StringComparer.OrdinalIgnoreCase);
+        var names = statement.IsJob ? [] : NamesOf(statement, aliases).Where(taken.Add).Select(Word).ToList();
+        return names.Count == 0 ? $"join {Word(network)}" : $"join {Word(network)} as {string.Join(", ", names)}";
     }
 
     private static string Word(string name) =>
-        char.IsAsciiLetter(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+        name is [var first, ..]
+        && char.IsAsciiLetter(first)
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
             ? name
             : KhanText.Quote(name);
 
@@ -126,15 +132,13 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         }
     }
 
-    private IEnumerable<string> NamesOf(Statement statement, List<string> networks) =>
+    private static IEnumerable<string> NamesOf(Statement statement, IEnumerable<string> aliases) =>
         [
             statement.Name,
             .. new[] { statement.Service.Take("container_name"), statement.Service["hostname"] }
                 .Where(name => name is { Secret: null, Text: not null })
                 .Select(name => name!.Text!.TrimStart('/')),
-            .. _members
-                .Where(member => member.Service == statement && networks.Contains(member.Network))
-                .SelectMany(member => member.Aliases),
+            .. aliases,
         ];
 
     private void ReadMode(Statement statement, Node mode)

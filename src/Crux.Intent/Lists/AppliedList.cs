@@ -31,6 +31,9 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }
 
+    /// <summary>The document of <see cref="Table"/> that has the members of its networks; null if there is none.</summary>
+    public Document? Networks { get; init; }
+
     /// <summary>The writes that have pastiche delete its images, except those of <paramref name="successors"/>, once nothing else needs them.</summary>
     public IEnumerable<InfoWrite> ReleaseImages(IEnumerable<ListedService> successors, DateTimeOffset now)
     {
@@ -69,6 +72,7 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
                     statement,
                     artifacts[statement.Name].FirstOrDefault(),
                     body,
+                    khan.Networks,
                     out var service,
                     out var problem
                 )

@@ -28,6 +28,8 @@ public sealed class Document(ReadOnlyMemory<byte> raw)
 
     public Manifest? Manifest => field ??= Manifest.TryRead(raw, out var manifest) ? manifest : null;
 
+    public SignedNetworks? Networks => field ??= NetworksFormat.Read(this);
+
     public MusterRecord? Published => field ??= MusterRules.TryRead(raw, out _, out var record) ? record : null;
 
     /// <summary>With full names.</summary>

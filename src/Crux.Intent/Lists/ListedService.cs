@@ -24,6 +24,7 @@ public sealed record ListedService
     private readonly Service _written;
     private readonly InstanceSpec _spec;
     private readonly IReadOnlyList<FileTemplate> _templates;
+    private readonly ListNetworks _networks;
 
     private ListedService(
         string list,
@@ -31,9 +32,11 @@ public sealed record ListedService
         IReadOnlyList<FileTemplate> templates,
         IEnumerable<FolderSpec> folders,
         ListArtifact artifact,
-        ServiceSources sources
+        ServiceSources sources,
+        ListNetworks networks
     )
     {
+        _networks = networks;
         var manifest = sources.Manifest?.Manifest;
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
@@ -65,10 +68,11 @@ public sealed record ListedService
         mapper.AddFiles(_spec, written.Program, templates);
         var whole = HashWithSecrets();
         (Digest, TemplatesDigest) = withoutFiles is null ? (whole, "") : (withoutFiles, whole);
-        var names = new InstanceSpec { Uses = { NetworkMapper.NamesOf(written.Program) } };
+        var names = new InstanceSpec { Uses = { NetworkMapper.NamesOf(written, networks) } };
         _spec.Uses.AddRange(names.Uses);
         // Also without names: no node is told of an empty digest, so the last name would never be removed.
-        _spec.FilesDigest = TemplatesDigest + (_spec.PrivateNetwork ? HashOf(names) : "");
+        NamesDigest = _spec.PrivateNetwork ? HashOf(names) : "";
+        _spec.FilesDigest = TemplatesDigest + NamesDigest;
         // After the digest: an image's configuration names their content, however they are compressed.
         _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
         ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
@@ -120,12 +124,18 @@ public sealed record ListedService
     /// <summary>Changes when running processes must get new files; empty unless the statement has <c>on change signal</c> or <c>ignore</c>.</summary>
     public string TemplatesDigest { get; }
 
-    /// <summary><see cref="TemplatesDigest"/>, followed in a private network by a digest of its names. Both change without a restart.</summary>
+    /// <summary>Changes with its host names for other services; empty unless it has a private network.</summary>
+    public string NamesDigest { get; }
+
+    /// <summary><see cref="TemplatesDigest"/>, followed by <see cref="NamesDigest"/>. Both change without a restart.</summary>
     public string FilesDigest => _spec.FilesDigest;
 
     /// <summary>Identifies the statement and the manifest that this version comes from.</summary>
     public string RequestHash =>
-        Sources.List?.Hash + Sources.Manifest?.Hash + string.Concat(Sources.Shared.Select(it => it.Hash));
+        Sources.List?.Hash
+        + Sources.Manifest?.Hash
+        + string.Concat(Sources.Shared.Select(it => it.Hash))
+        + Sources.Networks?.Hash;
 
     public bool IsJob => _spec.Job;
 
@@ -180,6 +190,7 @@ public sealed record ListedService
         Service statement,
         ListArtifact? artifact,
         ListBody body,
+        ListNetworks networks,
         [NotNullWhen(true)] out ListedService? service,
         [NotNullWhen(false)] out string? problem
     )
@@ -212,8 +223,26 @@ public sealed record ListedService
             problem = $"a folder of '{statement.Name}' is missing or damaged";
             return false;
         }
-        service = new ListedService(list, statement, templates, folders, artifact, new ServiceSources(document));
+        service = new ListedService(
+            list,
+            statement,
+            templates,
+            folders,
+            artifact,
+            new ServiceSources(document),
+            networks
+        );
         return true;
+    }
+
+    /// <summary>The service of a table with the names that its list's networks give it.</summary>
+    /// <param name="networks">It changes nothing if it is null or of another list, or if the service joins no network.</param>
+    public ListedService Joined(Document? networks)
+    {
+        if (_written.Program.Network.Joins.Count == 0 || networks?.Networks is not { } signed || signed.List != List)
+            return this;
+        var sources = Sources with { Networks = networks };
+        return new ListedService(List, _written, _templates, _spec.Folders, Artifact, sources, signed.Networks);
     }
 
     /// <summary>A list's own service with the artifact of an update or a muster record, and with a manifest. Either may be null.</summary>
@@ -229,7 +258,11 @@ public sealed record ListedService
         ];
         if (artifact is null && (manifest is null || !ReadsManifest) && shared.Count == 0)
             return this;
-        var sources = new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null) { Shared = shared };
+        var sources = new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null)
+        {
+            Shared = shared,
+            Networks = Sources.Networks,
+        };
         var chosen = artifact switch
         {
             null => Artifact,
@@ -246,7 +279,7 @@ public sealed record ListedService
                 Problem =
                     $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'",
             }
-            : new ListedService(List, _written, _templates, _spec.Folders, chosen, sources);
+            : new ListedService(List, _written, _templates, _spec.Folders, chosen, sources, _networks);
     }
 
     /// <summary>The same with the manifests that it needs of these, which are by service.</summary>

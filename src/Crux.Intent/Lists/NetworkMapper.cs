@@ -17,8 +17,8 @@ public static class NetworkMapper
     public static IReadOnlyList<NodeSet> NeedsOf(ProgramSettings program) => program.Network.IsPrivate ? [Capable] : [];
 
     /// <summary>The <c>uses</c> that have a host name. <see cref="AddTo"/> leaves them out, because they are no part of the digest.</summary>
-    public static IEnumerable<UseSpec> NamesOf(ProgramSettings program) =>
-        program.Network.Names.Select(use => new UseSpec { Service = use.Service, Name = use.Name });
+    public static IEnumerable<UseSpec> NamesOf(Service service, ListNetworks networks) =>
+        networks.NamesOf(service).Select(use => new UseSpec { Service = use.Service, Name = use.Name });
 
     /// <summary>Sets only what the block says, so that the digest of a released list stays the same.</summary>
     public static void AddTo(InstanceSpec spec, ProgramSettings program)

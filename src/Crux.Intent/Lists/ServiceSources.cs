@@ -9,7 +9,10 @@ public sealed record ServiceSources(Document? List, Document? Artifact = null, D
     /// <summary>The manifests of the other services whose secrets it reads, in the order of their names. Each allows that.</summary>
     public IReadOnlyList<Document> Shared { get; init; } = [];
 
-    public IEnumerable<Document> All => new[] { List, Artifact, Manifest }.OfType<Document>().Concat(Shared);
+    /// <summary>The members of its list's networks. Null if it joins none, or if <see cref="List"/> is the whole list.</summary>
+    public Document? Networks { get; init; }
+
+    public IEnumerable<Document> All => new[] { List, Artifact, Manifest, Networks }.OfType<Document>().Concat(Shared);
 
     /// <summary>Its own and the shared ones.</summary>
     public IEnumerable<Manifest> Manifests =>
@@ -22,5 +25,6 @@ public sealed record ServiceSources(Document? List, Document? Artifact = null, D
             Artifact = Artifact?.Hash ?? "",
             Manifest = Manifest?.Hash ?? "",
             Shared = { Shared.Select(document => document.Hash) },
+            Networks = Networks?.Hash ?? "",
         };
 }

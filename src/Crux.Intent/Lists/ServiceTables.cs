@@ -8,7 +8,7 @@ namespace Crux.Intent.Lists;
 
 /// <summary>
 /// Signs each service of a list by itself, and builds those documents again from the table.
-/// Each is a list with one statement, so a node of any release can check it.
+/// Each is a list with one statement, so a node of any release can check it. The members of the list's networks are one more document.
 /// </summary>
 public static class ServiceTables
 {
@@ -53,6 +53,11 @@ public static class ServiceTables
             var signed = new Document(SignedDocument.Sign(signer, ListFormat.Kind, flockId, part)).Signed!;
             service.Signature = ByteString.CopyFrom(signed.Signature.Span);
         }
+        if (khan.Networks.Members.Count > 0)
+        {
+            var networks = NetworksFormat.BodyOf(body, khan.Networks).ToByteArray();
+            table.Networks = ByteString.CopyFrom(SignedDocument.Sign(signer, NetworksFormat.Kind, flockId, networks));
+        }
         return table.CalculateSize() <= MaxTableBytes ? table : null;
     }
 
@@ -65,21 +70,30 @@ public static class ServiceTables
         if (table.Services.Count is 0 or > KhanList.MaxServices || BodiesOf(body, table) is not { } bodies)
             return null;
         var signed = document.Signed!;
+        var list = HordeNames.Qualify(body.Horde, body.Name);
+        var networks = table.Networks == earlier?.Table?.Networks ? earlier.Networks : Document.Of(table.Networks);
+        if (networks is not null && networks.Networks?.List != list)
+            return null;
         var known = PartsOf(earlier);
         var services = new SortedDictionary<string, ListedService>(StringComparer.Ordinal);
         foreach (var (entry, part) in table.Services.Zip(bodies))
         {
             var name = HordeNames.Qualify(body.Horde, entry.Name);
             var raw = signed.WithBody(entry.Signature.Span, part);
-            var own =
-                known.GetValueOrDefault(name) is { } same && same.Raw.Span.SequenceEqual(raw)
-                    ? same
-                    : new Document(raw);
-            if (own.List.Services is not [var service] || service.Name != name || !services.TryAdd(name, service))
+            var before = known.GetValueOrDefault(name);
+            var own = before?.Sources.List is { } same && same.Raw.Span.SequenceEqual(raw) ? same : new Document(raw);
+            if (own.List.Services is not [var alone] || alone.Name != name)
+                return null;
+            var isUnchanged = own == before?.Sources.List && networks == earlier!.Networks;
+            if (!services.TryAdd(name, isUnchanged ? before! : alone.Joined(networks)))
                 return null;
         }
-        var list = HordeNames.Qualify(body.Horde, body.Name);
-        return new AppliedList(list, body, [.. services.Values], Problem: null) { Document = document, Table = table };
+        return new AppliedList(list, body, [.. services.Values], Problem: null)
+        {
+            Document = document,
+            Table = table,
+            Networks = networks,
+        };
     }
 
     /// <summary>
@@ -98,11 +112,16 @@ public static class ServiceTables
         if (document.Parse(ListBody.Parser) is not { } body || BodiesOf(body, table) is not { } bodies)
             return kept;
         var signer = document.Signed!.SignerKey;
+        if (earlier?.Networks?.Signed is { } present && Document.Of(table.Networks)?.Signed is { } next)
+        {
+            if (present.Body.Span.SequenceEqual(next.Body.Span) && present.SignerKey.Span.SequenceEqual(signer.Span))
+                kept.Networks = earlier.Table!.Networks;
+        }
         var known = PartsOf(earlier);
         foreach (var (entry, part) in kept.Services.Zip(bodies))
         {
             var name = HordeNames.Qualify(body.Horde, entry.Name);
-            if (known.GetValueOrDefault(name)?.Signed is not { } old || !mayKeep(name))
+            if (known.GetValueOrDefault(name)?.Sources.List!.Signed is not { } old || !mayKeep(name))
                 continue;
             if (old.Body.Span.SequenceEqual(part) && old.SignerKey.Span.SequenceEqual(signer.Span))
                 entry.Signature = ByteString.CopyFrom(old.Signature.Span);
@@ -110,10 +129,8 @@ public static class ServiceTables
         return kept;
     }
 
-    private static Dictionary<string, Document> PartsOf(AppliedList? list) =>
-        list?.Table is null
-            ? []
-            : list.Services.ToDictionary(service => service.Name, service => service.Sources.List!);
+    private static Dictionary<string, ListedService> PartsOf(AppliedList? list) =>
+        list?.Table is null ? [] : list.Services.ToDictionary(service => service.Name);
 
     // These bytes are signed, so every later release must build exactly the same.
     private static List<byte[]>? BodiesOf(ListBody list, ServiceTable table)

@@ -29,6 +29,10 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
                 : Unsigned
         );
 
+    /// <param name="list">The full name of the list that the document comes with.</param>
+    public string? CheckNetworks(Document document, string list) =>
+        document.FindProblem(NetworksFormat.Kind, flockId, DeployersOf(list));
+
     /// <summary>For an update or a muster record.</summary>
     public string? CheckArtifact(Document document) =>
         document switch
@@ -53,6 +57,8 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
         var sources = service.Sources;
         if (sources.List is { } list && CheckList(list.List) is { } ofList)
             return $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again";
+        if (sources.Networks is { } networks && CheckNetworks(networks, service.List) is { } ofNetworks)
+            return $"nodes refuse the networks of the list '{service.List}': {ofNetworks}. An operator must apply it again";
         if (sources.Artifact is { } artifact && CheckArtifactOf(service, artifact) is { } ofArtifact)
         {
             var update = $"crux update {service.Name} --to {service.Instance}";

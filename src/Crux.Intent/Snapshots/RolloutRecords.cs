@@ -26,7 +26,7 @@ public static class RolloutRecords
             new[] { record.Target, record.Previous }
                 .SelectMany(it => new[] { it, it?.Placement })
                 .OfType<Release>()
-                .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }.Concat(it.Shared))
+                .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest, it.Networks }.Concat(it.Shared))
                 .Where(hash => hash.Length > 0);
 
         /// <summary>The builds that were reverted. A record of release 0.2.0 knows only of its present rollout.</summary>

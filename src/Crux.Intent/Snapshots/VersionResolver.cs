@@ -48,8 +48,12 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
         var artifact = Find(requested, release.Artifact);
         if (release.Artifact.Length > 0 && artifact is null)
             return null;
+        var networks = Find(requested, release.Networks);
+        if (release.Networks.Length > 0 && networks is null)
+            return null;
         var listed = Find(requested, release.List)
-            ?.List.Services.FirstOrDefault(service => service.Name == requested.Name);
+            ?.List.Services.FirstOrDefault(service => service.Name == requested.Name)
+            ?.Joined(networks);
         var service = listed?.With(
             artifact,
             Find(requested, release.Manifest),

@@ -21,6 +21,9 @@ public sealed record NetworkSettings
     /// <summary>Host names that lead to other services.</summary>
     public IReadOnlyList<(string Service, string Name)> Names { get; init; } = [];
 
+    /// <summary>The networks of its list that it is in. <see cref="ListNetworks"/> gives the names that follow from them.</summary>
+    public IReadOnlyList<JoinLine> Joins { get; init; } = [];
+
     /// <summary>Whether <c>uses</c> reaches every TCP port, declared or not.</summary>
     public bool HasAllPorts { get; init; }
 

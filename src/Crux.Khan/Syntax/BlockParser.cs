@@ -29,6 +29,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         "files",
         "on",
         "uses",
+        "join",
         "cpu",
         "memory",
         "disk",
@@ -132,7 +133,8 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         if (
             !_seen.Add(setting)
             && !ContainerParser.Repeatable.Contains(setting)
-            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route" or "host")
+            && setting
+                is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "join" or "route" or "host")
         )
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
@@ -180,6 +182,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "files" => _program with { Folders = [.. _program.Folders, _resources.Folder(_program)] },
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
+            "join" => _network.Join(word, _program),
             "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
             "deadline" when _program.IsJob => _program with
             {

@@ -60,6 +60,22 @@ internal static class ListChecker
             );
     }
 
+    /// <summary>Reports the first service that gets too many names. The others of its networks would only repeat that.</summary>
+    public static void CheckNames(
+        List<(Token Name, Service Service)> services,
+        ListNetworks networks,
+        TokenReader tokens
+    )
+    {
+        if (tokens.Errors.Count > 0 || services.Find(it => networks.HasTooMany(it.Service)) is not (var name, not null))
+            return;
+        tokens.Report(
+            name,
+            $"A service has at most {ListNetworks.MaxNames} names for others, and the networks of {name.Quoted} give it more.",
+            "Use fewer names, or smaller networks."
+        );
+    }
+
     private static void CheckSets(NamedSets names, TokenReader tokens)
     {
         foreach (var (name, use) in names.Uses)

@@ -2,7 +2,7 @@ using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
 
-/// <summary>Reads the settings <c>network</c>, <c>port</c>, <c>uses</c> and <c>drain</c> of one block.</summary>
+/// <summary>Reads the settings <c>network</c>, <c>port</c>, <c>uses</c>, <c>join</c> and <c>drain</c> of one block.</summary>
 internal sealed class NetworkParser(TokenReader tokens)
 {
     private const int MaxPorts = 64,
@@ -14,6 +14,7 @@ internal sealed class NetworkParser(TokenReader tokens)
 
     private readonly ValueParser _values = new(tokens);
     private readonly HostParser _hosts = new(tokens);
+    private readonly JoinParser _joins = new(tokens);
     private readonly List<string> _portNames = [];
     private readonly List<(Token At, string Otherwise)> _needPrivate = [];
     private int _portLines;
@@ -48,6 +49,12 @@ internal sealed class NetworkParser(TokenReader tokens)
         if (!(setting is "host" or "hostname" && program is { Container.IsLikeDocker: true, Beside: null }))
             _needPrivate.Add((word, "remove this line"));
         return program with { Network = _hosts.Read(setting, program.Network) };
+    }
+
+    public ProgramSettings Join(Token word, ProgramSettings program)
+    {
+        _needPrivate.Add((word, "remove this line"));
+        return program with { Network = _joins.Read(program.Network) };
     }
 
     public ProgramSettings Port(ProgramSettings program)

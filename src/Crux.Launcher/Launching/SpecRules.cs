@@ -13,7 +13,7 @@ public static class SpecRules
         MaxFilesBytes = FolderRules.MaxTotalBytes;
 
     private const int MaxOfAKind = 32,
-        MaxUses = 250,
+        MaxUses = 1_000,
         MaxSignal = 31;
 
     /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
@@ -23,7 +23,9 @@ public static class SpecRules
             spec.Files.Sum(file => file.CalculateSize()) + spec.Folders.Sum(folder => folder.CalculateSize());
         if (filesBytes > MaxFilesBytes)
             return $"The templates and folders of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
-        if (spec.CalculateSize() - filesBytes > MaxSpecBytes)
+        // The names have a limit of their own, and grow with the other services of the list.
+        var namesBytes = spec.Uses.Where(use => use.Name.Length > 0).Sum(use => use.CalculateSize());
+        if (spec.CalculateSize() - filesBytes - namesBytes > MaxSpecBytes)
             return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
         if (
             spec.Id.Length is 0 or > MaxIdLength

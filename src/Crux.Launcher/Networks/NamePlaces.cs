@@ -5,7 +5,7 @@ namespace Crux.Launcher.Networks;
 /// <summary>Gives each name of <c>uses</c> its place in <see cref="NetworkLayout.NameRange"/>. It does no IO.</summary>
 internal static class NamePlaces
 {
-    public const int Last = 254;
+    public const int Last = 1_022;
 
     public static IEnumerable<(UseSpec Use, uint Place)> Of(InstanceSpec spec) =>
         spec

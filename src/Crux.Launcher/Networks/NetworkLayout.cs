@@ -19,7 +19,7 @@ public static class NetworkLayout
     public const string Resolver = "127.0.0.11";
 
     /// <summary>Holds one address for each name of <c>uses</c>.</summary>
-    public const string NameRange = "127.77.0.0/24";
+    public const string NameRange = "127.77.0.0/22";
 
     /// <summary>The port that the gateway really has at <see cref="Resolver"/>. No protocol uses it, so programs may listen on any other.</summary>
     public const int GatewayPort = 4;

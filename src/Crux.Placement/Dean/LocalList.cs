@@ -76,6 +76,7 @@ public sealed class LocalList
                     statement,
                     artifact: null,
                     new ListBody(),
+                    list.Networks,
                     out var service,
                     out _
                 )

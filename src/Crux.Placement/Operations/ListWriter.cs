@@ -91,7 +91,8 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
         var change = ListChange.Apply(intent, document, request.Table);
         var list = change.List!;
         var signed = change.ChangedDocuments.Select(it => it.List).Prepend(list);
-        if (signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) is { } problem)
+        var ofNetworks = list.Networks is { } networks ? signatures.CheckNetworks(networks, list.Name) : null;
+        if ((signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) ?? ofNetworks) is { } problem)
         {
             var operators = list.Body.Horde.Length > 0 ? "crux horde operator list" : "crux operator list";
             throw CallFault.Refused($"The list is refused: {problem}. See '{operators}' for who may apply lists.");

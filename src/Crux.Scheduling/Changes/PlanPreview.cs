@@ -166,10 +166,12 @@ public sealed class PlanPreview
             plan = table
                 .Copy()
                 .Plan(_situation.InputFor(service) with { Service = _situation.Confine(service.Statement) });
+        var present = _before.GetValueOrDefault(name);
         var change = new ServiceChange
         {
             Name = name,
-            Before = { _before.GetValueOrDefault(name)?.Lines ?? [] },
+            Before = { present?.Lines ?? [] },
+            NamesChange = present is not null && service is not null && present.NamesDigest != service.NamesDigest,
             After = { service?.Lines ?? [] },
             Wanted = plan?.Wanted ?? 0,
             Unplaced = plan?.Unplaced ?? 0,
@@ -184,7 +186,8 @@ public sealed class PlanPreview
             );
             reply.Warnings.AddRange(needs.Select(rule => $"{name} would run nowhere: {rule.Rule}."));
         }
-        if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
+        var isChanged = change.NamesChange || !change.Before.Equals(change.After);
+        if (steps.Count > 0 || isChanged || (change.Unplaced > 0 && isAsked))
             reply.Services.Add(change);
     }
 

@@ -25,6 +25,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         signatures = signatures.With(HordeBook.Of(offer.Hordes));
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
         var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).ToList();
+        var networks = offer.Networks.Select(raw => new Document(raw.Memory)).ToList();
         var stored = new StoredShare
         {
             Version = Version,
@@ -43,14 +44,14 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
                 .Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key.Split('/')[0]))
                 .ToDictionary()
         );
-        TakeFiles(stored, offer, offered, signatures);
+        TakeFiles(stored, offer, offered, networks, signatures);
         foreach (
             var alike in assignments
                 .Where(assignment => !known.ContainsKey(assignment.Id))
                 .GroupBy(assignment => (assignment.Service, assignment.Digest))
         )
         {
-            var (service, reason) = Resolve(alike.First(), offered, offer, signatures);
+            var (service, reason) = Resolve(alike.First(), offered, networks, offer, signatures);
             foreach (var assignment in alike)
             {
                 if (service is null || assignment.Index < 0 || stored.Assignments.Count >= MaxInstances)
@@ -105,7 +106,13 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
     }
 
     // Files that can't be verified stay as they are.
-    private static void TakeFiles(StoredShare stored, Share offer, List<AppliedList> offered, Signatures signatures)
+    private static void TakeFiles(
+        StoredShare stored,
+        Share offer,
+        List<AppliedList> offered,
+        List<Document> networks,
+        Signatures signatures
+    )
     {
         foreach (
             var (place, old) in stored
@@ -114,7 +121,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
                 .ToList()
         )
         {
-            if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
+            if (Resolve(old.Assignment, offered, networks, offer, signatures).Service is not { } service)
                 continue;
             stored.Assignments[place] = new StoredAssignment
             {
@@ -131,6 +138,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
     private static (ListedService? Service, string Reason) Resolve(
         Assignment assignment,
         List<AppliedList> offered,
+        List<Document> networks,
         Share offer,
         Signatures signatures
     )
@@ -138,8 +146,9 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         // A share repeats the documents of all that the node has yet to report, so only those that are used are verified.
         var matches =
             from list in offered
-            from listed in list.Services
-            where listed.Name == assignment.Service
+            from alone in list.Services
+            where alone.Name == assignment.Service
+            from listed in networks.Select(alone.Joined).Where(it => it.Sources.Networks is not null).Append(alone)
             from version in offer
                 .Supplements.Where(more => more.Service == listed.Name)
                 .Select(more =>

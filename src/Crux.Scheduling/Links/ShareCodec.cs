@@ -96,6 +96,7 @@ public sealed class ShareCodec
             StoreId = rest.StoreId,
             Lists = { rest.Lists },
             Supplements = { rest.Supplements },
+            Networks = { rest.Networks },
             Hordes = { rest.Hordes },
         };
 

@@ -8,23 +8,25 @@ internal sealed class ShareDocuments(int maxBytes)
 {
     private readonly List<ListedService> _services = [];
     private readonly HashSet<(string Name, string Digest)> _versions = [];
-    private readonly HashSet<string> _lists = [];
+
+    /// <summary>The hashes of the lists and the networks. A share has each once, for all services that need it.</summary>
+    private readonly HashSet<string> _common = [];
     private int _bytes;
 
     public bool TryAdd(ListedService service)
     {
         if (_versions.Contains((service.Name, service.Digest)))
             return true;
-        var list = service.Sources.List;
         var bytes = service
-            .Sources.All.Where(document => document != list || !_lists.Contains(list.Hash))
+            .Sources.All.Where(document => !_common.Contains(document.Hash))
             .Sum(document => document.Raw.Length);
         if (_bytes > 0 && _bytes + bytes > maxBytes)
             return false;
         _bytes += bytes;
         _services.Add(service);
         _versions.Add((service.Name, service.Digest));
-        _lists.Add(list?.Hash ?? "");
+        _common.Add(service.Sources.List?.Hash ?? "");
+        _common.Add(service.Sources.Networks?.Hash ?? "");
         return true;
     }
 
@@ -33,6 +35,8 @@ internal sealed class ShareDocuments(int maxBytes)
         share.Lists.AddRange(
             _services.Select(service => service.Sources.List).DistinctBy(list => list?.Hash).Select(Document.BytesOf)
         );
+        var networks = _services.Select(service => service.Sources.Networks).OfType<Document>();
+        share.Networks.AddRange(networks.DistinctBy(document => document.Hash).Select(Document.BytesOf));
         share.Supplements.AddRange(
             from service in _services
             where (service.Sources.Artifact ?? service.Sources.Manifest) is not null || service.Sources.Shared.Count > 0

@@ -20,7 +20,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             return First(next, release);
         var record = before.Clone();
         var cause =
-            release.List != before.Requested.List ? "apply"
+            release.List != before.Requested.List || release.Networks != before.Requested.Networks ? "apply"
             : release.Artifact == before.Requested.Artifact ? "manifest"
             : next.Sources.Artifact?.Update is null ? "follow"
             : "update";
@@ -62,6 +62,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             : new()
             {
                 List = stayed.List,
+                Networks = stayed.Networks,
                 Artifact = stayed.Artifact,
                 Manifest = requested.Manifest,
                 Shared =
