@@ -11,7 +11,9 @@ public static class DotEnv
     )
     {
         var log = new MessageLog();
-        var entries = new EnvReader(text, "", _ => null, log, new Budget()) { IsSettings = true }.Read();
+        var reader = new EnvReader(text, "", _ => null, log, new Budget()) { IsSettings = true };
+        List<(string Key, Node Value)> entries = [];
+        log.Run(() => entries = reader.Read());
         return ([.. entries.Select(entry => (entry.Key, entry.Value.Text!, entry.Value.Place.Line))], log.All);
     }
 }

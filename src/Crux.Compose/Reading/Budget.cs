@@ -7,16 +7,28 @@ internal sealed class Budget
         MaxDepth = 32,
         MaxValues = 200_000,
         MaxCharacters = 16 << 20,
-        MaxFiles = 1_000;
+        MaxFiles = 1_000,
+        MaxMerged = 1_000_000;
+
+    /// <summary>What the long form of a port, a volume or a device adds: a map and at least two values.</summary>
+    public const int ValuesOfShortForm = 3;
 
     private long _values,
         _characters,
-        _files;
+        _files,
+        _merged;
 
     public void SpendFile(Place place)
     {
         if (++_files > MaxFiles)
             throw TooLarge(place, $"reads more than {MaxFiles} files");
+    }
+
+    /// <summary>A merge also goes through the entries that were there before, so many small files can cost more than one large one.</summary>
+    public void SpendOnMerge(Place place, int entries)
+    {
+        if ((_merged += entries) > MaxMerged)
+            throw TooLarge(place, $"merges more than {MaxMerged} values");
     }
 
     public void Spend(Place place, int values, int characters)
@@ -36,5 +48,5 @@ internal sealed class Budget
     }
 
     private static ComposeException TooLarge(Place place, string what) =>
-        new(place, "too large", $"The project {what}. Use fewer aliases, variables or includes, or split it.");
+        ComposeException.TooLarge(place, $"The project {what}. Use fewer aliases, variables or includes, or split it.");
 }

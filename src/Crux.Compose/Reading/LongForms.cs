@@ -8,7 +8,10 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
     public void Rewrite(Node root)
     {
         foreach (var (name, service) in root["services"]?.AsMap("services") ?? [])
+        {
+            EntryLimits.CheckWritten(service);
             log.Try(name, () => RewriteKeys(name, service.AsMap(name), Service));
+        }
         foreach (var kind in new[] { "secrets", "configs" })
         {
             foreach (var (name, item) in root[kind]?.AsMap(kind) ?? [])
@@ -132,8 +135,12 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
             _ => value,
         };
 
-    private static Node Each(Node list, string key, Func<Node, Node> rewrite) =>
-        list.List(list.AsList(key).Select(rewrite));
+    private Node Each(Node list, string key, Func<Node, Node> rewrite)
+    {
+        var items = list.AsList(key);
+        budget.Spend(list.Place, items.Count(item => item.Text is not null) * Budget.ValuesOfShortForm, 0);
+        return list.List(items.Select(rewrite));
+    }
 
     private static Node Within(Node map, string key, Func<Node, string, Node> rewrite)
     {
@@ -155,6 +162,8 @@ internal sealed class LongForms(string folder, string home, MessageLog log, Budg
         if (value.Text is null)
             return value;
         var (words, stop) = ShellWords.Split(value);
+        if (words.Count > EntryLimits.MaxEntries)
+            throw EntryLimits.TooMany(value.Place, key);
         if (stop is not null)
             log.Add(
                 MessageKind.Note,

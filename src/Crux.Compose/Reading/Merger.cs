@@ -1,11 +1,11 @@
 namespace Crux.Compose.Reading;
 
 /// <summary>Merges a later file into an earlier one, or a service into the one that it extends. Both are in the long forms.</summary>
-internal static class Merger
+internal sealed class Merger(Budget budget)
 {
     /// <summary>The merged value; null if it was reset.</summary>
     /// <param name="path">The keys that lead to it, joined by '/', with '*' for the name of a service.</param>
-    public static Node? Merge(Node? earlier, Node later, string path)
+    public Node? Merge(Node? earlier, Node later, string path)
     {
         if (later.Tag == "!reset")
             return null;
@@ -23,15 +23,14 @@ internal static class Merger
             earlier = null;
         if (later.IsNull)
             return path.StartsWith("/services/*/environment/", StringComparison.Ordinal) ? later : earlier ?? later;
+        budget.SpendOnMerge(later.Place, earlier?.Items?.Count ?? earlier?.Fields?.Count ?? 0);
         if (later.Items is not null)
             return later with { Items = Unique((earlier?.Items ?? []).Concat(later.Items), path) };
         if (later.Fields is null)
             return later;
-        var merged = (earlier?.Fields is null ? later : earlier) with
-        {
-            Fields = new(earlier?.Fields ?? []),
-            Tag = later.Tag,
-        };
+        // Left out here, because each removal from the map would move all that follows it.
+        var kept = earlier?.Fields?.Where(field => later.Fields.GetValueOrDefault(field.Key)?.Tag != "!reset");
+        var merged = (earlier?.Fields is null ? later : earlier) with { Fields = new(kept ?? []), Tag = later.Tag };
         foreach (var (key, value) in later.Fields)
         {
             if (
@@ -39,8 +38,6 @@ internal static class Merger
                 { } result
             )
                 merged.Fields[key] = result;
-            else
-                merged.Fields.Remove(key);
         }
         return merged;
     }
@@ -49,13 +46,14 @@ internal static class Merger
     private static List<Node> Unique(IEnumerable<Node> items, string path)
     {
         var unique = new OrderedDictionary<string, Node>();
+        var keys = path.Split('/');
         foreach (var (index, item) in items.Index())
-            unique[IdentityOf(item, path) is { } identity ? $"={identity}" : $"{index}"] = item;
+            unique[IdentityOf(item, keys) is { } identity ? $"={identity}" : $"{index}"] = item;
         return [.. unique.Values];
     }
 
-    private static string? IdentityOf(Node item, string path) =>
-        path.Split('/') switch
+    private static string? IdentityOf(Node item, string[] keys) =>
+        keys switch
         {
             ["", "services", _, "volumes" or "devices" or "secrets" or "configs"] => item["target"]?.Text,
             ["", "services", _, "ports"] =>

@@ -30,7 +30,7 @@ internal static class PortForms
                 "Write 80, 8080:80, 127.0.0.1:8080:80, 53:53/udp or 9000-9010:9000-9010, and set the variables in it.";
             throw new ComposeException(port.Place, "invalid port", $"{port.Quoted} is not a port. {Advice}");
         }
-        budget.Spend(port.Place, count, 0);
+        budget.Spend(port.Place, count * Budget.ValuesOfShortForm, 0);
         return Enumerable
             .Range(0, count)
             .Select(offset =>

@@ -12,6 +12,7 @@ internal sealed class ProjectLoader
     private readonly Budget _budget = new();
     private readonly OuterVariables _variables = new();
     private readonly SourceFiles _sources;
+    private readonly Merger _merger;
     private readonly Place _start;
     private readonly Dictionary<string, Node> _leftOut = [];
     private string _name = "";
@@ -20,6 +21,7 @@ internal sealed class ProjectLoader
     {
         _options = options;
         _sources = new(files, _log, _budget);
+        _merger = new(_budget);
         _start = new(options.Files[0], 1);
     }
 
@@ -27,7 +29,7 @@ internal sealed class ProjectLoader
     {
         var root = new Node(_start).Map();
         var missingFiles = new Dictionary<string, Node>();
-        _log.Try("", () =>
+        _log.Run(() =>
         {
             var folder = Path.GetDirectoryName(_start.File)!;
             var outer = new Scope(folder, FindInShell, []);
@@ -106,7 +108,7 @@ internal sealed class ProjectLoader
     private string FindName(List<string> paths, Scope scope)
     {
         var written = paths
-            .SelectMany(path => _sources.ReadYaml(path, _start))
+            .SelectMany(path => _sources.PeekYaml(path, _start))
             .Select(document => document["name"])
             .LastOrDefault(it => it is not null);
         string?[] choices =
@@ -127,13 +129,14 @@ internal sealed class ProjectLoader
 
     private void KeepEnabled(Node root, IReadOnlyList<string> enabled)
     {
-        foreach (var (name, service) in root["services"]?.Fields!.ToList() ?? [])
+        if (root["services"] is not { Fields: { } services } all)
+            return;
+        foreach (var (name, service) in services)
         {
             var profiles = service["profiles"]?.AsList("profiles").ConvertAll(profile => profile.AsText("profiles"))
                 ?? [];
             if (profiles.Count == 0 || enabled.Any(profile => profile == "*" || profiles.Contains(profile.Trim())))
                 continue;
-            root["services"]!.Fields!.Remove(name);
             _leftOut[name] = service;
             _log.Add(
                 MessageKind.Note,
@@ -143,6 +146,7 @@ internal sealed class ProjectLoader
                 $"It is left out. To run it, add: --profile {profiles[0]}"
             );
         }
+        root.Fields!["services"] = all with { Fields = new(services.Where(it => !_leftOut.ContainsKey(it.Key))) };
     }
 
     private Node ReadProject(IEnumerable<string> paths, Place at, Scope scope)
@@ -160,7 +164,7 @@ internal sealed class ProjectLoader
                 foreach (var entry in document["include"]?.AsList("include") ?? [])
                     _log.Try("", () => Include(document, entry, scope.Enter(path, entry.Place, "include")));
                 document.Fields!.Remove("include");
-                root = Merger.Merge(root, document, "") ?? root;
+                root = _merger.Merge(root, document, "") ?? root;
             }
         }
         return root;
@@ -209,7 +213,7 @@ internal sealed class ProjectLoader
             path = file;
         }
         var basis = _budget.Copy(Extend(document, baseName, path, extends.Place, inner), extends.Place);
-        var merged = (Merger.Merge(basis, service.Copy(), "/services/*") ?? service.Map()) with
+        var merged = (_merger.Merge(basis, service.Copy(), "/services/*") ?? service.Map()) with
         {
             Place = service.Place,
         };
@@ -230,7 +234,7 @@ internal sealed class ProjectLoader
         foreach (var kind in Kinds.Where(kind => included[kind] is not null))
         {
             // What the including file says about the same name overrides it.
-            document.Fields![kind] = Merger.Merge(included[kind], document[kind] ?? entry.Map(), $"/{kind}")
+            document.Fields![kind] = _merger.Merge(included[kind], document[kind] ?? entry.Map(), $"/{kind}")
                 ?? entry.Map();
         }
 

@@ -5,13 +5,19 @@ namespace Crux.Compose.Reading;
 /// <summary>Reads the Compose files and the files of variables of one project.</summary>
 internal sealed class SourceFiles(IProjectFiles files, MessageLog log, Budget budget)
 {
+    private readonly Dictionary<string, List<Node>> _peeked = [];
+
     /// <summary>The values in files of variables that look like secrets.</summary>
     public HashSet<string> SecretValues { get; } = [];
 
     public bool Exists(string path) => files.Find(path) is { IsFolder: false };
 
     /// <param name="at">What names the file.</param>
-    public List<Node> ReadYaml(string path, Place at) => new YamlReader(ReadText(path, at), path, budget).Read();
+    public List<Node> ReadYaml(string path, Place at) =>
+        _peeked.Remove(path, out var documents) ? documents : new YamlReader(ReadText(path, at), path, budget).Read();
+
+    /// <summary>Reads a file ahead. The next <see cref="ReadYaml"/> gets the same trees, so the caller must not change them.</summary>
+    public List<Node> PeekYaml(string path, Place at) => _peeked[path] = ReadYaml(path, at);
 
     /// <summary>Adds a file's variables to <paramref name="values"/>.</summary>
     /// <param name="isRaw">Quotes and variables have no meaning.</param>
@@ -24,6 +30,8 @@ internal sealed class SourceFiles(IProjectFiles files, MessageLog log, Budget bu
     )
     {
         var text = ReadText(path, at);
+        if (isRaw)
+            budget.Spend(at, text.AsSpan().Count('\n'), 0);
         var entries = isRaw
             ? RawEntries(text, path)
             : new EnvReader(text, path, name => outer(name) ?? values.GetValueOrDefault(name), log, budget).Read();

@@ -38,7 +38,8 @@ internal static class CaddyLabels
                     ? int.Parse(upstreams.Groups[1].Value, CultureInfo.InvariantCulture)
                     : 80;
                 var hosts = site.AsPlain("labels").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
-                routes.AddRange(
+                RouteTranslator.AddRoutes(
+                    routes,
                     hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port))
                 );
             }

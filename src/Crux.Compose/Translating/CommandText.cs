@@ -19,6 +19,12 @@ internal static class CommandText
     public static string Of(Statement statement, List<Node> words, string key, string variable, bool hasProgram)
     {
         var texts = words.Select(word => word.AsText(key)).ToList();
+        // The words of one string share its text, which is split only once.
+        var writtenWords = new Dictionary<string, HashSet<string>>(ReferenceEqualityComparer.Instance);
+        foreach (
+            var text in words.Select(word => word.Unfilled).OfType<string>().Where(it => !writtenWords.ContainsKey(it))
+        )
+            writtenWords[text] = [.. text.Split()];
         var isScript =
             texts is [var shell, .. var options, _]
             && IsShell(shell)
@@ -41,11 +47,12 @@ internal static class CommandText
             : $"exposed {Hide(word, $"{variable}_{index}")}";
 
         string Hide(Node word, string name) => statement.AddSecret(word, name, word.IsMissing ? null : word.Text);
-    }
 
-    // The words of a command that was one string all have that string's marks. One that stands in the Compose file is no secret.
-    private static bool MayBeSecret(Node word) =>
-        (word.Secret is not null || word.IsFromOutside) && word.Unfilled?.Split().Contains(word.Text) is not true;
+        // The words of a command that was one string all have that string's marks. One that stands in the Compose file is no secret.
+        bool MayBeSecret(Node word) =>
+            (word.Secret is not null || word.IsFromOutside)
+            && (word.Unfilled is null || !writtenWords[word.Unfilled].Contains(word.Text!));
+    }
 
     private static bool IsShell(string program) => Path.GetFileName(program) is "sh" or "bash" or "ash" or "dash";
 

@@ -6,6 +6,9 @@ namespace Crux.Compose.Translating;
 /// <summary>Translates <c>ports</c> and <c>expose</c>. Neighbouring ports become one range.</summary>
 internal static class PortTranslator
 {
+    /// <summary>Four times what khan allows, because a service with only internal networks leaves most of its ports out.</summary>
+    private const int MaxRuns = 256;
+
     public static void Translate(Statement statement)
     {
         var service = statement.Service;
@@ -105,7 +108,7 @@ internal static class PortTranslator
         if (count > 1)
             statement.Note(port, "ports", $"Of the range {published}, the port gets the first.");
         var next = new PortRun(port, inside, 1, isUdp, outside, address);
-        if (runs.Exists(run => run with { At = port } == next))
+        if (runs.Exists(next.HasPortsOf))
             return;
         if (
             runs is [.., var last]
@@ -121,7 +124,17 @@ internal static class PortTranslator
         )
             runs[^1] = last with { Count = last.Count + 1 };
         else
-            runs.Add(next);
+            Add(runs, next);
+    }
+
+    private static void Add(List<PortRun> runs, PortRun run)
+    {
+        if (runs.Count == MaxRuns)
+            throw ComposeException.TooLarge(
+                run.At.Place,
+                "A service has at most 64 ports or ranges, with 256 ports in all. Use fewer, or 'network_mode: host'."
+            );
+        runs.Add(run);
     }
 
     private static void AddExposed(Statement statement, Node port, List<PortRun> runs)
@@ -140,8 +153,13 @@ internal static class PortTranslator
             && first > 0
             && !runs.Exists(run => !run.IsUdp && first >= run.Inside && first < run.Inside + run.Count)
         )
-            runs.Add(new(port, first, 1, IsUdp: false, Outside: null, Address: ""));
+            Add(runs, new(port, first, 1, IsUdp: false, Outside: null, Address: ""));
     }
 
-    private sealed record PortRun(Node At, int Inside, int Count, bool IsUdp, int? Outside, string Address);
+    private sealed record PortRun(Node At, int Inside, int Count, bool IsUdp, int? Outside, string Address)
+    {
+        public bool HasPortsOf(PortRun other) =>
+            (Inside, Count, IsUdp, Outside, Address)
+            == (other.Inside, other.Count, other.IsUdp, other.Outside, other.Address);
+    }
 }

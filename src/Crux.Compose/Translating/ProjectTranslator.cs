@@ -11,31 +11,23 @@ internal sealed class ProjectTranslator(
     IReadOnlyDictionary<string, List<string>>? imageVolumes
 )
 {
-    /// <summary>Each service has a name for each other one, and a private network holds 250 names.</summary>
+    /// <summary>With four names each, so many fill the names that one service may have for the others.</summary>
     private const int MaxServices = 250;
 
     private readonly MessageLog _log = project.Log;
     private readonly OrderedDictionary<string, Statement> _statements = [];
+    private readonly ListBudget _budget = new();
     private readonly List<ImageBuild> _builds = [];
 
     public Translation Translate()
     {
         var name = Names.OfProject(project.Name);
         // If a whole file could not be read, there is nothing more to say.
-        if (project.Root.Fields!.Count > 0 || !_log.HasErrors)
-            _log.Try("", TranslateServices);
+        if (!_log.HasEnded && (project.Root.Fields!.Count > 0 || !_log.HasErrors))
+            _log.Run(TranslateServices);
         var writer = new ListWriter(project, _statements.Values);
-        foreach (var error in KhanList.Read(writer.Text).Errors)
-        {
-            var (place, service) = writer.Origins[error.Line - 1];
-            _log.Add(
-                MessageKind.Error,
-                place,
-                service,
-                "beyond khan",
-                $"A list can't say this. {error.Message} {error.Suggestion}"
-            );
-        }
+        if (!_log.HasEnded)
+            _log.Run(() => CheckWithKhan(writer));
         List<Message> messages =
         [
             .. _log.All.OrderBy(it => it.Place.File, StringComparer.Ordinal).ThenBy(it => it.Place.Line),
@@ -48,6 +40,21 @@ internal sealed class ProjectTranslator(
                 Builds = _builds,
                 Origins = writer.Origins,
             };
+    }
+
+    private void CheckWithKhan(ListWriter writer)
+    {
+        foreach (var error in KhanList.Read(writer.Text).Errors)
+        {
+            var (place, service) = writer.Origins[error.Line - 1];
+            _log.Add(
+                MessageKind.Error,
+                place,
+                service,
+                "beyond khan",
+                $"A list can't say this. {error.Message} {error.Suggestion}"
+            );
+        }
     }
 
     private void TranslateServices()
@@ -106,6 +113,7 @@ internal sealed class ProjectTranslator(
     {
         service.IsTaken = true;
         _ = service.AsMap(name);
+        EntryLimits.CheckMerged(service);
         if (name.Length == 0 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             throw new ComposeException(
                 service.Place,
@@ -119,7 +127,7 @@ internal sealed class ProjectTranslator(
                 "name",
                 $"It would be called {api}, and so would '{twin.Name}'. Rename one of them."
             );
-        _statements[name] = new(name, api, service, _log, key => isPending(api, key));
+        _statements[name] = new(name, api, service, _log, _budget, key => isPending(api, key));
     }
 
     private void Each(Action<Statement> translate)

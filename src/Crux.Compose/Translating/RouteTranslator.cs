@@ -6,6 +6,20 @@ namespace Crux.Compose.Translating;
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
 internal static class RouteTranslator
 {
+    /// <summary>Adds the routes of one label, which can name any number of hosts and paths.</summary>
+    public static void AddRoutes(List<(Node At, string, int?)> routes, IEnumerable<(Node At, string, int?)> more)
+    {
+        foreach (var route in more)
+        {
+            if (routes.Count == EntryLimits.MaxEntries)
+                throw ComposeException.TooLarge(
+                    route.At.Place,
+                    $"A service has at most {EntryLimits.MaxEntries} routes. Remove some."
+                );
+            routes.Add(route);
+        }
+    }
+
     public static void Translate(Statement statement)
     {
         var labels = new OrderedDictionary<string, Node>(StringComparer.OrdinalIgnoreCase);
@@ -17,7 +31,8 @@ internal static class RouteTranslator
             labels[key] = value.IsNull ? value.With("") : value;
         var routes = TraefikLabels.Read(statement, labels).Concat(CaddyLabels.Read(statement, labels)).ToList();
         // A host that is served over HTTPS redirects plain HTTP there.
-        routes.RemoveAll(route => routes.Exists(other => $"http://{other.Address}" == route.Address));
+        var redirected = routes.Select(route => $"http://{route.Address}").ToHashSet();
+        routes.RemoveAll(route => redirected.Contains(route.Address));
         foreach (var (at, address, port) in routes.DistinctBy(route => route.Address))
         {
             if (statement.IsOnHostNetwork || statement.NetworkOwner != statement || statement.IsJob)

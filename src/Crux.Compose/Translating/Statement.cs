@@ -6,11 +6,20 @@ namespace Crux.Compose.Translating;
 /// <summary>The statement that one service becomes, while it is being written.</summary>
 /// <param name="name">In the Compose file.</param>
 /// <param name="isPending">Whether a secret, by its key, is to be written as a placeholder.</param>
-internal sealed class Statement(string name, string api, Node service, MessageLog log, Func<string, bool> isPending)
+internal sealed class Statement(
+    string name,
+    string api,
+    Node service,
+    MessageLog log,
+    ListBudget budget,
+    Func<string, bool> isPending
+)
 {
     /// <summary>The limits of a manifest.</summary>
     public const int MaxSecrets = 320,
         MaxSecretBytes = 32 << 10;
+
+    private readonly HashSet<string> _comments = [];
 
     public string Name => name;
 
@@ -54,7 +63,12 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     /// <summary>The names of its TCP ports, by number.</summary>
     public OrderedDictionary<int, string> Ports { get; } = [];
 
-    public void Add(Node from, string code, string comment = "") => Lines.Add((code, comment, from.Place));
+    public void Add(Node from, string code, string comment = "")
+    {
+        budget.SpendOnLine(from.Place, code.Length + MessageLog.Printable(comment).Length);
+        _comments.Add(comment);
+        Lines.Add((code, comment, from.Place));
+    }
 
     public void Note(Node at, string topic, string text) => Tell(MessageKind.Note, at, topic, text);
 
@@ -97,6 +111,7 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
         // A manifest ignores the case of its keys.
         while (key.Length == 0 || Secrets.Exists(other => other.Key.Equals(key, StringComparison.OrdinalIgnoreCase)))
             key += "_2";
+        budget.SpendOnSecret(at.Place, value?.Length ?? 0);
         Secrets.Add(new(api, key, value));
         if (value is null)
             Todo(
@@ -110,7 +125,7 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     private void Tell(MessageKind kind, Node at, string topic, string text)
     {
         log.Add(kind, at.Place, name, topic, text);
-        if (!Lines.Exists(line => line.Comment == text))
-            Lines.Add(("", text, at.Place));
+        if (!_comments.Contains(text))
+            Add(at, "", text);
     }
 }

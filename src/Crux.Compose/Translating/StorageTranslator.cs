@@ -11,7 +11,11 @@ internal sealed class StorageTranslator(
     IReadOnlyDictionary<string, Statement> statements
 )
 {
+    /// <summary>A project with more entries is refused. No list could hold their lines.</summary>
+    private const int MaxUses = 10_000;
+
     private readonly List<VolumeUse> _uses = [];
+    private readonly HashSet<(Statement Borrower, Statement Lender)> _loans = [];
     private readonly ShippedFiles _shipped = new(project, files);
     private readonly KeptStorage _kept = new(project, statements.Values.Select(statement => statement.Api).ToHashSet());
 
@@ -47,6 +51,7 @@ internal sealed class StorageTranslator(
             );
             var isFilled = entry.Take("volume")?.Take("nocopy")?.AsFlag("nocopy") is not true;
             entry.Take("bind");
+            DemandRoom(entry);
             _uses.Add(
                 (entry.Take("type")?.Text, source) switch
                 {
@@ -73,6 +78,7 @@ internal sealed class StorageTranslator(
         foreach (var statement in statements.Values)
             statement.WithEach("volumes_from", item => Borrow(statement, item));
         KeepMounts();
+        var nested = NestedPaths.Among(_uses.Select(use => use.Source).Where(source => source.Length > 0));
         var names = new HashSet<string>();
         // Named volumes first, so that they keep their names.
         foreach (
@@ -86,7 +92,7 @@ internal sealed class StorageTranslator(
             var written = first.Relative is null ? uses.Key : Path.GetRelativePath(project.Folder, uses.Key);
             var name = Names.OfVolume(written);
             name = names.Contains(name) ? $"{name}-{Names.HashOf(written)}" : name;
-            if (uses.Key[0] == '/' && !IsVolume([.. uses], name))
+            if (uses.Key[0] == '/' && !IsVolume([.. uses], name, overlaps: nested.Contains(uses.Key)))
                 continue;
             if (first.IsExternal)
                 CheckExternal(first, name);
@@ -212,7 +218,17 @@ internal sealed class StorageTranslator(
         use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}{handling}");
     }
 
-    private static bool IsWithin(string inner, string outer) => inner.StartsWith($"{outer}/", StringComparison.Ordinal);
+    private static bool IsWithin(string inner, string outer) =>
+        inner.Length > outer.Length && inner[outer.Length] == '/' && inner.StartsWith(outer, StringComparison.Ordinal);
+
+    private void DemandRoom(Node entry)
+    {
+        if (_uses.Count >= MaxUses)
+            throw ComposeException.TooLarge(
+                entry.Place,
+                $"A project has at most {MaxUses} volumes and mounts. Split it."
+            );
+    }
 
     private void Translate(VolumeUse use, List<VolumeUse> own)
     {
@@ -302,18 +318,14 @@ internal sealed class StorageTranslator(
     }
 
     // A folder that is missing or empty has nothing to lose.
-    private bool IsVolume(List<VolumeUse> uses, string name)
+    private bool IsVolume(List<VolumeUse> uses, string name, bool overlaps)
     {
-        var source = uses[0].Source;
         if (uses.Select(ShippedFiles.ChoiceOf).FirstOrDefault(choice => choice is not null) is { } chosen)
             return chosen == "volume";
         if (uses.Exists(use => use.IsKeptMount || IsLost(use)))
             return false;
         if (uses.TrueForAll(use => use.Relative is not null) && _kept.HasVolumeOfPath(name))
             return true;
-        var overlaps = _uses.Exists(other =>
-            IsWithin(other.Source, source) || IsWithin(source, other.Source) && other.Source.Length > 0
-        );
         return !overlaps
             && uses.TrueForAll(use => use.Relative is not null)
             && uses.Exists(use => !use.IsReadOnly)
@@ -357,7 +369,10 @@ internal sealed class StorageTranslator(
     {
         var parts = item.AsPlain("volumes_from").Split(':');
         var lender = OrderTranslator.Find(statements, parts[0], item, "volumes_from");
-        var targets = _uses.Where(use => use.Service == statement).Select(use => use.Target).ToList();
+        if (!_loans.Add((statement, lender)))
+            return;
+        DemandRoom(item);
+        var targets = _uses.Where(use => use.Service == statement).Select(use => use.Target).ToHashSet();
         _uses.AddRange(
             _uses
                 .FindAll(use => use.Service == lender && use.Source.Length > 0 && !targets.Contains(use.Target))

@@ -25,6 +25,10 @@ internal static class TraefikLabels
         var routes = new List<(Node, string, int?)>();
         if (labels.GetValueOrDefault("traefik.enable")?.AsFlag("traefik.enable") is false)
             return routes;
+        var groups = labels.Keys.ToLookup(GroupOf, StringComparer.OrdinalIgnoreCase);
+        var ports = labels
+            .Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
+            .ToList();
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
             if (TraefikRules.FindRefusal(key, value.Text ?? "") is { } refusal)
@@ -32,25 +36,32 @@ internal static class TraefikLabels
             else if (TraefikRules.IsLeftOut(key))
                 statement.Note(value, "Traefik label", $"The label {key} is ignored.");
             else if (key.ToLowerInvariant().Split('.') is [_, "http", "routers", var router, "rule"])
-                statement.Try(() => routes.AddRange(Router(statement, labels, router, value)));
+                statement.Try(() =>
+                    RouteTranslator.AddRoutes(routes, Router(statement, labels, groups, ports, router, value))
+                );
         }
         return routes;
     }
 
+    // Such as traefik.http.routers.NAME. With the keys grouped so, no router goes through all labels.
+    private static string GroupOf(string key) => string.Join('.', key.Split('.', 5).Take(4));
+
     // Returns the keys that define a router's middlewares. Each of those is judged by itself.
-    private static List<string> MiddlewaresOf(Statement statement, OrderedDictionary<string, Node> labels, Node? list)
+    private static List<string> MiddlewaresOf(Statement statement, ILookup<string, string> groups, Node? list)
     {
         List<string> keys = [];
         foreach (
             var name in list?.AsPlain("labels")
                 .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                .Distinct()
                 ?? []
         )
         {
             // One of another provider, such as login@file, is not the one of that name in these labels.
             var own = name.Split('@') is [var first, "docker" or "swarm"] ? first : name;
-            var defining = labels
-                .Keys.Where(key => key.StartsWith($"{Middlewares}{own}.", StringComparison.OrdinalIgnoreCase))
+            var prefix = $"{Middlewares}{own}.";
+            var defining = groups[GroupOf(prefix)]
+                .Where(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
                 .ToList();
             if (defining.Count == 0)
             {
@@ -67,16 +78,19 @@ internal static class TraefikLabels
         return keys;
     }
 
-    private static List<(Node, string, int?)> Router(
+    private static IEnumerable<(Node, string, int?)> Router(
         Statement statement,
         OrderedDictionary<string, Node> labels,
+        ILookup<string, string> groups,
+        List<KeyValuePair<string, Node>> ports,
         string name,
         Node rule
     )
     {
-        var middlewares = MiddlewaresOf(statement, labels, Setting("middlewares"));
+        var middlewares = MiddlewaresOf(statement, groups, Setting("middlewares"));
+        var tlsPrefix = $"{Routers}{name}.tls";
         var hasTls =
-            labels.Keys.Any(key => key.StartsWith($"{Routers}{name}.tls", StringComparison.OrdinalIgnoreCase))
+            groups[GroupOf(tlsPrefix)].Any(key => key.StartsWith(tlsPrefix, StringComparison.OrdinalIgnoreCase))
             && Setting("tls")?.Text != "false";
         var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
         // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
@@ -84,14 +98,9 @@ internal static class TraefikLabels
             return [];
         var scheme = isPlain ? "http://" : "";
         var service = Setting("service")?.Text?.Split('@')[0];
-        var port = labels
-            .Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
-            .FirstOrDefault(label =>
-                label.Key.StartsWith(
-                    service is null ? Services : $"{Services}{service}.",
-                    StringComparison.OrdinalIgnoreCase
-                )
-            )
+        var servicePrefix = service is null ? Services : $"{Services}{service}.";
+        var port = ports
+            .FirstOrDefault(label => label.Key.StartsWith(servicePrefix, StringComparison.OrdinalIgnoreCase))
             .Value;
         if (service is not null && port is null)
             throw new ComposeException(
@@ -99,11 +108,8 @@ internal static class TraefikLabels
                 "Traefik label",
                 "This router leads to a service whose port these labels don't name. Name it, or remove the router."
             );
-        return
-        [
-            .. AddressesOf(rule)
-                .Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port"))),
-        ];
+        return AddressesOf(rule)
+            .Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port")));
 
         Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");
     }

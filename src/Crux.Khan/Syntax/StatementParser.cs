@@ -165,6 +165,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             Column = name.Column,
         };
         var seen = new HashSet<string>();
+        var repeated = new RepeatedClauses([], [], [], []);
         while (!tokens.AtLineEnd && !tokens.Next.Is("{"))
         {
             var word = tokens.Next;
@@ -194,14 +195,20 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
                     "A sidecar runs wherever its main service does.",
                     "Put counts and rules for nodes on that service."
                 );
-            service = Clause(service, clause);
+            service = Clause(service, clause, repeated);
             if (service.Min > service.Max)
                 throw new SyntaxException(word, "'min' is larger than 'max'.", "Swap them, or remove one.");
         }
-        return service;
+        return service with
+        {
+            Where = repeated.Where,
+            Apart = [.. repeated.Apart.Distinct()],
+            After = repeated.After,
+            Preferences = repeated.Preferences,
+        };
     }
 
-    private Service Clause(Service service, string clause)
+    private Service Clause(Service service, string clause, RepeatedClauses repeated)
     {
         // 'near' alone is short for 'prefer near'.
         var word = clause == "near" ? tokens.Next : tokens.Take();
@@ -215,14 +222,17 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             {
                 Program = new() { Beside = _values.ServiceName("run shipper1 beside db1").Api },
             },
-            "where" => service with { Where = [.. service.Where, .. Conjuncts(_expressions.Set())] },
-            "apart" => service with
-            {
-                Apart = [.. service.Apart.Union(Several(() => _expressions.Attribute("apart rack")))],
-            },
-            "after" => service with { After = [.. service.After, .. Several(Prerequisite)] },
-            _ => service with { Preferences = [.. service.Preferences, .. Several(Preference)] },
+            "where" => Collect(repeated.Where, Conjuncts(_expressions.Set())),
+            "apart" => Collect(repeated.Apart, Several(() => _expressions.Attribute("apart rack"))),
+            "after" => Collect(repeated.After, Several(Prerequisite)),
+            _ => Collect(repeated.Preferences, Several(Preference)),
         };
+
+        Service Collect<T>(List<T> earlier, IEnumerable<T> more)
+        {
+            earlier.AddRange(more);
+            return service;
+        }
     }
 
     // Apart, so that 'crux why' can tell how many nodes each one removed.
@@ -286,4 +296,12 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             items.Add(read());
         return items;
     }
+
+    /// <summary>What the clauses say that a line may have any number of times. Copying the service for each would cost their square.</summary>
+    private sealed record RepeatedClauses(
+        List<NodeSet> Where,
+        List<string> Apart,
+        List<Prerequisite> After,
+        List<Preference> Preferences
+    );
 }
