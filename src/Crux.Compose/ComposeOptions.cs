@@ -17,6 +17,9 @@ public sealed record ComposeOptions(IReadOnlyList<string> Files)
     /// <summary>The profiles that are on; <c>*</c> stands for all.</summary>
     public IReadOnlyList<string> Profiles { get; init; } = [];
 
+    /// <summary>The services that are left out. Others no longer wait for them.</summary>
+    public IReadOnlyList<string> Skipped { get; init; } = [];
+
     /// <summary>Absolute paths that replace <c>.env</c>.</summary>
     public IReadOnlyList<string> EnvFiles { get; init; } = [];
 

@@ -44,7 +44,7 @@ public sealed class ComposeProject
     /// <summary>See <see cref="ComposeOptions.Stored"/>.</summary>
     internal StoredData? Stored { get; init; }
 
-    /// <summary>The services whose profiles are off.</summary>
+    /// <summary>The services that are skipped, or whose profiles are off.</summary>
     internal IReadOnlyDictionary<string, Node> LeftOut { get; init; } = new Dictionary<string, Node>();
 
     /// <summary>By service, an optional <c>env_file</c> that does not exist.</summary>

@@ -17,6 +17,21 @@ public sealed class BuildTests
         Assert.Single(translation.Builds);
     }
 
+    [Theory]
+    [InlineData("''")]
+    [InlineData("'${PLATFORM:-}'")]
+    public void An_empty_platform_is_none(string platform)
+    {
+        var translation = Translate(
+            $"services: {{web: {{build: ., platform: {platform}}}, db: {{image: db, platform: {platform}}}}}"
+        );
+
+        Assert.DoesNotContain(translation.Lines(), line => line.Contains("arch ==", StringComparison.Ordinal));
+        Assert.DoesNotContain(translation.Builds[0].Arguments, it =>
+            it.StartsWith("--platform", StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
     public void Another_tag_is_pulled() =>
         Translate("services: {web: {build: ., image: acme/shop}, old: {image: 'acme/shop:1'}}")

@@ -27,7 +27,10 @@ internal sealed class MemoryFiles : IProjectFiles
 
     public void Write(string name, byte[] bytes) => _files[Path.GetFullPath(name, Folder)] = bytes;
 
-    public Translation Translate() => Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]), this), this);
+    public Translation Translate() => TranslateWithout();
+
+    public Translation TranslateWithout(params string[] skipped) =>
+        Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]) { Skipped = skipped }, this), this);
 
     public FileEntry? Find(string path) =>
         _files.TryGetValue(path, out var bytes) ? new(false, false, bytes.Length)

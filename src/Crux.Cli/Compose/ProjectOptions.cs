@@ -4,7 +4,7 @@ using Crux.Operations.Lists;
 
 namespace Crux.Cli.Compose;
 
-/// <summary>The options with which a command names a Compose project. They are those of <c>docker compose</c>.</summary>
+/// <summary>The options with which a command names a Compose project. Most are those of <c>docker compose</c>.</summary>
 internal sealed class ProjectOptions
 {
     private readonly Argument<string?> _path;
@@ -29,14 +29,31 @@ internal sealed class ProjectOptions
         Description = "Read Compose's variables from this file, in place of .env",
         HelpName = "FILE",
     };
+    private readonly Option<string[]>? _skipped;
 
     /// <param name="isRequired">Otherwise the project in the current folder is meant.</param>
-    public ProjectOptions(Command command, string argument, string description, bool isRequired = true)
+    /// <param name="canSkip">False for a command that takes the project as a whole.</param>
+    public ProjectOptions(
+        Command command,
+        string argument,
+        string description,
+        bool isRequired = true,
+        bool canSkip = true
+    )
     {
         _path = new Argument<string?>(argument) { Description = description, Arity = ArgumentArity.ZeroOrOne };
         command.Add(_path);
         foreach (var option in new Option[] { _files, _name, _profiles, _envFiles })
             command.Add(option);
+        if (canSkip)
+        {
+            _skipped = new("--skip")
+            {
+                Description = "Leave this Compose service out; may be repeated",
+                HelpName = "SERVICE",
+            };
+            command.Add(_skipped);
+        }
         _whenMissing = isRequired ? $"Required argument missing for command: '{command.Name}'." : null;
     }
 
@@ -48,6 +65,7 @@ internal sealed class ProjectOptions
                 values.Get(_files) ?? [],
                 values.Get(_name),
                 values.Get(_profiles) ?? [],
-                values.Get(_envFiles) ?? []
+                values.Get(_envFiles) ?? [],
+                _skipped is null ? [] : values.Get(_skipped) ?? []
             );
 }

@@ -23,7 +23,12 @@ internal static class ChangeCommands
         {
             Examples = [("crux delete shop --wait", "what was published stays")],
         };
-        var project = new ProjectOptions(command, "LIST", "A name from 'crux lists', or a Compose file");
+        var project = new ProjectOptions(
+            command,
+            "LIST",
+            "A name from 'crux lists', or a Compose file",
+            canSkip: false
+        );
         command.Add(options.AllowStop);
         var revision = ConditionOptions.Revision();
         command.Add(revision);

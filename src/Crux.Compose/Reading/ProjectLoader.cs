@@ -48,6 +48,7 @@ internal sealed class ProjectLoader
                 root,
                 _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []
             );
+            new SkippedServices(_options.Skipped, _log).Remove(root, _leftOut);
             var resolver = new Resolver(_sources, scope, _log);
             resolver.Resolve(root);
             missingFiles = resolver.MissingFiles;

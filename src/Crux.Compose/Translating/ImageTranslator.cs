@@ -11,6 +11,9 @@ internal static class ImageTranslator
     {
         var service = statement.Service;
         var (image, build) = (service.Take("image"), service.Take("build"));
+        // As with Docker, an empty platform is none. It usually comes from a variable that is not set.
+        if (service["platform"]?.Text is "")
+            service.Fields!.Remove("platform");
         statement.With("platform", platform =>
             (statement.Main ?? statement).Conditions.Add($"arch == {KhanText.Quote(ArchOf(platform))}")
         );
@@ -46,7 +49,7 @@ internal static class ImageTranslator
             throw new ComposeException(
                 image.Place,
                 "image is built",
-                $"'{absent}' builds {name}, and its profile is off. Turn that on, or add 'build' here."
+                $"'{absent}' builds {name}, and it is skipped or its profile is off. Let it run, or add 'build' here."
             );
         if (service["pull_policy"]?.Text is "never" or "build")
         {

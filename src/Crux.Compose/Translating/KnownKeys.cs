@@ -51,7 +51,7 @@ internal static class KnownKeys
     private static readonly (string Keys, string Reason)[] Refused =
     [
         ("privileged", "Crux runs no privileged container. Name what the program needs in 'cap_add' and 'devices'"),
-        ("use_api_socket", "A node has no Docker socket. Remove the service, or run it outside Crux"),
+        ("use_api_socket", "A node has no Docker socket. Remove the service, or leave it out with --skip"),
         (
             "pid ipc uts cgroup userns_mode",
             "Each container has its own namespaces. Remove it, or run the program without a container, with 'exec' in a list"

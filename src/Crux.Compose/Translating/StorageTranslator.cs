@@ -168,18 +168,11 @@ internal sealed class StorageTranslator(
         );
     }
 
-    private static void Absolute(VolumeUse use)
+    private void Absolute(VolumeUse use)
     {
         var (statement, source) = (use.Service, use.Source);
         if (Path.GetFileName(source) is "docker.sock" or "podman.sock" or "containerd.sock")
-        {
-            throw new ComposeException(
-                use.At.Place,
-                "Docker socket",
-                "A node has no Docker socket, so a service that manages or watches containers can't work. "
-                    + "Remove it: 'route' does a proxy's work, and 'crux dashboard' shows what runs."
-            );
-        }
+            throw DockerSocket.Refusal(statement, use.At, statements.Values, project.File);
         if (ConsentRules.IsTimeZone(source))
             statement.Add(use.At, $"timezone {KhanText.Quote(source)} at {KhanText.Quote(use.Target)}");
         else if (source is "/dev" || (source is "/" && !use.IsReadOnly))

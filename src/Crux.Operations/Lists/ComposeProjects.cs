@@ -81,10 +81,13 @@ public static class ComposeProjects
         var (state, list) = await ReadAsync(client, project, overrides, cancellationToken);
         if (DescribeOrphans(state, list) is { } orphans && !overrides.RemoveOrphans)
         {
+            var remedy =
+                project.Skipped.Count > 0
+                    ? "check --skip, which stops a service that runs, and --profile and --file"
+                    : "add the missing --profile or --file, or give this project a name of its own with --project-name";
             throw new Failure(
                 ExitCode.No,
-                $"{orphans}; nothing was changed. If that is meant, add {Objection.RemoveOrphans}. "
-                    + "Otherwise add the missing --profile or --file, or give this project a name of its own with --project-name."
+                $"{orphans}; nothing was changed. If that is meant, add {Objection.RemoveOrphans}. Otherwise {remedy}."
             );
         }
 

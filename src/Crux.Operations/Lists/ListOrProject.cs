@@ -10,7 +10,8 @@ public sealed record ListOrProject(
     string[] Files,
     string? ProjectName,
     string[] Profiles,
-    string[] EnvFiles
+    string[] EnvFiles,
+    string[] Skipped
 )
 {
     /// <summary>Whether it names a Compose project, and not a list.</summary>
@@ -28,6 +29,7 @@ public sealed record ListOrProject(
             ProjectName is not null ? "--project-name"
             : Profiles.Length > 0 ? "--profile"
             : EnvFiles.Length > 0 ? "--env-file"
+            : Skipped.Length > 0 ? "--skip"
             : null;
         return option is { } given
             ? throw new Failure(
@@ -60,6 +62,7 @@ public sealed record ListOrProject(
             AddsOverride = further.Length == 0,
             ProjectName = ProjectName,
             Profiles = Profiles,
+            Skipped = Skipped,
             EnvFiles = [.. EnvFiles.Select(path => Path.GetFullPath(path))],
             Variable = caller.Variable,
         };
