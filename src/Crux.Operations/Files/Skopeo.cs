@@ -11,6 +11,21 @@ internal sealed partial class Skopeo(string reference, string? arch, IProgressDi
 {
     public const string Scheme = "docker://";
 
+    /// <summary>skopeo would wait for ever for a registry that accepts a connection and stays silent.</summary>
+    private const string InspectLimit = "--command-timeout=60s";
+
+    private static readonly string[] SignsOfOutage =
+    [
+        "dial tcp",
+        "timeout",
+        "deadline exceeded",
+        "connection reset",
+        ": EOF",
+        "unexpected HTTP status: 5",
+        "status code from registry 5",
+        "StatusCode: 5",
+    ];
+
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(200);
 
     // skopeo refuses a tag beside a digest.
@@ -30,7 +45,11 @@ internal sealed partial class Skopeo(string reference, string? arch, IProgressDi
 
     /// <summary>Fetches no layer.</summary>
     public Task<byte[]> ReadConfigAsync(CancellationToken cancellationToken) =>
-        RunAsync(["inspect", "--raw", "--config", .. Tls("--tls-verify"), Scheme + _name], () => 0, cancellationToken);
+        RunAsync(
+            [InspectLimit, "inspect", "--raw", "--config", .. Tls("--tls-verify"), Scheme + _name],
+            () => 0,
+            cancellationToken
+        );
 
     /// <summary>Writes <c>manifest.json</c>, and each blob under its digest.</summary>
     public Task CopyAsync(DirectoryInfo folder, CancellationToken cancellationToken) =>
@@ -69,23 +88,33 @@ internal sealed partial class Skopeo(string reference, string? arch, IProgressDi
         string[] choice = arch is null
             ? []
             : [$"--override-arch={(ImageConfig.ArchOf("amd64") == arch ? "amd64" : arch)}"];
-        var running = StartAsync([.. choice, .. arguments], cancellationToken);
+        // podman and buildah read this variable, and Debian's skopeo does not.
+        string[] settings = Environment.GetEnvironmentVariable("CONTAINERS_REGISTRIES_CONF") is { Length: > 0 } path
+            ? [$"--registries-conf={path}"]
+            : [];
+        var running = StartAsync([.. choice, .. settings, .. arguments], cancellationToken);
         while (await Task.WhenAny(running, Task.Delay(ProgressPeriod, CancellationToken.None)) != running)
             progress.Show("Pulling", doneBytes(), 0, $" of {_name}");
         var skopeo = await running;
-        return skopeo.ExitCode == 0
-            ? skopeo.OutputBytes
-            : throw new InvalidDataException(Explain(skopeo.Errors.Trim()));
+        return skopeo.ExitCode == 0 ? skopeo.OutputBytes : throw Explain(skopeo.Errors.Trim());
     }
 
-    private string Explain(string errors)
+    private Exception Explain(string errors)
     {
-        if (
-            errors.Contains("manifest unknown", StringComparison.Ordinal)
-            || errors.Contains("name unknown", StringComparison.Ordinal)
-        )
-            return $"The registry has no image with this name and {(_name.Contains('@', StringComparison.Ordinal) ? "digest" : "tag")}.";
         var match = Message.Match(errors);
-        return $"skopeo says: {(match.Success ? match.Groups[1].Value.Replace("\\\"", "'", StringComparison.Ordinal) : errors)}";
+        var message = match.Success ? match.Groups[1].Value.Replace("\\\"", "'", StringComparison.Ordinal) : errors;
+        // The failures of mirrors come first, in brackets. The registry's own decides.
+        var own = message.Split("]): ")[^1].Replace(_name, "", StringComparison.Ordinal);
+        if (Says("toomanyrequests", "too many requests"))
+            return new RegistryUnavailableException(RegistryUnavailableException.RateLimit);
+        if (Says("manifest unknown", "name unknown"))
+            return new InvalidDataException(
+                $"The registry has no image with this name and {(_name.Contains('@', StringComparison.Ordinal) ? "digest" : "tag")}."
+            );
+        return Says(SignsOfOutage)
+            ? new RegistryUnavailableException($"The registry is not available; skopeo says: {message}.")
+            : new InvalidDataException($"skopeo says: {message.TrimEnd('.')}.");
+
+        bool Says(params string[] signs) => signs.Any(sign => own.Contains(sign, StringComparison.OrdinalIgnoreCase));
     }
 }

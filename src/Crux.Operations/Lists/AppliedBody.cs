@@ -54,7 +54,8 @@ internal static class AppliedBody
             .Select(service => body.Artifacts.FirstOrDefault(artifact => artifact.Instance == InstanceOf(service)))
             .FirstOrDefault();
 
-    private static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
+    /// <summary>The name under which a list has the artifact of a service with an <c>image</c> line.</summary>
+    public static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
 
     private static Failure Unusable(ListState list, string problem) =>
         new(

@@ -18,6 +18,7 @@ public sealed record ListConditions(long? Revision = null, string? PlanId = null
         var resolved = body.Clone();
         foreach (var artifact in resolved.Artifacts)
             artifact.Layers.Clear();
+        resolved.Origins.Clear();
         var before = new ListState { Revision = applied?.Revision ?? 0, Instances = { applied?.Instances ?? [] } };
         return Convert.ToHexStringLower(
             SHA256.HashData([.. before.ToByteArray(), .. resolved.ToByteArray()])[..IdBytes]

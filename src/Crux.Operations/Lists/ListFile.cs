@@ -123,7 +123,6 @@ public sealed record ListFile(string Path, string Name, string Text)
             Templates = { Surroundings.Templates },
         };
         body.Folders.Add(Surroundings.Folders);
-        var images = new ListImages(client, this, keyPath, overrides);
         var errors = new List<KhanError>();
         var published = List
             .Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" })
@@ -170,9 +169,7 @@ public sealed record ListFile(string Path, string Name, string Text)
         }
         Demand(client.Session, [.. errors.OrderBy(error => error.Line)]);
         var containers = List.Services.Where(service => service.Program.Image is { Length: > 0 }).ToList();
-        await images.LookUpAsync(containers, cancellationToken);
-        foreach (var service in containers)
-            body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
+        await new ListImages(client, this, keyPath, overrides).AddAsync(containers, body, cancellationToken);
         Demand(client.Session, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body
