@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Crux.Compose;
+using Crux.Operations.Registries;
 
 namespace Crux.Operations.Lists;
 
@@ -8,12 +9,15 @@ internal sealed class ImageBuilder(Session session, Translation translation, str
 {
     private static readonly string[] Builders = ["podman", "buildah", "docker"];
 
+    private readonly Dictionary<string, string> _variables = [];
     private DirectoryInfo? _folder;
 
     /// <summary>Where each archive is, by the path that the list names.</summary>
     public async Task<Dictionary<string, string>> BuildAsync(CancellationToken cancellationToken)
     {
         var archives = new Dictionary<string, string>();
+        if (translation.Builds.Count == 0)
+            return archives;
         var folders = (session.Caller.Variable("PATH") ?? "").Split(':').Where(Path.IsPathRooted).ToList();
         if (
             Builders.SelectMany(name => folders.Select(folder => Path.Join(folder, name))).FirstOrDefault(File.Exists)
@@ -37,12 +41,16 @@ internal sealed class ImageBuilder(Session session, Translation translation, str
             );
             return archives;
         }
+        _folder = Directory.CreateTempSubdirectory("crux-build-");
+        var shortNames =
+            Path.GetFileName(builder) != "docker" && ContainerFiles.ReadConf(isNamed: true) is { } conf
+                ? new ShortNames(conf, translation.Builds)
+                : null;
+        if (shortNames is not null)
+            _variables[ContainerFiles.ConfVariable] = shortNames.WriteConf(_folder);
         foreach (var build in translation.Builds.OrderBy(build => build.Depth))
         {
-            var archive = archives[build.Archive] = Path.Join(
-                (_folder ??= Directory.CreateTempSubdirectory("crux-build-")).FullName,
-                build.Archive
-            );
+            var archive = archives[build.Archive] = Path.Join(_folder.FullName, build.Archive);
             var isBuildah = Path.GetFileName(builder) == "buildah";
             session.Caller.Log($"Building '{build.Service}' with {builder}.");
             // Without its cache, buildah would make a new image each time. The OCI format has no HEALTHCHECK.
@@ -50,7 +58,8 @@ internal sealed class ImageBuilder(Session session, Translation translation, str
                 isBuildah ? ["--layers", "--format=docker"]
                 : Path.GetFileName(builder) == "podman" ? ["--format=docker"]
                 : [];
-            await RunAsync(build, builder, ["build", .. own, .. build.Arguments], cancellationToken);
+            var fullNames = shortNames?.ArgumentsOf(build) ?? [];
+            await RunAsync(build, builder, ["build", .. own, .. fullNames, .. build.Arguments], cancellationToken);
             await RunAsync(
                 build,
                 builder,
@@ -96,7 +105,7 @@ internal sealed class ImageBuilder(Session session, Translation translation, str
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (var (name, value) in build.Variables)
+        foreach (var (name, value) in build.Variables.Concat(_variables))
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
         try
