@@ -87,9 +87,14 @@ internal sealed class AppliedImages(PlacementClient client, string name, string?
             await AppliedBody.ReadAsync(client, list, keyPath, cancellationToken);
             return true;
         }
-        catch (Failure)
+        catch (Failure problem)
         {
-            // The registry is asked instead.
+            // The command goes on, so the usual start of a doubt would be wrong.
+            var reason = problem.Message.Replace("Nothing was signed: ", "", StringComparison.Ordinal);
+            if (list.Name == name)
+                client.Session.Warn(
+                    $"Each image costs a pull, because this key can't rely on the applied list: {reason}"
+                );
             return false;
         }
     }

@@ -332,6 +332,9 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
     {
         await using var api = await StartAsync();
         await api.AskAsync("GET nothing", status: 404, part: "openapi.json");
+        var file = new { name = "compose.yaml", text = "services: {a: {privileged: true}, b: {}, c: {image: kept}}" };
+        await api.AskAsync("POST commands/import", new { file, skip = new[] { "d" } }, 409, "which is no service");
+        await api.AskAsync("POST commands/import", new { file, skip = new[] { "a", "b" } }, part: "kept");
         await api.AskAsync("GET lists/", status: 404);
         await api.AskAsync("DELETE lists/shop/", status: 404);
         await api.AskAsync("GET views/members?service=web1");

@@ -55,7 +55,11 @@ internal sealed class DockerEngine : IAsyncDisposable
     private static string Compose => Environment.GetEnvironmentVariable("CRUX_TEST_COMPOSE") ?? "";
 
     /// <summary>Starts it, and waits until it answers.</summary>
-    public static async Task<DockerEngine> StartAsync(LabDirectory lab, LabHost host, CancellationToken cancellationToken)
+    public static async Task<DockerEngine> StartAsync(
+        LabDirectory lab,
+        LabHost host,
+        CancellationToken cancellationToken
+    )
     {
         var engine = new DockerEngine(lab, host);
         const string Wait = "for try in $(seq 600); do docker info >/dev/null 2>&1 && exit; sleep 0.1; done; exit 1";

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests.Running;
@@ -52,6 +53,13 @@ public sealed class RegistryTests
         );
         Assert.Equal((0, 0), (pinned.Pulls, pinned.Heads));
         Assert.Equal(0, (await registry.CountAsync($"{Rest} -p other")).Pulls);
+
+        // A key that has never met the flock's root key does not sign what only the node vouches for.
+        const string AsOther = $"CRUX__OPERATOR_KEY=ci.operator {Rest}";
+        var doubted = await registry.CountAsync($"crux operator add ci --role operate; {AsOther}");
+        Assert.Equal(2, doubted.Pulls);
+        var believe = Regex.Match(doubted.Output, @"--believe \w+").Value;
+        Assert.Equal(0, (await registry.CountAsync($"{AsOther} {believe}; {AsOther}")).Pulls);
 
         // The service with storage keeps its image, so the new one is not even looked at.
         await registry.PushAsync("new", "db:1");

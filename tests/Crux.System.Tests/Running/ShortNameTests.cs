@@ -40,6 +40,7 @@ public sealed class ShortNameTests
         """;
 
     [Fact]
+    [Trait("Length", "Long")]
     public Task Buildah_takes_short_names_from_the_mirror_of_docker_hub() => BuildAsync("buildah", "registries.conf");
 
     [Fact]
