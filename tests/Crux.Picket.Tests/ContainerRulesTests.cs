@@ -56,9 +56,9 @@ public sealed class ContainerRulesTests
     public void The_times_of_a_block_take_the_place_of_those_of_the_image()
     {
         var run = JsonNode.Parse("""{"Healthcheck":{"Test":["CMD","a"],"Retries":2,"StartPeriod":600000000000}}""");
-        Assert.Equal(TimeSpan.FromMinutes(11), CheckTimes.StartWithin(ImageCheck.Read(run, new())));
+        Assert.Equal(TimeSpan.FromMinutes(11), CheckTimes.StartWithin(ImageCheck.Read(run, new())!));
         var own = new ContainerSpec { CheckPeriodMs = 1_000, CheckFailures = 5, CheckStartPeriodMs = 55_000 };
-        Assert.Equal(TimeSpan.FromMinutes(1), CheckTimes.StartWithin(ImageCheck.Read(run, own)));
+        Assert.Equal(TimeSpan.FromMinutes(1), CheckTimes.StartWithin(ImageCheck.Read(run, own)!));
     }
 
     [Theory]

@@ -88,7 +88,7 @@ public sealed class SamenessTests
     private static async Task<string> LiveAsync(Engine engine)
     {
         var inside = Engine.For(engine.Exec, Life);
-        await engine.RunAsync($"{inside} /bin/sh -c ': >/tmp/crash' || true");
+        await engine.RunAsync($"{inside} /bin/sh -c ': >/crash' || true");
         await engine.UntilAsync(IsInRun(engine, Life, 2));
         await engine.UntilAsync(Engine.For(engine.Restart, Life));
         await engine.UntilAsync(IsInRun(engine, Life, 3));
@@ -103,7 +103,7 @@ public sealed class SamenessTests
         var inside = Engine.For(engine.Exec, Unwatched);
         await engine.UntilAsync(IsInRun(engine, Unwatched, 2));
         var report = await engine.RunAsync($"{inside} /bin/sh -c 'cat /named/report'");
-        await engine.RunAsync($"{inside} /bin/sh -c ': >/tmp/crash' || true");
+        await engine.RunAsync($"{inside} /bin/sh -c ': >/crash' || true");
         var restarted = $"{IsInRun(engine, Unwatched, 3)} && echo @ after a crash = restarted";
         var ended = $"{Engine.For(engine.HasEnded, Unwatched)} && echo @ after a crash = ended";
         return report + await engine.UntilAsync($"{{ {restarted}; }} || {{ {ended}; }}");

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes down what is left of its earlier runs, and which signal ends this one. A file /tmp/crash makes it fail.
+# Writes down what is left of its earlier runs, and which signal ends this one. A file /crash makes it fail.
 run=$(($(cat /named/runs 2>/dev/null || echo 0) + 1))
 note() { echo "@ $1 = $2" >>/named/report; }
 for place in /layer /named/mark /anonymous/mark /of-image/mark /memory/mark /dev/shm/mark /etc/hosts; do
@@ -13,5 +13,5 @@ done
 # A signal to stop is for the first process alone.
 sh -c "trap 'echo @ child of run $run gets = a signal >>/named/report' TERM USR1 USR2; while :; do sleep 0.1; done" &
 echo $run >/named/runs
-until rm /tmp/crash 2>/dev/null; do sleep 0.1; done
+until rm /crash 2>/dev/null; do sleep 0.1; done
 exit 3

@@ -56,9 +56,9 @@ writes() {
     for path in /dev/null /dev/stdout /dev/stderr; do can "write $path" sh -c ": >>$path"; done
     can 'write a sysctl' sh -c 'value=$(cat /proc/sys/kernel/shmmni); echo $value >/proc/sys/kernel/shmmni'
     can 'run from /dev/shm' runs /dev/shm
-    can 'make a device' mknod /tmp/null c 1 3
-    can 'give a file to 70' sh -c 'touch /tmp/given && chown 70:71 /tmp/given'
-    can 'give a file to 100000' sh -c 'touch /tmp/given && chown 100000 /tmp/given'
+    can 'make a device' mknod /open/null c 1 3
+    can 'give a file to 70' sh -c 'touch /open/given && chown 70:71 /open/given'
+    can 'give a file to 100000' sh -c 'touch /open/given && chown 100000 /open/given'
     say setuid "$(/odd/setuid euid 2>&1)"
     say 'file capabilities' "$(/odd/capable capabilities 2>/dev/null || echo refused)"
 }
