@@ -312,6 +312,9 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             var snapshot = supervisor.Snapshot();
             stream.Write(Wire.Frame(new Reply { Snapshot = snapshot }));
             seen = snapshot.Revision;
+            Thread.Sleep(
+                SnapshotPace.GapFor(snapshot.Instances.Count(view => view.State.Phase != InstancePhase.Stopped))
+            );
         }
     }
 

@@ -55,7 +55,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(
             new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time),
-            reporter
+            reporter,
+            context.Clock.Time
         );
         _stages = new StageDriver(context.Heartbeater);
         _templates = new TemplateDriver(context, _board, _launcher, reporter);
@@ -172,28 +173,41 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         if (SpecRules.FindProblem(spec) is { } problem)
             throw new InstanceRefusedException(problem);
         _launcher.Demand();
+        (long Revision, IDisposable? Reserved) launched;
+        long lease;
         await _starts.WaitAsync(cancellationToken);
         try
         {
-            var lease = _leases.GetValueOrDefault(spec.Id);
-            await LaunchAsync(spec, paths, lease, cancellationToken);
-            if (_leases.TryGetValue(spec.Id, out var newer) && newer > lease)
-                await SendLeaseAsync(spec.Id, newer, cancellationToken);
+            lease = _leases.GetValueOrDefault(spec.Id);
+            launched = await LaunchAsync(spec, paths, lease, cancellationToken);
         }
         finally
         {
             _starts.Release();
         }
+        // The next start need not wait for the snapshot that shows this one. Until then, the reservation stands for it.
+        using (launched.Reserved)
+            await _launcher.WhenAsync(launched.Revision, cancellationToken);
+        if (_leases.TryGetValue(spec.Id, out var newer) && newer > lease)
+            await SendLeaseAsync(spec.Id, newer, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async Task UnpackAsync(string image, bool isLikeDocker, IReadOnlyList<string> paths, CancellationToken cancellationToken)
+    public async Task UnpackAsync(
+        string image,
+        bool isLikeDocker,
+        IReadOnlyList<string> paths,
+        CancellationToken cancellationToken
+    )
     {
         _launcher.Demand();
         await _starts.WaitAsync(cancellationToken);
         try
         {
-            await using var call = await _launcher.OpenAsync(new Request { UnpackImage = image, LikeDocker = isLikeDocker }, cancellationToken);
+            await using var call = await _launcher.OpenAsync(
+                new Request { UnpackImage = image, LikeDocker = isLikeDocker },
+                cancellationToken
+            );
             await ArtifactSender.AnswerAsync(call, paths, cancellationToken);
         }
         finally
@@ -333,8 +347,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _board.Dispose();
 
-    // Returns when the board shows the instance.
-    private async Task LaunchAsync(
+    // Returns the first revision that shows the instance, and what Starting has reserved for it.
+    private async Task<(long Revision, IDisposable? Reserved)> LaunchAsync(
         InstanceSpec spec,
         IReadOnlyList<string> paths,
         long leaseMs,
@@ -358,20 +372,19 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         await using var call = await _launcher.OpenAsync(new Request { Start = start }, cancellationToken);
         var reply = await ArtifactSender.AnswerAsync(call, paths, cancellationToken);
         if (!reply.HasUser)
-        {
-            await _launcher.WhenAsync(reply.Revision, cancellationToken);
-            return;
-        }
-        using var starting = Starting is null ? null : await Starting(spec, reply.User, cancellationToken);
-        Grant(reply.User, spec);
+            return (reply.Revision, null);
+        var reserved = Starting is null ? null : await Starting(spec, reply.User, cancellationToken);
         try
         {
+            Grant(reply.User, spec);
             await call.TrySendAsync(new Request { Proceed = true }, cancellationToken);
-            await _launcher.WhenAsync((await call.ReceiveAsync(cancellationToken)).Revision, cancellationToken);
+            return ((await call.ReceiveAsync(cancellationToken)).Revision, reserved);
         }
-        catch (InstanceRefusedException refused) when (refused.InnerException is null)
+        catch (Exception problem)
         {
-            _context.InstanceUsers.Revoke(reply.User);
+            reserved?.Dispose();
+            if (problem is InstanceRefusedException { InnerException: null })
+                _context.InstanceUsers.Revoke(reply.User);
             throw;
         }
     }

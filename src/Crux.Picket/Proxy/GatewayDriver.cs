@@ -38,6 +38,7 @@ public sealed class GatewayDriver
         _seenMs = long.MaxValue;
     private volatile string? _failure;
     private volatile IngressState? _ingress;
+    private volatile HashSet<(string Horde, string Service)> _routed = [];
 
     public GatewayDriver(NodeContext node, PicketSystem picket, PicketReporter reporter)
     {
@@ -110,7 +111,9 @@ public sealed class GatewayDriver
             return null;
         var starting = new StartingInstance(this, spec, user);
         _starting[starting] = true;
-        _changes.Writer.TryWrite(true);
+        // A new state goes through all instances. Most starts in a private network add nothing to it.
+        if (!spec.PrivateNetwork || !_links.IsConnected || !UsedBy(spec).All(_routed.Contains))
+            _changes.Writer.TryWrite(true);
         try
         {
             // In a private network, connections wait for the gateway.
@@ -170,6 +173,12 @@ public sealed class GatewayDriver
         {
             throw new InstanceRefusedException(NotRunning);
         }
+    }
+
+    private static IEnumerable<(string Horde, string Service)> UsedBy(InstanceSpec spec)
+    {
+        var horde = HordeNames.HordeOf(spec.Instance);
+        return spec.Uses.Select(use => (horde, use.Service));
     }
 
     private List<HostUse> ListHostUses(IEnumerable<(InstanceSpec Spec, uint User)> instances) =>
@@ -254,12 +263,10 @@ public sealed class GatewayDriver
         {
             // First, so that the state has all that was asked for with this serial.
             var serial = Volatile.Read(ref _serial);
+            // A start from now on may be missing from this state, so it must ask for another.
+            _routed = [];
             var instances = Instances.ToList();
-            var used = instances
-                .SelectMany(it =>
-                    it.Spec.Uses.Select(use => (Horde: HordeNames.HordeOf(it.Spec.Instance), use.Service))
-                )
-                .ToHashSet();
+            var used = instances.SelectMany(it => UsedBy(it.Spec)).ToHashSet();
             var ingress = _ingress;
             used.UnionWith(ingress?.Uses.Select(use => (HordeNames.HordeOf(use.Caller), use.Service)) ?? []);
             watches.Follow([
@@ -275,6 +282,7 @@ public sealed class GatewayDriver
                 _callers.TryRemove(left, out _);
             state.Callers.AddRange(_callers.Values);
             _links.Publish(state);
+            _routed = used;
             if (_links.IsConnected)
                 Volatile.Write(ref _seenMs, Libc.BootMs);
         }
@@ -306,7 +314,9 @@ public sealed class GatewayDriver
         public void Dispose()
         {
             driver._starting.TryRemove(this, out _);
-            driver._changes.Writer.TryWrite(true);
+            // Otherwise no port of the machine is held for it, and the next periodic look is early enough.
+            if (!spec.PrivateNetwork)
+                driver._changes.Writer.TryWrite(true);
         }
     }
 }

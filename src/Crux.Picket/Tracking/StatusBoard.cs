@@ -10,7 +10,7 @@ namespace Crux.Picket.Tracking;
 
 /// <summary>Keeps the status of every instance up to date, and runs the checks of each running process.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : IDisposable
+internal sealed class StatusBoard(Checker checker, PicketReporter reporter, TimeProvider time) : IDisposable
 {
     private static readonly IReadOnlyList<TrackedInstance> NotLoaded = new List<TrackedInstance>();
 
@@ -21,6 +21,10 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     private readonly TaskCompletionSource _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Dictionary<string, List<KernelAction>> _kernelActions = [];
     private Snapshot? _snapshot;
+    private long _publishedAt;
+
+    /// <summary>Set while a change waits for its turn to be published.</summary>
+    private ITimer? _delayed;
 
     /// <summary>Faults if a check loop does; never completes otherwise.</summary>
     public Task Completion => _broken.Task;
@@ -84,7 +88,7 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
             else
                 _entries.Remove(verdict.Entry.InstanceId);
             if (!RegistryId.IsOfPicket(verdict.Entry.InstanceId))
-                Publish();
+                PublishSoon();
         }
     }
 
@@ -127,6 +131,7 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
                 run.Dispose();
             _runs.Clear();
             _snapshot = null;
+            _delayed?.Dispose();
         }
     }
 
@@ -154,20 +159,41 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
             lock (_gate)
             {
                 run.Check = result;
-                Publish();
+                PublishSoon();
             }
         }
     }
 
+    // For the news of single instances, which come by the hundred when many start.
+    private void PublishSoon()
+    {
+        var wait = SnapshotPace.GapFor(_runs.Count) - time.GetElapsedTime(_publishedAt);
+        if (wait <= TimeSpan.Zero)
+            Publish();
+        else
+            _delayed ??= time.CreateTimer(_ => PublishDelayed(), null, wait, Timeout.InfiniteTimeSpan);
+    }
+
+    private void PublishDelayed()
+    {
+        lock (_gate)
+            Publish();
+    }
+
     private void Publish()
     {
+        _delayed?.Dispose();
+        _delayed = null;
         if (_snapshot is null)
             return;
+        _publishedAt = time.GetTimestamp();
         var entries = _entries
             .Values.Where(entry => !RegistryId.IsOfPicket(entry.InstanceId))
             .ToLookup(entry => entry.Instance.ToString());
         var list = _snapshot
-            .Instances.Select(view => Track(view, entries[InstanceName.Parse(view.Spec.Instance).ToString()]))
+            .Instances.Select(view =>
+                Track(view, entries.Count == 0 ? [] : entries[InstanceName.Parse(view.Spec.Instance).ToString()])
+            )
             .ToList();
         foreach (var status in list.Select(it => it.Status))
             status.KernelActions.AddRange(
