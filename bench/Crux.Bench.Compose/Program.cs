@@ -6,7 +6,7 @@ using Crux.Compose.Tests;
 if (args is not [var crux, var folder] || !Directory.Exists(folder))
 {
     Console.Error.WriteLine(
-        "Usage: bench/compose FOLDER\nImports each Compose file below FOLDER, which has one folder for each repository."
+        "Usage: bench/compose-files FOLDER\nImports each Compose file below FOLDER, which has one folder for each repository."
     );
     return 2;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
+using Crux.Bench.Compose;
 using Crux.Bench.Datacenter;
 using Crux.Bench.Etcd;
 using Crux.Bench.Files;
