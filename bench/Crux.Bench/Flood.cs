@@ -47,7 +47,7 @@ internal static class Flood
         var (calls, at) = (caller.Report.Calls, Stopwatch.GetTimestamp());
         var flood = Start(stranger, target, copy, Seconds);
         await flood.WaitForExitAsync(Longest, cancellationToken);
-        var told = JsonDocument.Parse(flood.LastLine).RootElement;
+        var told = JsonElement.Parse(flood.LastLine);
         var during = (caller.Report.Calls - calls) / Stopwatch.GetElapsedTime(at).TotalSeconds;
         var (memoryAfter, trafficAfter, cpuAfter) = (target.Process.ResidentKb, await TrafficAsync(target), target.Process.CpuSeconds);
         await flock.WhenWholeAsync(nodes, LabFlock.Patience, cancellationToken);

@@ -66,7 +66,7 @@ internal static class Hostile
         var chains = cage.Start(hostile, "chains", ["chains", .. doors, "--seconds", $"{ChainTime.TotalSeconds}"]);
         var (_, chained) = await FollowAsync(chains, Look, cancellationToken);
         var report = await caller.StopAsync(cancellationToken);
-        var told = JsonDocument.Parse(attack.LastLine).RootElement;
+        var told = JsonElement.Parse(attack.LastLine);
         return
         [
             WasSent(told),
@@ -74,7 +74,7 @@ internal static class Hostile
                 "let in", string.Create(CultureInfo.InvariantCulture, $"{told.GetProperty("admitted").GetInt64()} of {told.GetProperty("handshakes").GetInt64():N0} handshakes"), "0",
                 told.GetProperty("admitted").GetInt64() == 0 && told.GetProperty("isRightLetIn").GetBoolean()),
             HonestRate(Sample.Rate(begin, settled), Sample.Rate(after, last), start, middle, end),
-            BesideChains(Math.Max(Sample.Rate(begin, settled), Sample.Rate(after, last)), last, chained, Extra(begin, settled, last, chained), JsonDocument.Parse(chains.LastLine).RootElement),
+            BesideChains(Math.Max(Sample.Rate(begin, settled), Sample.Rate(after, last)), last, chained, Extra(begin, settled, last, chained), JsonElement.Parse(chains.LastLine)),
             Row.OfFailures("honest calls", report.Failed + report.Indeterminate, report.Calls, string.Join("; ", report.Problems)),
             MemoryOf("memory of the daemon", [start, middle, end, last, chained], sample => sample.DaemonKb),
             MemoryOf("memory of the service", [start, middle, end, last, chained], sample => sample.ServiceKb),

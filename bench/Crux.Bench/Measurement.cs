@@ -19,6 +19,6 @@ internal static class Measurement
         var process = node.Host.Start($"measure-{verb}", Programs.Load, [verb, "--socket", node.Socket, .. arguments], environment);
         if (await process.WaitForExitAsync(Limit, cancellationToken) != 0)
             throw new InvalidOperationException($"The measurement broke.\n{process.Story}");
-        return JsonDocument.Parse(process.LastLine).RootElement;
+        return JsonElement.Parse(process.LastLine);
     }
 }

@@ -31,7 +31,7 @@ public abstract class CruxEnvoy
                 )
             {
                 if (last != (last = link.Describe(problem)))
-                    await Console.Error.WriteLineAsync($"The envoy is not connected: {last}");
+                    await Console.Error.WriteLineAsync($"The envoy is not connected: {last}", CancellationToken.None);
             }
         }
     }
@@ -89,7 +89,8 @@ public abstract class CruxEnvoy
         catch (Exception problem)
         {
             await Console.Error.WriteLineAsync(
-                $"An event of {app.Application} failed, and will be repeated: {problem}"
+                $"An event of {app.Application} failed, and will be repeated: {problem}",
+                CancellationToken.None
             );
             return new EnvoyAnswer { Failed = true, Reason = problem.Message };
         }

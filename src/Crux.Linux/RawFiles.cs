@@ -34,7 +34,10 @@ public static unsafe partial class RawFiles
         var seconds = Math.Clamp(status[ModifiedField], 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds());
         var nanoseconds = (uint)status[ModifiedField + 1];
         var modified = DateTime.UnixEpoch.AddSeconds(seconds).AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
-        return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified) { Identity = (status[DeviceField], status[InodeField]) };
+        return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified)
+        {
+            Identity = (status[DeviceField], status[InodeField]),
+        };
     }
 
     public static string ReadLink(string path)
@@ -73,10 +76,12 @@ public static unsafe partial class RawFiles
         Libc.Demand(MakeLink(target, path), $"create the link {path}");
 
     /// <summary>Creates a named pipe that only its owner can use.</summary>
-    public static void CreatePipe(string path) => Libc.Demand(MakePipe(path, Libc.OwnerReadWrite), $"create the pipe {path}");
+    public static void CreatePipe(string path) =>
+        Libc.Demand(MakePipe(path, Libc.OwnerReadWrite), $"create the pipe {path}");
 
     /// <summary>The path must not be a symbolic link, which it would follow.</summary>
-    public static void SetMode(string path, UnixFileMode mode) => Libc.Demand(ChangeMode(path, (uint)mode), $"change the mode of {path}");
+    public static void SetMode(string path, UnixFileMode mode) =>
+        Libc.Demand(ChangeMode(path, (uint)mode), $"change the mode of {path}");
 
     /// <summary>Sets the time of the last change and of the last access. It does not follow a link at the end of the path.</summary>
     public static void SetTime(string path, DateTime time)
@@ -123,13 +128,28 @@ public static unsafe partial class RawFiles
     [LibraryImport(Library, EntryPoint = "chmod", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
     private static partial int ChangeMode(string path, uint mode);
 
-    [LibraryImport(Library, EntryPoint = "utimensat", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    [LibraryImport(
+        Library,
+        EntryPoint = "utimensat",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
     private static partial int ChangeTimes(int directory, string path, long* times, int flags);
 
-    [LibraryImport(Library, EntryPoint = "llistxattr", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    [LibraryImport(
+        Library,
+        EntryPoint = "llistxattr",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
     private static partial nint ListAttributes(string path, Span<byte> names, nint size);
 
-    [LibraryImport(Library, EntryPoint = "lgetxattr", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    [LibraryImport(
+        Library,
+        EntryPoint = "lgetxattr",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
     private static partial nint GetAttribute(string path, string name, Span<byte> value, nint size);
 
     [LibraryImport(Library, EntryPoint = "unlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]

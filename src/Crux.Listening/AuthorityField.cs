@@ -46,10 +46,10 @@ internal static class AuthorityField
     {
         if (!value.ContainsAny((byte)'/', (byte)'%'))
             return;
-        foreach (ref var letter in value)
+        for (var at = 0; at < value.Length; at++)
         {
-            if (!char.IsAsciiLetterOrDigit((char)letter))
-                letter = (byte)'-';
+            if (!char.IsAsciiLetterOrDigit((char)value[at]))
+                value[at] = (byte)'-';
         }
     }
 

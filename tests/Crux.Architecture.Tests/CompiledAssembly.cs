@@ -9,7 +9,7 @@ internal sealed record CompiledAssembly(IReadOnlySet<string> Assemblies, IReadOn
     public static CompiledAssembly Of(string project)
     {
         var name = project switch { "Crux.Daemon" => "fulcrum", "Crux.Cli" => "crux", _ => project };
-        var path = Path.Combine(Repository.Root, "src", project, "bin", Repository.Configuration, "net10.0", $"{name}.dll");
+        var path = Path.Combine(Repository.Root, "src", project, "bin", Repository.Configuration, "net11.0", $"{name}.dll");
         using var file = new PEReader(File.OpenRead(path));
         var metadata = file.GetMetadataReader();
         return new CompiledAssembly(

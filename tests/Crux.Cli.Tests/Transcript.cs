@@ -7,7 +7,7 @@ namespace Crux.Cli.Tests;
 /// <summary>What one run of the command said and returned, as a pipe would get it.</summary>
 internal sealed record Transcript(int Code, string Out, string Error)
 {
-    public JsonElement Json => JsonDocument.Parse(Out).RootElement;
+    public JsonElement Json => JsonElement.Parse(Out);
 
     public static Task<Transcript> OfAsync(params string[] arguments) => OfAsync(arguments, new Dictionary<string, string>());
 

@@ -11,7 +11,10 @@ public sealed class RestrictionTests
     [InlineData("cap_drop: [all]\ncap_add: [SETUID, CAP_CHOWN]", "drop-capabilities all except CHOWN, SETUID")]
     [InlineData("cap_drop: [CHOWN, kill, NET_RAW]\ncap_add: [CHOWN]", "drop-capabilities KILL, NET_RAW")]
     [InlineData("cap_drop: [ALL]\ncap_add: [NET_RAW]", "drop-capabilities all except NET_RAW")]
-    [InlineData("sysctls: ['net.ipv4.ping_group_range=0 2147483647']", "sysctl \"net.ipv4.ping_group_range\" = \"0 65535\"")]
+    [InlineData(
+        "sysctls: ['net.ipv4.ping_group_range=0 2147483647']",
+        "sysctl \"net.ipv4.ping_group_range\" = \"0 65535\""
+    )]
     [InlineData("healthcheck: {timeout: 5m, start_period: 1h}", "check image timeout 5m start 60m")]
     [InlineData("pids_limit: 100", "processes 100")]
     [InlineData("deploy: {resources: {limits: {pids: 50}}}", "processes 50")]

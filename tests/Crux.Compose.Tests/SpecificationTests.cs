@@ -23,7 +23,8 @@ public sealed class SpecificationTests
     public void Each_key_is_in_the_file_that_runs_under_both_engines_or_is_refused()
     {
         var compared = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "compared.yaml"));
-        var others = Keys.Split(' ', '\n').Where(key => !Regex.IsMatch(compared, $"^    {key}:", RegexOptions.Multiline));
+        var others = Keys.Split(' ', '\n')
+            .Where(key => !Regex.IsMatch(compared, $"^    {key}:", RegexOptions.Multiline));
 
         Assert.All(others, key => TranslateWeb($"{key}: host").Says(MessageKind.Error, $"'{key}' can't be translated"));
     }

@@ -40,7 +40,9 @@ public sealed class DockerSettingTests
         var container = program.Container;
 
         Assert.True(container is { IsLikeDocker: true, HasOpenInput: true, HasTerminal: true, HasHostPid: true });
-        Assert.True(container is { Groups: ["video"], UnsetVariables: ["A", "B"], Sysctls: [("net.core.somaxconn", "1024")] });
+        Assert.True(
+            container is { Groups: ["video"], UnsetVariables: ["A", "B"], Sysctls: [("net.core.somaxconn", "1024")] }
+        );
         Assert.True(container.Names is { Servers: ["10.0.0.53"], SearchDomains.Count: 2, Options: ["timeout:2"] });
         Assert.True(container.Names is { Domain: "example.org", OfNode: ["node"] });
         Assert.Equal([("six", "2001:db8::7")], program.Network.Hosts);

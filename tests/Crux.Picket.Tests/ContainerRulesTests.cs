@@ -40,7 +40,14 @@ public sealed class ContainerRulesTests
         Assert.Equal("pid host", ConsentRules.FindMissing(new() { HostPid = true }, grants));
         Assert.Equal("host-gateway", ConsentRules.FindMissing(new() { NodeNames = { "node" } }, grants));
 
-        static ContainerSpec Mounting(string source) => new() { Mounts = { new MountSpec { Source = source, ReadOnly = true } } };
+        static ContainerSpec Mounting(string source) =>
+            new()
+            {
+                Mounts =
+                {
+                    new MountSpec { Source = source, ReadOnly = true },
+                },
+            };
     }
 
     [Theory]
@@ -50,14 +57,21 @@ public sealed class ContainerRulesTests
     [InlineData("""{"sysctls":[{"name":"net.core.somaxconn","value":"1"}]}""")]
     [InlineData("""{"searchDomains":["a\nnameserver 10.0.0.1"]}""")]
     public void The_launcher_refuses_what_would_reach_the_machine(string json) =>
-        Assert.NotNull(ContainerRules.FindProblem(new() { Image = true, Container = ContainerSpec.Parser.ParseJson(json) }));
+        Assert.NotNull(
+            ContainerRules.FindProblem(new() { Image = true, Container = ContainerSpec.Parser.ParseJson(json) })
+        );
 
     [Fact]
     public void The_times_of_a_block_take_the_place_of_those_of_the_image()
     {
         var run = JsonNode.Parse("""{"Healthcheck":{"Test":["CMD","a"],"Retries":2,"StartPeriod":600000000000}}""");
         Assert.Equal(TimeSpan.FromMinutes(11), CheckTimes.StartWithin(ImageCheck.Read(run, new())!));
-        var own = new ContainerSpec { CheckPeriodMs = 1_000, CheckFailures = 5, CheckStartPeriodMs = 55_000 };
+        var own = new ContainerSpec
+        {
+            CheckPeriodMs = 1_000,
+            CheckFailures = 5,
+            CheckStartPeriodMs = 55_000,
+        };
         Assert.Equal(TimeSpan.FromMinutes(1), CheckTimes.StartWithin(ImageCheck.Read(run, own)!));
     }
 

@@ -39,7 +39,9 @@ public sealed class FirewallRulesTests
         var rules = new NodeRules(7, [], [], []) { ReachNode = [First] };
         foreach (var chain in new[] { ChainOf(rules, "to_node"), ChainOf(rules, "before_others") })
         {
-            var check = chain.FindIndex(line => line.EndsWith("fib saddr . iif oif missing drop", StringComparison.Ordinal));
+            var check = chain.FindIndex(line =>
+                line.EndsWith("fib saddr . iif oif missing drop", StringComparison.Ordinal)
+            );
             Assert.InRange(check, 0, chain.IndexOf("ct state established,related accept"));
         }
         Assert.Contains("ip saddr 10.207.0.2 ip daddr 169.254.1.2 accept", ChainOf(rules, "to_node"));

@@ -109,7 +109,12 @@ public sealed class LayerNameTests : IDisposable
     [Theory]
     [InlineData(false, "far pipe setuid", "755", 3)]
     [InlineData(true, "far null pipe setuid", "4755", 2)]
-    public void What_a_layer_loses_is_counted_and_no_disk_appears_in_it(bool isExact, string names, string mode, int altered)
+    public void What_a_layer_loses_is_counted_and_no_disk_appears_in_it(
+        bool isExact,
+        string names,
+        string mode,
+        int altered
+    )
     {
         Assert.SkipUnless(PicketLab.IsIsolated, "Devices need the machine's root.");
         ShellScript.Run(

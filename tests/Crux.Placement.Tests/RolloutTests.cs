@@ -101,7 +101,10 @@ public sealed class RolloutTests
     [Theory]
     [InlineData("", 200)]
     [InlineData("deadline 20s", 20)]
-    public void An_update_waits_for_the_start_period_of_the_check_unless_the_block_has_a_deadline(string line, int seconds)
+    public void An_update_waits_for_the_start_period_of_the_check_unless_the_block_has_a_deadline(
+        string line,
+        int seconds
+    )
     {
         var flock = Started(block: $"check exec \"/ok\" start 200s\n{line}");
         flock.Update(2, "hang");

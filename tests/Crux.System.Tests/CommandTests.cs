@@ -30,7 +30,7 @@ public sealed class CommandTests
             var code = await crux.WaitForExitAsync(LabFlock.Patience, stopping);
             Figure.Note(crux.Out);
             Assert.True(code == 0, crux.Story);
-            return JsonDocument.Parse(crux.Out).RootElement;
+            return JsonElement.Parse(crux.Out);
         }
     }
 

@@ -75,21 +75,37 @@ find_minio() {
         export CRUX_TEST_MINIO=$own/bin/minio
 }
 
-# Sets CRUX_TEST_DOCKER to a folder with Debian's Docker. It is unpacked and not installed, so the machine gets no service and no firewall rules.
-find_docker() {
-    local own=$PWD/artifacts/docker package
-    export CRUX_TEST_DOCKER=$own
-    [ ! -x "$own/usr/sbin/dockerd" ] || return 0
-    rm -rf "$own.new" && mkdir -p "$own.new" && (
-        cd "$own.new" || exit 1
-        set -- docker.io containerd runc tini
+# Unpacks Debian packages into the folder $1, unless that exists. They are not installed, so the machine gets no service and no firewall rules.
+unpack_packages() {
+    local folder=$1 package
+    shift
+    [ ! -d "$folder" ] || return 0
+    rm -rf "$folder.new" && mkdir -p "$folder.new" && (
+        cd "$folder.new" || exit 1
         apt-get download -q "$@" || { apt-get update -q && apt-get download -q "$@"; } || exit 1
         for package in *.deb; do
             dpkg-deb -x "$package" . && rm "$package" || exit 1
         done
-    ) >/dev/null 2>&1 && mv -T "$own.new" "$own" && return
+    ) >/dev/null 2>&1 && mv -T "$folder.new" "$folder"
+}
+
+# Sets CRUX_TEST_DOCKER to a folder with Debian's Docker.
+find_docker() {
     unset CRUX_TEST_DOCKER
-    return 1
+    unpack_packages "$PWD/artifacts/docker" docker.io containerd runc tini && export CRUX_TEST_DOCKER=$PWD/artifacts/docker
+}
+
+# Prints the packages that the named ones depend on directly.
+dependencies_of() { apt-cache depends "$@" 2>/dev/null | sed -n 's/^ *Depends: \([a-z]\)/\1/p' | sort -u; }
+
+# Sets CRUX_TEST_SERVERS to a folder with MariaDB, PHP and s6. The names of PHP and of the libraries depend on Debian's release.
+find_servers() {
+    local programs libraries
+    unset CRUX_TEST_SERVERS
+    mapfile -t programs < <(dependencies_of php-fpm)
+    programs+=(mariadb-server mariadb-server-core mariadb-client-core s6)
+    mapfile -t libraries < <(dependencies_of "${programs[@]}" | grep -E '^lib(aio|argon|execline|ncurses|numa|edit|s6|skarnet|sodium|uring|xml)')
+    unpack_packages "$PWD/artifacts/servers" "${programs[@]}" "${libraries[@]}" && export CRUX_TEST_SERVERS=$PWD/artifacts/servers
 }
 
 find_peers() {
@@ -98,6 +114,9 @@ find_peers() {
     fi
     if chosen Crux.System.Tests && ! find_docker; then
         say "Missing: Debian's docker.io, so the tests that compare with Docker are skipped. Check that 'apt-get download docker.io' works."
+    fi
+    if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_servers; then
+        say "Missing: Debian's MariaDB, PHP and s6, so their tests are skipped. Check that 'apt-get download mariadb-server php-fpm s6' works."
     fi
     if chosen Crux.System.Tests && ! find_minio; then
         say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."
@@ -126,8 +145,8 @@ install_missing() {
     fi
     # These run a sample that is written in JavaScript.
     chosen Crux.Galumph.Tests || chosen Crux.Client.Tests || return 0
-    if [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 18 ]; then
-        say "Node.js $(node --version) is too old for a sample that the tests run: it needs 18 or newer, see https://nodejs.org."
+    if [ "$(node -p 'process.versions.node.split(".")[0]' 2>/dev/null || echo 0)" -lt 26 ]; then
+        say "A sample that the tests run needs Node.js 26 or newer: see https://nodejs.org."
         return 1
     fi
     [ samples/node-client/node_modules/.package-lock.json -nt samples/node-client/package-lock.json ] ||

@@ -82,5 +82,5 @@ show_failures() {
     cp "$results/$1.log" "$kept"
     { grep -a -A40 '\[FAIL\]' "$kept" || tail -n 40 "$kept"; } | cut -c 1-400 | sed -n '1,600s/^/    /p'
     grep -a '\[FAIL\]' "$kept" || true
-    say "    Again: tests/$1/bin/Release/net10.0/$1 -method '*.NAME'   (all output: $kept)"
+    say "    Again: tests/$1/bin/Release/net11.0/$1 -method '*.NAME'   (all output: $kept)"
 }

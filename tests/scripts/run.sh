@@ -22,7 +22,7 @@ start() {
     started[$project]=$SECONDS
     # As a job, because other background commands ignore SIGINT. At that signal the tests remove what they have made on this machine.
     set -m
-    env "${settings[@]}" timeout --signal=INT --kill-after=20 "$limit" "$@" "tests/$project/bin/Release/net10.0/$project" \
+    env "${settings[@]}" timeout --signal=INT --kill-after=20 "$limit" "$@" "tests/$project/bin/Release/net11.0/$project" \
         -noLogo -noColor -noAutoReporters -longRunning 60 "${options[@]}" -result-xml "$results/$project.xml" \
         >"$results/$project.log" 2>&1 </dev/null &
     running[$project]=$!

@@ -166,7 +166,7 @@ internal sealed class ChangeLab(LabFlock flock, int services, CancellationToken 
     }
 
     private async Task<JsonElement> JsonAsync(params string[] arguments) =>
-        JsonDocument.Parse(await CruxAsync([.. arguments, "--json"])).RootElement;
+        JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
 
     private Task<string> CruxAsync(params string[] arguments)
     {

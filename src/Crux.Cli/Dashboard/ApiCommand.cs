@@ -47,7 +47,7 @@ internal static class ApiCommand
                     {
                         if (parsed.GetValue(describe))
                         {
-                            await terminal.Out.WriteLineAsync(OpenApiDocument.Write(routes()));
+                            await terminal.Out.WriteLineAsync(OpenApiDocument.Write(routes()), CancellationToken.None);
                             return ExitCode.Ok;
                         }
                         var gate = new DashboardGate(

@@ -74,7 +74,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         ]),
     };
 
-    public static string Text<T>(T answer) => JsonSerializer.Serialize(answer, Form.GetTypeInfo(typeof(T)));
+    public static string Text<T>(T answer) => JsonSerializer.Serialize(answer, Form.GetTypeInfo<T>());
 
     public static JsonTypeInfo InfoOf(Type type) => Form.GetTypeInfo(type);
 

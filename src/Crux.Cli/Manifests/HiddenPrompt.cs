@@ -13,7 +13,7 @@ internal static class HiddenPrompt
     {
         // The first look at the keyboard turns the echo off.
         _ = Console.KeyAvailable;
-        await terminal.Error.WriteAsync(prompt);
+        await terminal.Error.WriteAsync(prompt, cancellationToken);
         var text = new StringBuilder();
         for (
             var isEntered = false;
@@ -31,7 +31,7 @@ internal static class HiddenPrompt
                     text.Append(isEntered ? '\n' : key.KeyChar);
             }
         }
-        await terminal.Error.WriteLineAsync();
+        await terminal.Error.WriteLineAsync(CancellationToken.None);
         return text.ToString();
     }
 }

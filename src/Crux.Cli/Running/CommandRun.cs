@@ -112,7 +112,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public async Task<bool> ConfirmAsync(string question, CancellationToken cancellationToken)
     {
         ShowWarnings();
-        await terminal.Error.WriteAsync($"{question} [y/N] ");
+        await terminal.Error.WriteAsync($"{question} [y/N] ", cancellationToken);
         using var input = new StreamReader(terminal.OpenInput());
         var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
         return answer?.Trim().ToLowerInvariant() is "y" or "yes";

@@ -14,7 +14,10 @@ internal static class EnvironmentTranslator
         foreach (var (name, value) in variables.Where(it => !it.Value.IsNull))
             statement.Try(() => Variable(statement, name, value));
         // A variable without a value takes the image's away.
-        var unset = variables.Where(it => it.Value.IsNull && IsName(it.Key)).Select(it => KhanText.Quote(it.Key)).ToList();
+        var unset = variables
+            .Where(it => it.Value.IsNull && IsName(it.Key))
+            .Select(it => KhanText.Quote(it.Key))
+            .ToList();
         if (unset.Count > 0)
             statement.Add(environment, $"unset {string.Join(' ', unset)}");
     }

@@ -50,7 +50,9 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             if (statement.NetworkOwner == statement)
                 OwnNames(statement, []);
             foreach (
-                var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service[key] is { IsTaken: false } && service.TakeAll(key) is not null)
+                var key in new[] { "hostname", "links", "extra_hosts" }.Where(key =>
+                    service[key] is { IsTaken: false } && service.TakeAll(key) is not null
+                )
             )
                 statement.Note(
                     service[key]!,

@@ -14,8 +14,7 @@ internal static class ResolverTranslator
         Each("dns_opt", "dns option");
         Each("domainname", "domainname");
 
-        void Each(string key, string setting, int atMost = int.MaxValue) =>
-            statement.With(key, value =>
+        void Each(string key, string setting, int atMost = int.MaxValue) => statement.With(key, value =>
             {
                 var items = LongForms.ListOf(value).AsList(key).FindAll(item => item.Text != "");
                 if (items.Count > atMost)

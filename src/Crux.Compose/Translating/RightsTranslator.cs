@@ -11,14 +11,7 @@ internal static class RightsTranslator
     private const string Every = "ALL";
 
     /// <summary>These concern the whole machine, so they give a container nothing.</summary>
-    private static readonly string[] Powerless =
-    [
-        "SYS_TIME",
-        "SYS_MODULE",
-        "SYS_NICE",
-        "SYS_RESOURCE",
-        "IPC_LOCK",
-    ];
+    private static readonly string[] Powerless = ["SYS_TIME", "SYS_MODULE", "SYS_NICE", "SYS_RESOURCE", "IPC_LOCK"];
 
     public static void Translate(Statement statement)
     {
@@ -103,10 +96,17 @@ internal static class RightsTranslator
             case ["no-new-privileges"] or ["no-new-privileges", "true"]:
                 statement.Add(option, "file-capabilities off");
                 break;
-            case ["no-new-privileges", "false"] or ["seccomp", "builtin"] or ["apparmor", "unconfined"] or ["label", "disable"]:
+            case ["no-new-privileges", "false"]
+            or ["seccomp", "builtin"]
+            or ["apparmor", "unconfined"]
+            or ["label", "disable"]:
                 break;
             case ["systempaths", "unconfined"]:
-                statement.Note(option, "security_opt", $"'{option.Text}' is ignored: the machine's files in /proc and /sys stay hidden.");
+                statement.Note(
+                    option,
+                    "security_opt",
+                    $"'{option.Text}' is ignored: the machine's files in /proc and /sys stay hidden."
+                );
                 break;
             default:
                 throw new ComposeException(
@@ -128,10 +128,14 @@ internal static class RightsTranslator
             );
         var text = value.AsPlain("sysctls");
         // The kernel takes only the gids that the container has.
-        if (name == "net.ipv4.ping_group_range" && text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is [var first, var last])
+        if (
+            name == "net.ipv4.ping_group_range"
+            && text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is [var first, var last]
+        )
             text = $"{Within(first)} {Within(last)}";
         statement.Add(value, $"sysctl {KhanText.Quote(name)} = {KhanText.Quote(text)}");
 
-        static string Within(string gid) => long.TryParse(gid, provider: null, out var number) && number > ushort.MaxValue ? $"{ushort.MaxValue}" : gid;
+        static string Within(string gid) =>
+            long.TryParse(gid, provider: null, out var number) && number > ushort.MaxValue ? $"{ushort.MaxValue}" : gid;
     }
 }

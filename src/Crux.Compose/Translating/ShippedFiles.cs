@@ -147,19 +147,20 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
             }
         }
         var secrets = found.Where(file => HoldsSecret(file.Key, Encoding.UTF8.GetString(file.Value))).ToList();
-        var mayBeSingle = found.Count > 0 && found.Count + emptyFolders.Count <= MaxSingleFiles && found.Values.All(bytes => TextOf(bytes) is not null);
+        var mayBeSingle =
+            found.Count > 0
+            && found.Count + emptyFolders.Count <= MaxSingleFiles
+            && found.Values.All(bytes => TextOf(bytes) is not null);
         // Only a line of its own gives a file its mode.
-        var needsModes = mayBeSingle && found.Keys.Any(path => files.Find(path) is { } file && !Permissions.IsPublic(file));
+        var needsModes =
+            mayBeSingle && found.Keys.Any(path => files.Find(path) is { } file && !Permissions.IsPublic(file));
         if (secrets.Count == 0 && !needsModes && PathInList(use.Source) is { } inside)
         {
             _bytesLeft -= size;
             use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
             return null;
         }
-        if (
-            !mayBeSingle
-            || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes)
-        )
+        if (!mayBeSingle || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes))
             return secrets.Count > 0
                 ? $"seems to hold a secret in {Path.GetFileName(secrets[0].Key)}"
                 : "is not below the project's folder";

@@ -198,7 +198,11 @@ internal sealed class StorageTranslator(
         if (use.IsReadOnly && use.At["bind"]?["propagation"] is { Text: "rslave" or "slave" })
         {
             use.At["bind"]!.Take("propagation");
-            use.Service.Note(use.At, "propagation", $"What the node mounts below {use.Source} later appears only after a restart.");
+            use.Service.Note(
+                use.At,
+                "propagation",
+                $"What the node mounts below {use.Source} later appears only after a restart."
+            );
         }
         var handling = ShippedFiles.ChoiceOf(use) switch
         {

@@ -84,7 +84,12 @@ internal static class TmpfsTranslator
             statement.Add(at, $"tmpfs {KhanText.Quote(path)}{size}{mode}{owner}{flags}");
             return;
         }
-        if (mode is not ("" or " mode 1777") || owner.Length > 0 || options.IsReadOnly || options.MayRunPrograms is true)
+        if (
+            mode is not ("" or " mode 1777")
+            || owner.Length > 0
+            || options.IsReadOnly
+            || options.MayRunPrograms is true
+        )
             throw new ComposeException(
                 at.Place,
                 "tmpfs",

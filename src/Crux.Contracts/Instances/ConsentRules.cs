@@ -59,8 +59,18 @@ public static class ConsentRules
                     GrantsFor(device, isDevice: true).Select(it => it.Grant).ToList()
                 ),
                 .. container.Capabilities.Select(name => new List<string> { $"capability {name}" }),
-                .. container.HostPid ? [[HostPid]] : Array.Empty<List<string>>(),
-                .. container.NodeNames.Count > 0 ? [[HostGateway]] : Array.Empty<List<string>>(),
+                .. container.HostPid
+                    ?
+                    [
+                        [HostPid],
+                    ]
+                    : Array.Empty<List<string>>(),
+                .. container.NodeNames.Count > 0
+                    ?
+                    [
+                        [HostGateway],
+                    ]
+                    : Array.Empty<List<string>>(),
             ];
 
     /// <summary>The first grant that the container needs and lacks; null if there is none.</summary>

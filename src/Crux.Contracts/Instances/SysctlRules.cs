@@ -24,9 +24,11 @@ public static class SysctlRules
     public static bool IsOwn(string name) =>
         name.Length <= MaxLength
         // The runtime makes a path of the name, which must stay below /proc/sys.
-        && name.Split('.').All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-'))
+        && name.Split('.')
+            .All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-'))
         && (IsOfNetwork(name) || OfIpc.Contains(name) || name.StartsWith("fs.mqueue.", StringComparison.Ordinal));
 
     /// <summary>Whether the text can be the value of one.</summary>
-    public static bool IsValue(string text) => text.Length is > 0 and <= MaxLength && !text.Any(c => char.IsControl(c) && c != '\t');
+    public static bool IsValue(string text) =>
+        text.Length is > 0 and <= MaxLength && !text.Any(c => char.IsControl(c) && c != '\t');
 }

@@ -47,7 +47,8 @@ internal static class GatewayCommand
                     when (problem is IOException or UnauthorizedAccessException or OperationCanceledException)
                 {
                     await parsed.InvocationConfiguration.Error.WriteLineAsync(
-                        $"{DateTimeOffset.UtcNow:u} {problem.Message}"
+                        $"{DateTimeOffset.UtcNow:u} {problem.Message}",
+                        CancellationToken.None
                     );
                     return ExitCode.Refused;
                 }

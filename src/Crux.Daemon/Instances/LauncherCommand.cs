@@ -108,7 +108,7 @@ internal static class LauncherCommand
                                 or OperationCanceledException
                     )
                 {
-                    await parsed.InvocationConfiguration.Error.WriteLineAsync(problem.Message);
+                    await parsed.InvocationConfiguration.Error.WriteLineAsync(problem.Message, CancellationToken.None);
                     return ExitCode.Refused;
                 }
             }

@@ -52,7 +52,8 @@ internal static class PluginHostCommand
                     )
                 {
                     await parsed.InvocationConfiguration.Error.WriteLineAsync(
-                        $"The plugin can't be loaded: {problem.Message}"
+                        $"The plugin can't be loaded: {problem.Message}",
+                        CancellationToken.None
                     );
                     return ExitCode.Refused;
                 }

@@ -50,7 +50,10 @@ internal static class JoinCommand
             {
                 try
                 {
-                    await parsed.InvocationConfiguration.Output.WriteLineAsync(act(parsed, flags.Settings(parsed)));
+                    await parsed.InvocationConfiguration.Output.WriteLineAsync(
+                        act(parsed, flags.Settings(parsed)),
+                        CancellationToken.None
+                    );
                     return ExitCode.Ok;
                 }
                 catch (Exception problem)
@@ -66,7 +69,8 @@ internal static class JoinCommand
                     await parsed.InvocationConfiguration.Error.WriteLineAsync(
                         problem is JsonException
                             ? $"Correct or remove {NodeConfiguration.SystemPath}: {problem.Message}"
-                            : problem.Message
+                            : problem.Message,
+                        CancellationToken.None
                     );
                     return ExitCode.Refused;
                 }

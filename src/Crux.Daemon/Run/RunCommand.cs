@@ -42,7 +42,7 @@ internal static class RunCommand
         if (asked.IsCancellationRequested)
             return ExitCode.Ok;
         // Starting anew frees the node's memory and wipes its keys. The new start finds the trial, and supervises it.
-        await parsed.InvocationConfiguration.Error.WriteLineAsync(ProcessCalls.Reexecute());
+        await parsed.InvocationConfiguration.Error.WriteLineAsync(ProcessCalls.Reexecute(), CancellationToken.None);
         return ExitCode.Broken;
     }
 
@@ -71,7 +71,7 @@ internal static class RunCommand
         }
         catch (NodeStartException refused)
         {
-            await parsed.InvocationConfiguration.Error.WriteLineAsync(refused.Message);
+            await parsed.InvocationConfiguration.Error.WriteLineAsync(refused.Message, CancellationToken.None);
             return ExitCode.Refused;
         }
     }

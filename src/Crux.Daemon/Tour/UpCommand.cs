@@ -79,7 +79,7 @@ internal static class UpCommand
         }
         catch (Exception problem) when (problem is NodeStartException or IOException or UnauthorizedAccessException)
         {
-            await Console.Error.WriteLineAsync($"fulcrum: The tour can't go on: {problem.Message.Split('\n')[0].TrimEnd()} It puts its files into {Path.GetTempPath()} (TMPDIR names another place), and needs port 23123 on loopback.");
+            await Console.Error.WriteLineAsync($"fulcrum: The tour can't go on: {problem.Message.Split('\n')[0].TrimEnd()} It puts its files into {Path.GetTempPath()} (TMPDIR names another place), and needs port 23123 on loopback.", CancellationToken.None);
             return ExitCode.Refused;
         }
     }

@@ -8,6 +8,8 @@ internal sealed class CheckTimingParser(TokenReader tokens)
     private const int MaxFailures = 1_000;
     private const string Example = "check tcp on sql every 5s timeout 3s failures 5 start 10m";
 
+    public static readonly string[] Words = ["every", "timeout", "failures", "start"];
+
     private readonly ValueParser _values = new(tokens);
 
     public CheckTiming Read() =>

@@ -32,7 +32,17 @@ public sealed class ContainerParser(TokenReader tokens)
     ];
 
     /// <summary>The settings that a block may have several times.</summary>
-    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "folder", "ulimit", "timezone", .. DockerParser.Repeatable];
+    public static readonly string[] Repeatable =
+    [
+        "tmpfs",
+        "mount",
+        "device",
+        "capability",
+        "folder",
+        "ulimit",
+        "timezone",
+        .. DockerParser.Repeatable,
+    ];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ResourceParser _resources = new(tokens);
@@ -64,7 +74,10 @@ public sealed class ContainerParser(TokenReader tokens)
             "device" => before with { Devices = [.. before.Devices, Device()] },
             "capability" => before with { Capabilities = [.. before.Capabilities, Capability(before)] },
             "read-only" => before with { IsReadOnly = true },
-            "drop-capabilities" => before with { DroppedCapabilities = _rights.DroppedCapabilities(before.IsLikeDocker) },
+            "drop-capabilities" => before with
+            {
+                DroppedCapabilities = _rights.DroppedCapabilities(before.IsLikeDocker),
+            },
             "folder" => before with
             {
                 FileFolders = [.. before.FileFolders, Target(tokens.Next, Absolute("folder \"/etc/app\""))],
@@ -200,7 +213,11 @@ public sealed class ContainerParser(TokenReader tokens)
         var (token, mount) = (tokens.Next, SourceAndTarget(Example, isDevice: false));
         return ConsentRules.IsTimeZone(mount.Source)
             ? mount
-            : throw new SyntaxException(token, $"{token.Quoted} is not a file with the node's time zone.", $"For example: {Example}");
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not a file with the node's time zone.",
+                $"For example: {Example}"
+            );
     }
 
     private (string Source, string Target) SourceAndTarget(string example, bool isDevice)
@@ -265,7 +282,11 @@ public sealed class ContainerParser(TokenReader tokens)
     private ContainerSettings ImageCheck(ContainerSettings before)
     {
         var isWanted = tokens.Take().Is("image");
-        return before with { HasImageCheck = isWanted, CheckTiming = isWanted ? new CheckTimingParser(tokens).Read() : default };
+        return before with
+        {
+            HasImageCheck = isWanted,
+            CheckTiming = isWanted ? new CheckTimingParser(tokens).Read() : default,
+        };
     }
 
     private bool FileLinks(Token word)

@@ -12,7 +12,19 @@ internal sealed class DockerParser(TokenReader tokens)
 
     private const int MaxWordLength = 200;
 
-    public static readonly string[] Settings = ["like", "group", "unset", "sysctl", "stdin", "terminal", "pid", "dns", "domainname", "host-gateway"];
+    public static readonly string[] Settings =
+    [
+        "like",
+        "group",
+        "unset",
+        "sysctl",
+        "stdin",
+        "terminal",
+        "pid",
+        "dns",
+        "domainname",
+        "host-gateway",
+    ];
 
     public static readonly string[] Repeatable = ["group", "unset", "sysctl", "dns", "host-gateway"];
 
@@ -58,10 +70,18 @@ internal sealed class DockerParser(TokenReader tokens)
             if (!program.Container.IsLikeDocker)
                 tokens.Report(word, $"{word.Quoted} needs the line 'like docker'.", "Add it, or remove this line.");
             else if (program is { Beside: not null, Network.IsPrivate: false })
-                tokens.Report(word, $"A sidecar can't have {word.Quoted}.", "Put it on the service whose network it shares.");
+                tokens.Report(
+                    word,
+                    $"A sidecar can't have {word.Quoted}.",
+                    "Put it on the service whose network it shares."
+                );
         }
         if (_networkSysctl is { } name && !program.Network.IsPrivate)
-            tokens.Report(name, $"{name.Quoted} needs a network of the container's own.", "Add the line 'network private', or remove this line.");
+            tokens.Report(
+                name,
+                $"{name.Quoted} needs a network of the container's own.",
+                "Add the line 'network private', or remove this line."
+            );
         if (_hostPid is { } line && program.Container.HasInit is true)
             tokens.Report(line, "With the node's processes, a container can't have an init.", "Remove 'init on'.");
     }
@@ -81,7 +101,10 @@ internal sealed class DockerParser(TokenReader tokens)
         const string Example = "dns \"10.0.0.53\"";
         var token = tokens.Next;
         return IPAddress.TryParse(Word(Example), out var server)
-            ? before with { Servers = [.. before.Servers, $"{server}"] }
+            ? before with
+            {
+                Servers = [.. before.Servers, $"{server}"],
+            }
             : throw new SyntaxException(token, $"{token.Quoted} is not an address.", $"For example: {Example}");
     }
 
@@ -93,7 +116,11 @@ internal sealed class DockerParser(TokenReader tokens)
         var token = tokens.Next;
         return Word(Example) is var group && ContainerParser.IsUserName(group)
             ? group
-            : throw new SyntaxException(token, $"{token.Quoted} is not a group.", $"Write a name in the image, or a number up to 65535: {Example}");
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not a group.",
+                $"Write a name in the image, or a number up to 65535: {Example}"
+            );
     }
 
     private (string, string) Sysctl(ContainerSettings before)
@@ -101,7 +128,11 @@ internal sealed class DockerParser(TokenReader tokens)
         const string Example = "sysctl \"net.core.somaxconn\" = \"1024\"";
         var (token, name) = (tokens.Next, Word(Example));
         if (!SysctlRules.IsOwn(name))
-            throw new SyntaxException(token, $"{token.Quoted} is no setting of a container's own namespaces.", "Set it on the nodes instead.");
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} is no setting of a container's own namespaces.",
+                "Set it on the nodes instead."
+            );
         if (before.Sysctls.Any(other => other.Name == name))
             throw new SyntaxException(token, $"The block already sets {token.Quoted}.", "Remove one of the two lines.");
         if (SysctlRules.IsOfNetwork(name))

@@ -25,7 +25,8 @@ internal sealed class RightsParser(TokenReader tokens)
             return [.. CapabilityNames.OfDocker];
         var first = tokens.Next;
         var kept = Capabilities();
-        return kept.Except(isLikeDocker ? CapabilityNames.OfDocker : CapabilityNames.Default).FirstOrDefault() is { } other
+        return
+            kept.Except(isLikeDocker ? CapabilityNames.OfDocker : CapabilityNames.Default).FirstOrDefault() is { } other
             ? throw new SyntaxException(
                 first,
                 $"A container has no {other} that it could keep.",

@@ -128,7 +128,7 @@ public sealed class ValueParser(TokenReader tokens)
     public List<TemplateText> Templates(string example)
     {
         var texts = new List<TemplateText>();
-        while (!tokens.AtLineEnd && !tokens.Next.Is("}") && !tokens.Next.Is("every"))
+        while (!tokens.AtLineEnd && !tokens.Next.Is("}") && !CheckTimingParser.Words.Any(tokens.Next.Is))
             texts.Add(Argument("an argument in quotes", example));
         return texts;
     }

@@ -130,7 +130,11 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         ReportAltered(streams.Output);
         var container = WithTmpfsModes();
         var own = new ContainerMounts(stored, folder, Bundle, network);
-        List<BindMount> binds = [.. own.List(site.Volumes, socketFolder), .. sources.Host.Attach(Bundle, users, stored.User)];
+        List<BindMount> binds =
+        [
+            .. own.List(site.Volumes, socketFolder),
+            .. sources.Host.Attach(Bundle, users, stored.User),
+        ];
         var config = RuntimeConfig.Create(
             container,
             ProcessOf(invocation, network, isMain: true),

@@ -40,7 +40,11 @@ internal sealed class ContainerMounts(StoredSpec stored, InstanceFolder folder, 
             .. FilePlaces.Mounted(_spec).Select(path => new BindMount(folder.Files + path, path, false)),
             .. SidecarRules
                 .AllVolumesOf(_spec)
-                .Select(it => new BindMount(volumes.PathOf(SidecarRules.IdOf(_spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
+                .Select(it => new BindMount(
+                    volumes.PathOf(SidecarRules.IdOf(_spec, it)),
+                    ContainerPaths.Of(it),
+                    !it.ReadOnly
+                )),
         ];
         if (_container.Init)
         {
@@ -54,7 +58,9 @@ internal sealed class ContainerMounts(StoredSpec stored, InstanceFolder folder, 
     {
         if (!_container.LikeDocker)
         {
-            var files = network is null ? [(NameFiles.Hosts, NameFiles.Hosts), (NameFiles.Resolver, NameFiles.Resolver)] : NameFiles.Of(folder);
+            var files = network is null
+                ? [(NameFiles.Hosts, NameFiles.Hosts), (NameFiles.Resolver, NameFiles.Resolver)]
+                : NameFiles.Of(folder);
             return files.Select(it => new BindMount(it.Item1, it.Item2, false));
         }
         var names = new DockerNameFiles(_spec, network, System.Net.Dns.GetHostName());

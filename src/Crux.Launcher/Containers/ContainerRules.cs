@@ -60,7 +60,10 @@ internal static class ContainerRules
             .. container.Devices.Select(it => it.Source),
         ];
         // A quote would make one grant read as another.
-        return paths.All(ConsentRules.IsPlainPath) && container.Mounts.All(ConsentRules.IsMountable) && !shared.Exists(it => it.Source.Contains('"'))
+        return
+            paths.All(ConsentRules.IsPlainPath)
+            && container.Mounts.All(ConsentRules.IsMountable)
+            && !shared.Exists(it => it.Source.Contains('"'))
             ? null
             : "The paths of 'workdir', 'folder', 'tmpfs', 'mount' and 'device' must be absolute, and none may contain '..'.";
     }
@@ -70,14 +73,25 @@ internal static class ContainerRules
     {
         var container = spec.Container;
         var hasOwnNetwork = spec.PrivateNetwork && !SidecarRules.SharesNetwork(spec);
-        var areOwn = container.Sysctls.All(it => SysctlRules.IsOwn(it.Name) && SysctlRules.IsValue(it.Value) && (hasOwnNetwork || !SysctlRules.IsOfNetwork(it.Name)));
+        var areOwn = container.Sysctls.All(it =>
+            SysctlRules.IsOwn(it.Name)
+            && SysctlRules.IsValue(it.Value)
+            && (hasOwnNetwork || !SysctlRules.IsOfNetwork(it.Name))
+        );
         if (!areOwn || container.Sysctls.DistinctBy(it => it.Name).Count() != container.Sysctls.Count)
             return "Each 'sysctl' needs a setting of the container's own namespaces, and may name it only once.";
         if (!container.TimeZones.All(it => ConsentRules.IsTimeZone(it.Source)))
             return "A 'timezone' is /etc/localtime or /etc/timezone.";
         if (container is { HostPid: true, Init: true })
             return "A container with 'pid host' can't have an init.";
-        string[] words = [.. container.NameServers, .. container.SearchDomains, .. container.ResolverOptions, .. container.NodeNames, container.DomainName];
+        string[] words =
+        [
+            .. container.NameServers,
+            .. container.SearchDomains,
+            .. container.ResolverOptions,
+            .. container.NodeNames,
+            container.DomainName,
+        ];
         return words.Any(word => word.Any(c => c <= ' ')) ? "A host name or a 'dns' setting is not valid." : null;
     }
 }

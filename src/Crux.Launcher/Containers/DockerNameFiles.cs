@@ -23,7 +23,8 @@ internal sealed class DockerNameFiles(InstanceSpec spec, PrivateNetwork? network
     // A sidecar has the names and the name servers of the instance whose network it shares.
     private readonly InstanceSpec _owner = network?.Owner ?? spec;
 
-    public string HostName => network is null && spec.HostName.Length == 0 ? machineName : NetworkLayout.HostNameOf(_owner);
+    public string HostName =>
+        network is null && spec.HostName.Length == 0 ? machineName : NetworkLayout.HostNameOf(_owner);
 
     private ContainerSpec Settings => _owner.Container ?? new();
 
@@ -58,13 +59,25 @@ internal sealed class DockerNameFiles(InstanceSpec spec, PrivateNetwork? network
             if (!options.Exists(option => option.StartsWith("ndots:", StringComparison.Ordinal)))
                 options.Add("ndots:0");
         }
-        return [.. servers.Select(server => $"nameserver {server}"), .. Line("search", domains), .. Line("options", options)];
+        return
+        [
+            .. servers.Select(server => $"nameserver {server}"),
+            .. Line("search", domains),
+            .. Line("options", options),
+        ];
 
         List<string> OrMachines(IList<string> own, params string[] keys) =>
             own.Count > 0
                 ? [.. own]
-                : [.. machine.Select(NetworkLayout.WordsOf).Where(words => keys.Contains(words.FirstOrDefault())).SelectMany(words => words[1..])];
+                :
+                [
+                    .. machine
+                        .Select(NetworkLayout.WordsOf)
+                        .Where(words => keys.Contains(words.FirstOrDefault()))
+                        .SelectMany(words => words[1..]),
+                ];
     }
 
-    private static string[] Line(string key, List<string> words) => words.Count > 0 ? [$"{key} {string.Join(' ', words)}"] : [];
+    private static string[] Line(string key, List<string> words) =>
+        words.Count > 0 ? [$"{key} {string.Join(' ', words)}"] : [];
 }

@@ -86,14 +86,7 @@ internal static class FileCapabilities
         var (permitted, inheritable) = (Word(1) | (Word(3) << 32), Word(2) | (Word(4) << 32));
         var given = isExact ? permitted : permitted & AlwaysGiven;
         inheritable |= permitted & ~given;
-        ulong[] words =
-        [
-            SecondRevision | (Word(0) & Effective),
-            given,
-            inheritable,
-            given >> 32,
-            inheritable >> 32,
-        ];
+        ulong[] words = [SecondRevision | (Word(0) & Effective), given, inheritable, given >> 32, inheritable >> 32];
         var stored = new byte[words.Length * sizeof(uint)];
         foreach (var (index, word) in words.Index())
             BinaryPrimitives.WriteUInt32LittleEndian(stored.AsSpan(index * sizeof(uint)), (uint)word);

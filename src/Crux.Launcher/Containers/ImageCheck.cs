@@ -47,11 +47,18 @@ internal static class ImageCheck
                     container.CheckPeriodMs > 0
                         ? container.CheckPeriodMs
                         : Time(check["Interval"], DefaultPeriodMs, MinPeriodMs, MaxPeriodMs),
-                TimeoutMs = container.CheckTimeoutMs > 0 ? container.CheckTimeoutMs : Time(check["Timeout"], DefaultTimeoutMs, MinTimeoutMs, MaxTimeoutMs),
-                MaxFailures = container.CheckFailures > 0 ? container.CheckFailures
+                TimeoutMs =
+                    container.CheckTimeoutMs > 0
+                        ? container.CheckTimeoutMs
+                        : Time(check["Timeout"], DefaultTimeoutMs, MinTimeoutMs, MaxTimeoutMs),
+                MaxFailures =
+                    container.CheckFailures > 0 ? container.CheckFailures
                     : (long?)check["Retries"] is long retries and > 0 ? (int)Math.Min(retries, MaxFailures)
                     : DefaultFailures,
-                StartPeriodMs = container.CheckStartPeriodMs > 0 ? container.CheckStartPeriodMs : Time(check["StartPeriod"], 0, 0, MaxStartPeriodMs),
+                StartPeriodMs =
+                    container.CheckStartPeriodMs > 0
+                        ? container.CheckStartPeriodMs
+                        : Time(check["StartPeriod"], 0, 0, MaxStartPeriodMs),
             };
         }
         catch (Exception problem) when (problem is InvalidOperationException or FormatException)

@@ -11,7 +11,13 @@ public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups
     /// <param name="isListed">Whether the text comes from a <c>user</c> line instead.</param>
     /// <param name="added">Further groups, by name or by number.</param>
     /// <exception cref="InstanceRefusedException">The image has no such user or group.</exception>
-    public static ImageUser Find(string text, IEnumerable<string> passwd, IEnumerable<string> group, bool isListed, IEnumerable<string>? added = null)
+    public static ImageUser Find(
+        string text,
+        IEnumerable<string> passwd,
+        IEnumerable<string> group,
+        bool isListed,
+        IEnumerable<string>? added = null
+    )
     {
         var names = text.Split(':', 2);
         var name = names[0] is "" or "root" ? "0" : names[0];
@@ -26,7 +32,12 @@ public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups
         var memberships = groups
             .Where(fields => chosen is null && user is not null && fields[3].Split(',').Contains(user[0]))
             .Select(fields => Id(fields[2]));
-        return new(uid, gid, [.. memberships.Concat((added ?? []).Select(AddedId)).Prepend(gid).Distinct()], user?[5] ?? "/");
+        return new(
+            uid,
+            gid,
+            [.. memberships.Concat((added ?? []).Select(AddedId)).Prepend(gid).Distinct()],
+            user?[5] ?? "/"
+        );
 
         string NumberOf(string group) => groups.Find(fields => fields[0] == group)?[2] ?? group;
 
@@ -38,10 +49,10 @@ public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups
 
         uint Id(string number) =>
             Parse(number)
-                ?? throw new InstanceRefusedException(
-                    $"{(isListed ? "The 'user'" : "The image's USER")} is '{text}', which is neither in the image's /etc/passwd and /etc/group "
-                        + $"nor a number below {UserBlocks.Size}. Name another in a 'user' line."
-                );
+            ?? throw new InstanceRefusedException(
+                $"{(isListed ? "The 'user'" : "The image's USER")} is '{text}', which is neither in the image's /etc/passwd and /etc/group "
+                    + $"nor a number below {UserBlocks.Size}. Name another in a 'user' line."
+            );
     }
 
     /// <summary>Whether this user may read a file of that owner and mode.</summary>
@@ -54,5 +65,7 @@ public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups
         );
 
     private static uint? Parse(string number) =>
-        uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id < UserBlocks.Size ? id : null;
+        uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id < UserBlocks.Size
+            ? id
+            : null;
 }

@@ -119,7 +119,9 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default, b
                 RawFiles.CreatePipe(path);
                 return true;
             case TarEntryType.CharacterDevice
-                when isExact && header is PosixTarEntry device && HarmlessDevices.Contains((device.DeviceMajor, device.DeviceMinor)):
+                when isExact
+                    && header is PosixTarEntry device
+                    && HarmlessDevices.Contains((device.DeviceMajor, device.DeviceMinor)):
                 DeviceFile.CreateCharacter(path, (uint)device.DeviceMajor, (uint)device.DeviceMinor);
                 return true;
             case TarEntryType.SymbolicLink:

@@ -31,7 +31,9 @@ public sealed class LayerStore(string root)
         List<string> chain = [];
         foreach (var layer in layers)
             chain.Add(
-                Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault(start)} {layer}")))
+                Convert.ToHexStringLower(
+                    SHA256.HashData(Encoding.ASCII.GetBytes($"{chain.LastOrDefault(start)} {layer}"))
+                )
             );
         return chain;
     }
@@ -49,7 +51,12 @@ public sealed class LayerStore(string root)
     /// <summary>Unpacks and flushes the layers that are missing.</summary>
     /// <param name="receiveLayer">Writes the next layer, which may be compressed.</param>
     /// <param name="publish">Makes the image appear. Until it returns, <see cref="Collect"/> spares these layers.</param>
-    public void Add(IReadOnlyList<Checksum> layers, bool isExact, Action<Stream> receiveLayer, Action<LayerTotals> publish)
+    public void Add(
+        IReadOnlyList<Checksum> layers,
+        bool isExact,
+        Action<Stream> receiveLayer,
+        Action<LayerTotals> publish
+    )
     {
         var chain = ChainOf(layers, isExact);
         WithScratch(chain, scratch =>

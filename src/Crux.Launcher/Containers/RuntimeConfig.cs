@@ -22,17 +22,32 @@ internal static class RuntimeConfig
         "/sys/firmware",
     ];
 
-    private static readonly string[] ReadOnlyPaths = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
+    private static readonly string[] ReadOnlyPaths =
+    [
+        "/proc/bus",
+        "/proc/fs",
+        "/proc/irq",
+        "/proc/sys",
+        "/proc/sysrq-trigger",
+    ];
 
     /// <param name="hostName">Null for the node's.</param>
-    public static JsonObject Create(ContainerSpec container, JsonObject process, string root, JsonArray mounts, string? hostName)
+    public static JsonObject Create(
+        ContainerSpec container,
+        JsonObject process,
+        string root,
+        JsonArray mounts,
+        string? hostName
+    )
     {
         var linux = new JsonObject
         {
             ["namespaces"] = new JsonArray([.. NamespacesOf(container, hasHostName: hostName is not null)]),
             ["maskedPaths"] = Strings(MaskedPaths),
             ["readonlyPaths"] = Strings(container.LikeDocker ? ReadOnlyPaths : []),
-            ["sysctl"] = new JsonObject(container.Sysctls.Select(it => KeyValuePair.Create(it.Name, (JsonNode?)it.Value))),
+            ["sysctl"] = new JsonObject(
+                container.Sysctls.Select(it => KeyValuePair.Create(it.Name, (JsonNode?)it.Value))
+            ),
         };
         if (container.Seccomp)
             linux["seccomp"] = SeccompFilter.Create(isAdministrator: container.Capabilities.Contains("SYS_ADMIN"));

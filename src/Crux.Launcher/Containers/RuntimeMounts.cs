@@ -15,7 +15,9 @@ internal static class RuntimeMounts
         var sharedMemory = new TmpfsSpec
         {
             Path = "/dev/shm",
-            SizeBytes = container is { LikeDocker: true, SharedMemoryBytes: 0 } ? DockerSharedMemoryBytes : container.SharedMemoryBytes,
+            SizeBytes = container is { LikeDocker: true, SharedMemoryBytes: 0 }
+                ? DockerSharedMemoryBytes
+                : container.SharedMemoryBytes,
             NoExec = container.ReadOnly || container.LikeDocker,
         };
         var chosen = binds.Select(Bind).Concat(container.Tmpfs.Select(it => Tmpfs("tmpfs", it)));

@@ -28,7 +28,13 @@ internal static class RuntimeProcess
     private static readonly string[] DockerCapabilities = ["CAP_AUDIT_WRITE", "CAP_MKNOD", "CAP_NET_RAW"];
 
     /// <exception cref="InstanceRefusedException">Neither the image nor the list names a program.</exception>
-    public static JsonObject Create(InstanceSpec spec, UnpackedImage unpacked, Invocation invocation, string hostName, bool isMain)
+    public static JsonObject Create(
+        InstanceSpec spec,
+        UnpackedImage unpacked,
+        Invocation invocation,
+        string hostName,
+        bool isMain
+    )
     {
         var (image, user) = (unpacked.Config, unpacked.User);
         var (given, container) = (invocation.Arguments, spec.Container ?? new());

@@ -34,7 +34,13 @@ public sealed class UnpackedImage
         User = Read(tree =>
         {
             TmpfsModes = ReadTmpfsModes(tree);
-            return ImageUser.Find(user, ReadTable(tree, "/etc/passwd"), ReadTable(tree, "/etc/group"), _isUserListed, _container.Groups);
+            return ImageUser.Find(
+                user,
+                ReadTable(tree, "/etc/passwd"),
+                ReadTable(tree, "/etc/group"),
+                _isUserListed,
+                _container.Groups
+            );
         });
     }
 

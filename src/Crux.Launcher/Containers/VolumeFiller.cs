@@ -17,7 +17,12 @@ internal static class VolumeFiller
         Libc.Flush(target, wholeFileSystem: true);
     }
 
-    private static void CopyEntries(string source, string target, uint firstUser, Dictionary<(long, long), string> copies)
+    private static void CopyEntries(
+        string source,
+        string target,
+        uint firstUser,
+        Dictionary<(long, long), string> copies
+    )
     {
         foreach (var name in RawFiles.List(source))
             Copy(Path.Join(source, name), Path.Join(target, name), firstUser, copies);
@@ -59,7 +64,10 @@ internal static class VolumeFiller
         if (!status.IsLink)
             RawFiles.SetMode(copy, status.Mode);
         // Not the others: they name uids of the image, or would give rights on the machine.
-        LayerAttributes.Set(copy, RawFiles.ReadAttributes(original).Where(it => it.Name.StartsWith("user.", StringComparison.Ordinal)));
+        LayerAttributes.Set(
+            copy,
+            RawFiles.ReadAttributes(original).Where(it => it.Name.StartsWith("user.", StringComparison.Ordinal))
+        );
         RawFiles.SetTime(copy, status.Modified);
     }
 }

@@ -36,7 +36,9 @@ public sealed class ArtifactStore(string root)
             : spec.Image ? [ImageFolder.LayeredPrefix, ImageFolder.FlatPrefix]
             : [""];
         var kind = spec.Container is { LikeDocker: true } ? ImageFolder.Exact : "";
-        return Array.ConvertAll(prefixes, prefix => Path.Combine(root, prefix + kind + Checksum.Parse(spec.Artifact).Hex));
+        return Array.ConvertAll(prefixes, prefix =>
+            Path.Combine(root, prefix + kind + Checksum.Parse(spec.Artifact).Hex)
+        );
     }
 
     /// <summary>Where the artifact of <paramref name="spec"/> is once it is unpacked; null if it has none.</summary>

@@ -48,7 +48,14 @@ public sealed class AwaitedImages(LauncherSite site)
     }
 
     /// <summary>Call it when a start keeps the image.</summary>
-    public void Release(InstanceSpec spec) => _until.TryRemove((spec.Artifact, spec.Container is { LikeDocker: true }), out _);
+    public void Release(InstanceSpec spec) =>
+        _until.TryRemove((spec.Artifact, spec.Container is { LikeDocker: true }), out _);
 
-    private static InstanceSpec SpecOf((string Id, bool IsExact) image) => new() { Artifact = image.Id, Image = true, Container = new() { LikeDocker = image.IsExact } };
+    private static InstanceSpec SpecOf((string Id, bool IsExact) image) =>
+        new()
+        {
+            Artifact = image.Id,
+            Image = true,
+            Container = new() { LikeDocker = image.IsExact },
+        };
 }

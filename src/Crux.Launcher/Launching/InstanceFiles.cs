@@ -72,7 +72,12 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
         }
         // A container's mount is read-only. A process could change what it owns.
         foreach (var copy in spec.Folders)
-            FolderWriter.Write(copy, Path.Join(folder.Files, copy.Path), spec.Image ? stored.User : null, spec.Container is { LikeDocker: true } ? UnixFileMode.UserWrite : 0);
+            FolderWriter.Write(
+                copy,
+                Path.Join(folder.Files, copy.Path),
+                spec.Image ? stored.User : null,
+                spec.Container is { LikeDocker: true } ? UnixFileMode.UserWrite : 0
+            );
         Write();
     }
 
@@ -116,7 +121,8 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
         : (stored.User, stored.User);
 
     private bool IsWithheld(FileSpec file) =>
-        file is { Readable: true, HasMode: true } && sandbox.ContainerUser?.MayRead(file.Owner, (UnixFileMode)file.Mode) is false;
+        file is { Readable: true, HasMode: true }
+        && sandbox.ContainerUser?.MayRead(file.Owner, (UnixFileMode)file.Mode) is false;
 
     // The instance owns the file, so it may have locked it or made it huge.
     private static bool HasContent(string path, byte[] bytes)

@@ -93,7 +93,11 @@ public static class SpecRules
             return "'uses' needs an IPv4 loopback address and a port, or in a private network a host name.";
         if (
             !IsHostName(spec.HostName)
-            || !spec.Hosts.All(host => host.Name.Length > 0 && IsHostName(host.Name) && (host.Address.Length == 0 || System.Net.IPAddress.IsValid(host.Address)))
+            || !spec.Hosts.All(host =>
+                host.Name.Length > 0
+                && IsHostName(host.Name)
+                && (host.Address.Length == 0 || System.Net.IPAddress.IsValid(host.Address))
+            )
             || !spec.Ports.All(port => IsAddress(port.Address))
         )
             return "'hostname', 'host' and 'publish … on' need host names and addresses.";

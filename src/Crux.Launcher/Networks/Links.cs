@@ -156,7 +156,11 @@ public sealed class Links : IDisposable
 
     private void Assign(int index, IPAddress address, byte scope)
     {
-        var request = new NetlinkMessage(NewAddress, NetlinkMessage.Create, [Internet, 32, 0, scope, .. BitConverter.GetBytes(index)]);
+        var request = new NetlinkMessage(
+            NewAddress,
+            NetlinkMessage.Create,
+            [Internet, 32, 0, scope, .. BitConverter.GetBytes(index)]
+        );
         _kernel.Ask(request.Add(LocalAddress, address.GetAddressBytes()), $"assign {address}");
     }
 

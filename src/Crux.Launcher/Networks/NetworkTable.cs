@@ -235,13 +235,20 @@ public sealed class NetworkTable
                     OutboundOff =
                     [
                         .. networks
-                            .Where(it => it.Owner is { OutboundOff: true } and ({ Confined: true } or { Container.LikeDocker: true }))
+                            .Where(it =>
+                                it.Owner
+                                    is { OutboundOff: true }
+                                        and ({ Confined: true } or { Container.LikeDocker: true })
+                            )
                             .Select(it => it.Address),
                     ],
                     ReachNode =
                     [
                         .. networks
-                            .Where(it => it.Owner.Container is { NodeNames.Count: > 0 } && Consent.Last.Grants.Contains(ConsentRules.HostGateway))
+                            .Where(it =>
+                                it.Owner.Container is { NodeNames.Count: > 0 }
+                                && Consent.Last.Grants.Contains(ConsentRules.HostGateway)
+                            )
                             .Select(it => it.Address),
                     ],
                 }

@@ -66,7 +66,8 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             $"{ready - ended} of {wanted} serving{(ended > 0 ? $", {ended} exited with 0" : "")}{finished}{stopping}";
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress)
         {
-            HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) || instances.Exists(IsInStartPeriod),
+            HasOwnDeadline =
+                open.Exists(job => instances.Exists(it => it.Name == job.Name)) || instances.Exists(IsInStartPeriod),
         };
         if (FindFailedJob(state) is { } failed)
             return verdict with { Problem = JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };

@@ -56,7 +56,10 @@ internal static class StatusRules
             LastExit = state.LastExit,
             LastOutput = state.LastOutput,
             StartedUnixMs = state.StartedUnixMs,
-            StartWithinMs = phase == InstancePhase.Starting && state.Restarts == 0 && spec.Check is { } settings ? (long)CheckTimes.StartWithin(settings).TotalMilliseconds : 0,
+            StartWithinMs =
+                phase == InstancePhase.Starting && state.Restarts == 0 && spec.Check is { } settings
+                    ? (long)CheckTimes.StartWithin(settings).TotalMilliseconds
+                    : 0,
             Stale = state.Stale,
             HasOwnFiles = state.HasOwnFiles,
             FilesDigest = spec.FilesDigest,

@@ -63,7 +63,12 @@ internal sealed class ImageUnpacker(NodeContext node, IPicket picket, IPastiche 
             var paths = new List<string>();
             foreach (var sum in work.Files.Checksums)
                 paths.Add(await pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken));
-            await picket.UnpackAsync(work.Files.Checksums.FirstOrDefault(""), work.Files.LikeDocker, paths, cancellationToken);
+            await picket.UnpackAsync(
+                work.Files.Checksums.FirstOrDefault(""),
+                work.Files.LikeDocker,
+                paths,
+                cancellationToken
+            );
             foreach (var mount in work.Files.Mounts.TakeWhile(_ => result.Length == 0))
                 result = (await picket.InspectMountAsync(mount, cancellationToken)).Problem;
         }

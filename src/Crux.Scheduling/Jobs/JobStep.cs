@@ -129,7 +129,7 @@ internal sealed class JobStep : ServiceStep
         {
             if (
                 (
-                    Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index)
+                    Facts.At(slot.Index).Count > 0 || Facts.Leaving.Contains(slot.Index)
                         ? EarlierInstance
                         : Facts.FindObstacle(slot)
                 ) is

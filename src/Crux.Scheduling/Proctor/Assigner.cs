@@ -34,7 +34,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
                 shares.MarkChanged(instance.Node);
         }
         foreach (
-            var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any())
+            var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || facts.At(start.Slot.Index).Count == 0)
         )
         {
             var main = version.Statement.Program.Beside is null ? "" : facts.Pairs?.MainAt(slot);

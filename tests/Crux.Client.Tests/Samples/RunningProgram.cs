@@ -13,7 +13,7 @@ internal sealed class RunningProgram : IAsyncDisposable
     private readonly List<string> _lines = [];
 
     public RunningProgram(string project, string program, string? socket, params string[] arguments)
-        : this(Path.Combine(Root(), project, "bin", Path.GetFileName(Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd('/')))!, "net10.0", program), arguments, socket)
+        : this(Path.Combine(Root(), project, "bin", Path.GetFileName(Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd('/')))!, "net11.0", program), arguments, socket)
     {
     }
 

@@ -51,8 +51,12 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
             .WatchAsync(cancellationToken)
             .Select(IReadOnlyList<InstanceStatus> (all) => [.. all.Select(it => it.Status)]);
 
-    public Task UnpackAsync(string image, bool isLikeDocker, IReadOnlyList<string> paths, CancellationToken cancellationToken) =>
-        Task.CompletedTask;
+    public Task UnpackAsync(
+        string image,
+        bool isLikeDocker,
+        IReadOnlyList<string> paths,
+        CancellationToken cancellationToken
+    ) => Task.CompletedTask;
 
     public Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken) =>
         Task.FromResult(new MountState());

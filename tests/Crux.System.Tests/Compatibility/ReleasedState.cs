@@ -129,7 +129,7 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
 
     // Warnings go to standard error, which the shell would mix into the answer.
     private static async Task<JsonElement> JsonAsync(OperatorShell shell, string command) =>
-        JsonDocument.Parse(await shell.RunAsync($"{command} --json 2>/dev/null")).RootElement;
+        JsonElement.Parse(await shell.RunAsync($"{command} --json 2>/dev/null"));
 
     private async Task WriteRolloutsAsync(OperatorShell shell)
     {

@@ -42,7 +42,7 @@ internal static class Programs
 
     private static string Find(string project, string name)
     {
-        var path = Path.Combine(Root, project, "bin", Configuration, "net10.0", name);
+        var path = Path.Combine(Root, project, "bin", Configuration, "net11.0", name);
         return File.Exists(path) ? path : throw new FileNotFoundException($"{path} is not there. Build it: dotnet build {project} -c {Configuration}");
     }
 

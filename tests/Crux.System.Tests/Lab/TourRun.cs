@@ -15,7 +15,7 @@ internal sealed class TourRun : IAsyncDisposable
     public string Temporary { get; }
 
     /// <summary>The summary that --json prints on the last line.</summary>
-    public JsonElement Summary => JsonDocument.Parse(Process.LastLine).RootElement;
+    public JsonElement Summary => JsonElement.Parse(Process.LastLine);
 
     public NetLab Lab => _lab;
 

@@ -41,7 +41,7 @@ internal static class UpdateSteps
 
     /// <summary>The answer of a command, without the progress that follows it from stderr.</summary>
     public static async Task<JsonElement> JsonAsync(this RunningFlock flock, int code, params string[] arguments) =>
-        JsonDocument.Parse((await flock.CruxAsync(code, [.. arguments, "--json"])).Split('\n')[0]).RootElement;
+        JsonElement.Parse((await flock.CruxAsync(code, [.. arguments, "--json"])).Split('\n')[0]);
 
     public static Dictionary<string, string> ByName(this JsonElement answer, string array, string key) =>
         answer

@@ -15,7 +15,7 @@ mount --bind "$DOTNET_ROOT" /run/dotnet
 export DOTNET_ROOT=/run/dotnet PATH=/usr/bin:/usr/sbin:/bin:/sbin
 cd /run/operator
 
-dpkg --ignore-depends=aspnetcore-runtime-10.0 -i "$packages"/*.deb
+dpkg --ignore-depends=aspnetcore-runtime-11.0 -i "$packages"/*.deb
 crux secret new mill
 crux secret new other
 fulcrum join mill.flock --address 127.0.0.1 --range 127.0.0.1/32 --rack r7

@@ -62,9 +62,7 @@ public sealed class ManifestTests
             await flock.CruxAsync("manifest", "set", "shop1", $"unread={version}");
 
         // This is what remains when 'crux muster rm' and 'crux apply' overlap.
-        var record = JsonDocument.Parse(await flock.CruxAsync("muster", "--json")).RootElement.GetProperty("records")[
-            0
-        ];
+        var record = JsonElement.Parse(await flock.CruxAsync("muster", "--json")).GetProperty("records")[0];
         await flock.CruxAsync("info", "delete", $"crux/muster/{record.GetProperty("horde")}/shop1/shop1_1", "--force");
         Assert.Contains(
             "shop1_1 of the list 'shop'",

@@ -43,7 +43,9 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
         var code = await shell.WaitForExitAsync(2 * RunningFlock.Limit, Cancel);
         TestContext.Current.TestOutputHelper?.WriteLine($"$ {script}\n{shell.Out}");
         if (code != expected)
-            Assert.Fail($"Exit code {code}.\n{string.Join('\n', flock.Nodes.Where(it => it.WasStarted).Select(it => it.Process.Story))}");
+            Assert.Fail(
+                $"Exit code {code}.\n{string.Join('\n', flock.Nodes.Where(it => it.WasStarted).Select(it => it.Process.Story))}"
+            );
         return shell.Out;
     }
 

@@ -206,7 +206,7 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
 
     private static (List<ShownInstance> Instances, bool Complete) Read(string json)
     {
-        var answer = JsonDocument.Parse(json).RootElement;
+        var answer = JsonElement.Parse(json);
         return (
             answer.GetProperty("instances").Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!,
             answer.GetProperty("complete").GetBoolean()

@@ -100,9 +100,9 @@ public sealed class UpdateTests
 
         caller = new LoadCaller(flock.Nodes[1], "galumph2");
         await PublishAsync(flock, "galumph2_4");
-        var answer = JsonDocument
+        var answer = JsonElement
             .Parse((await flock.CruxAsync(1, "update", "galumph2", "--wait", "--json")).Split('\n')[0])
-            .RootElement.GetProperty("updates")[0];
+            .GetProperty("updates")[0];
         Assert.Contains("calls with an error", answer.GetProperty("reason").GetString());
         Assert.Contains("the table is missing", answer.GetProperty("lastOutput").GetString());
         Assert.All((await caller.StopAsync(Cancel)).Problems, problem => Assert.Contains("broken build", problem));

@@ -59,7 +59,12 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         new(Additions, "entry /run", "directory 755 (.*)", "directory 1755 $1"),
         new(Additions, "mount /etc/(hostname|hosts|resolv.conf)", "(r[ow])", "tmpfs $1 nosuid nodev size=16384k"),
         new(Additions, "mount /(proc/(bus|fs|irq|sys|sysrq-trigger)|dev/console)", @"(\w+ r[ow]) nosuid.*", "$1"),
-        new(Additions, "mount /(proc/[a-z_]+|sys/firmware|sys/devices/virtual/powercap)", "tmpfs .*", "ro|tmpfs ro size=0k"),
+        new(
+            Additions,
+            "mount /(proc/[a-z_]+|sys/firmware|sys/devices/virtual/powercap)",
+            "tmpfs .*",
+            "ro|tmpfs ro size=0k"
+        ),
         new(Additions, "mount /sys/fs/cgroup", "(tmpfs .*)", "$1 size=1024k"),
     ];
 

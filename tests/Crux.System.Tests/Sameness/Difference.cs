@@ -13,7 +13,12 @@ internal sealed record Difference(string Service, string Key, string Docker, str
         let expected = FactsIn(docker[service])
         let found = FactsIn(crux[service])
         from key in expected.Keys.Union(found.Keys)
-        let difference = new Difference(service, key, expected.GetValueOrDefault(key, Absent), found.GetValueOrDefault(key, Absent))
+        let difference = new Difference(
+            service,
+            key,
+            expected.GetValueOrDefault(key, Absent),
+            found.GetValueOrDefault(key, Absent)
+        )
         where difference.Docker != difference.Crux
         select difference;
 

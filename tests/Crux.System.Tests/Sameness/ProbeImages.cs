@@ -61,7 +61,13 @@ internal static class ProbeImages
                 Add(TarEntryType.Directory, top, "775");
                 Add(TarEntryType.RegularFile, $"{top}/setuid", "4755", content: program);
                 Add(TarEntryType.RegularFile, $"{top}/setgid", "2755", user: 70);
-                Add(TarEntryType.RegularFile, $"{top}/capable", "755", content: program, attribute: ("security.capability", capabilities));
+                Add(
+                    TarEntryType.RegularFile,
+                    $"{top}/capable",
+                    "755",
+                    content: program,
+                    attribute: ("security.capability", capabilities)
+                );
                 Add(TarEntryType.RegularFile, $"{top}/noted", "600", user: 70, attribute: ("user.note", "pear"));
                 Add(TarEntryType.RegularFile, $"{top}/sp ace é", "0");
                 Add(TarEntryType.HardLink, $"{top}/hard", "2755", user: 70, target: $"{top}/setgid");
@@ -88,7 +94,9 @@ internal static class ProbeImages
                 (string Name, string Value)? attribute = null
             )
             {
-                Dictionary<string, string> records = attribute is var (key, value) ? new() { [$"SCHILY.xattr.{key}"] = value } : [];
+                Dictionary<string, string> records = attribute is var (key, value)
+                    ? new() { [$"SCHILY.xattr.{key}"] = value }
+                    : [];
                 var entry = new PaxTarEntry(type, name, records)
                 {
                     Mode = (UnixFileMode)Convert.ToInt32(mode, 8),

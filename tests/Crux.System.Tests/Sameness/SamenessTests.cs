@@ -38,7 +38,9 @@ public sealed class SamenessTests
         var facts = docker.Values.Sum(output => Difference.FactsIn(output).Count);
         TestContext.Current.TestOutputHelper?.WriteLine($"{facts} facts of {docker.Count} services are compared.");
         Assert.True(unexplained.Count == 0, Difference.Describe(unexplained));
-        Assert.DoesNotContain(DeliberateDifference.All, rule => !rule.IsUpToMachine && !differences.Exists(rule.Explains));
+        Assert.DoesNotContain(DeliberateDifference.All, rule =>
+            !rule.IsUpToMachine && !differences.Exists(rule.Explains)
+        );
     }
 
     [Fact]
@@ -47,7 +49,9 @@ public sealed class SamenessTests
         var guide = File.ReadAllText(Path.Combine(Programs.Root, "docs/guides/compose.md"));
         var section = guide.Split("\n## ").Single(text => text.StartsWith("What differs\n", StringComparison.Ordinal));
 
-        var rows = Regex.Matches(section, @"^\| \*\*(.+?)\*\*", RegexOptions.Multiline).Select(row => row.Groups[1].Value);
+        var rows = Regex
+            .Matches(section, @"^\| \*\*(.+?)\*\*", RegexOptions.Multiline)
+            .Select(row => row.Groups[1].Value);
 
         Assert.Equal(DeliberateDifference.All.Select(rule => rule.Name).Distinct(), rows);
     }
@@ -74,7 +78,9 @@ public sealed class SamenessTests
         foreach (var service in services.Except([Life, Unwatched, Job]))
         {
             var log = $"{service}.log";
-            await engine.UntilAsync($"{Engine.For(engine.Logs, service)} >{log}; grep -q '@ end = reached' {log} || ! cat {log}");
+            await engine.UntilAsync(
+                $"{Engine.For(engine.Logs, service)} >{log}; grep -q '@ end = reached' {log} || ! cat {log}"
+            );
             reports[service] = await File.ReadAllTextAsync(Path.Combine(engine.Folder, log));
         }
         reports["process"] += await engine.RunAsync($"{Engine.For(engine.Exec, "process")} /probe exec");

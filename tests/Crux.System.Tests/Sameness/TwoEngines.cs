@@ -5,7 +5,8 @@ namespace Crux.System.Tests.Sameness;
 
 /// <summary>Three machines: one with Crux, one with Docker, and a neighbour that is their name server.</summary>
 /// <remarks>Each engine has a folder for the project, and a registry with the same images on its loopback.</remarks>
-internal sealed class TwoEngines(RunningFlock flock, DockerEngine docker, OperatorShell shell, string project) : IAsyncDisposable
+internal sealed class TwoEngines(RunningFlock flock, DockerEngine docker, OperatorShell shell, string project)
+    : IAsyncDisposable
 {
     private const string NameServer = "10.77.0.53";
 
@@ -16,7 +17,8 @@ internal sealed class TwoEngines(RunningFlock flock, DockerEngine docker, Operat
 
     public Engine Crux => Engine.Crux(Lab.In("crux"), script => shell.RunAsync($"cd crux; {script}"), project);
 
-    public Engine Docker => Engine.Docker(Lab.In("docker"), script => docker.RunAsync(Lab.In("docker"), script, Cancel));
+    public Engine Docker =>
+        Engine.Docker(Lab.In("docker"), script => docker.RunAsync(Lab.In("docker"), script, Cancel));
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -31,7 +33,12 @@ internal sealed class TwoEngines(RunningFlock flock, DockerEngine docker, Operat
         {
             var lab = flock.Flock.Lab.Directory;
             await PrepareMachinesAsync(flock);
-            flock.Nodes[0].Start("--consent", flock.Write("consent", consent.Replace("$LAB", lab.FullName, StringComparison.Ordinal)));
+            flock
+                .Nodes[0]
+                .Start(
+                    "--consent",
+                    flock.Write("consent", consent.Replace("$LAB", lab.FullName, StringComparison.Ordinal))
+                );
             var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
             LabRegistry.Start(flock, shell);
             docker = await DockerEngine.StartAsync(lab, flock.Nodes[1].Host, Cancel);
@@ -75,7 +82,9 @@ internal sealed class TwoEngines(RunningFlock flock, DockerEngine docker, Operat
         shells[2].Start($"{server} {NameServer}=192.0.2.1 {flock.Nodes[2].Host.Address}=192.0.2.2");
         foreach (var shell in shells[..2])
         {
-            await shell.RunAsync("mkdir -p crux docker; for file in hosts resolv.conf; do mount --bind $file /etc/$file; done");
+            await shell.RunAsync(
+                "mkdir -p crux docker; for file in hosts resolv.conf; do mount --bind $file /etc/$file; done"
+            );
             shell.Start(server);
         }
     }
