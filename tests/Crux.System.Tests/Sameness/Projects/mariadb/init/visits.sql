@@ -1,0 +1,2 @@
+create table visits (name varchar(20) primary key);
+insert into visits values ('init');

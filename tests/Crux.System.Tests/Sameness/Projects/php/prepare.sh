@@ -1,0 +1,1 @@
+echo static >site/page.txt

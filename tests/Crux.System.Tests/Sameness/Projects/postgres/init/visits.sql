@@ -1,0 +1,2 @@
+create table visits (name text primary key);
+insert into visits values ('init');

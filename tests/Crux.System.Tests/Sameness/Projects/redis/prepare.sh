@@ -1,0 +1,1 @@
+echo REDIS_PASSWORD=pear >.env
