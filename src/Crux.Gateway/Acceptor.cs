@@ -71,8 +71,11 @@ public sealed class Acceptor : IDisposable
     {
         try
         {
-            if (Interlocked.Increment(ref _open) <= maxOpen)
-                await serve(connection);
+            if (Interlocked.Increment(ref _open) > maxOpen)
+                return;
+            // A listener from another process is marked as non-blocking. Its connections inherit that, and no stream takes those.
+            connection.Blocking = true;
+            await serve(connection);
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
         {

@@ -305,16 +305,17 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     // A watcher sends nothing, so a readable socket means that it has closed the connection.
     private void Watch(NetworkStream stream)
     {
-        for (var seen = 0L; !stream.Socket.Poll(TimeSpan.Zero, SelectMode.SelectRead); )
+        var gap = TimeSpan.Zero;
+        for (var seen = 0L; !stream.Socket.Poll(gap, SelectMode.SelectRead); )
         {
+            gap = TimeSpan.Zero;
             if (!supervisor.WaitForChange(seen, HangUpPeriod))
                 continue;
             var snapshot = supervisor.Snapshot();
             stream.Write(Wire.Frame(new Reply { Snapshot = snapshot }));
             seen = snapshot.Revision;
-            Thread.Sleep(
-                SnapshotPace.GapFor(snapshot.Instances.Count(view => view.State.Phase != InstancePhase.Stopped))
-            );
+            var running = snapshot.Instances.Count(view => view.State.Phase != InstancePhase.Stopped);
+            gap = SnapshotPace.GapFor(running);
         }
     }
 

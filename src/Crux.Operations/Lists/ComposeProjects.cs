@@ -209,15 +209,16 @@ public static class ComposeProjects
             return [];
 
         // The lists decide, and not the volume's state: the instance of a deleted list may still be stopping.
-        var others = (await client.GetListsAsync("", cancellationToken)).Where(other => other.Name != list.File.Name);
-        return
-        [
-            .. VolumeChanges.FindUnused(
-                list.File.Name,
-                next,
-                state.VolumeIds,
-                others.Select(other => KhanList.Read(other.Source))
-            ),
-        ];
+        var namesakes = (await client.GetListsAsync("", cancellationToken)).Where(other =>
+            other.Name != list.File.Name
+            && other.Instances.Any(instance => instance.StartsWith($"{list.File.Name}-", StringComparison.Ordinal))
+        );
+        // The node sends the text only of a list that is asked for by name.
+        List<KhanList> others = [];
+        foreach (var other in namesakes)
+            others.AddRange(
+                (await client.GetListsAsync(other.Name, cancellationToken)).Select(it => KhanList.Read(it.Source))
+            );
+        return [.. VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, others)];
     }
 }

@@ -51,9 +51,13 @@ internal static partial class DebianImages
         return new(
             folder,
             $$"""{"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Env":["PATH={{root}}/bin:/bin"]}""",
-            [files]
+            [files],
+            topLayer: PostgresFolders()
         );
     }
+
+    /// <summary>As in the public image, the folder for the data belongs to the server's user.</summary>
+    public static byte[] PostgresFolders() => TestImage.Folders(user: 70, "var/lib/postgresql/data");
 
     /// <summary>It serves <c>/www</c> on port 8000, with CGI, and has psql, redis-cli and redis-server.</summary>
     public static TestImage Application(string folder, params string[] files)

@@ -106,6 +106,28 @@ internal sealed class TestImage
         return tar.ToArray();
     }
 
+    /// <summary>A layer with the folder for temporary files, and with folders that belong to a user.</summary>
+    public static byte[] Folders(int user, params string[] owned)
+    {
+        using var tar = new MemoryStream();
+        using (var writer = new TarWriter(tar))
+        {
+            writer.WriteEntry(Folder("tmp", "1777", owner: 0));
+            foreach (var name in owned)
+                writer.WriteEntry(Folder(name, "755", user));
+        }
+        return tar.ToArray();
+
+        static PaxTarEntry Folder(string name, string mode, int owner) =>
+            new(TarEntryType.Directory, name)
+            {
+                Mode = (UnixFileMode)Convert.ToInt32(mode, 8),
+                Uid = owner,
+                Gid = owner,
+                ModificationTime = DateTimeOffset.UnixEpoch,
+            };
+    }
+
     private static string DigestOf(byte[] bytes) => $"sha256:{Convert.ToHexStringLower(SHA256.HashData(bytes))}";
 
     private static byte[] Zip(byte[] bytes)

@@ -27,7 +27,8 @@ internal static class TutorialImages
             run,
             [
                 [.. DebianImages.PostgresFiles("pg_isready", "pg_dump"), $"start = {Script}"],
-            ]
+            ],
+            topLayer: DebianImages.PostgresFolders()
         );
     }
 

@@ -120,9 +120,9 @@ public sealed class ComposeTests
     private static async Task AddAndRemoveServiceAsync(RunningFlock flock, OperatorShell shell)
     {
         const string Pids = "crux ps --json | grep -oP '\"pid\": ?\\K[1-9][0-9]*'",
-            Hosts = "crux exec shop-cache -- busybox cat /etc/hosts";
+            LookUp = "crux exec shop-cache -- busybox timeout 3 nslookup -type=a added | grep -oP '127\\.77\\.\\S+'";
         const string Ping = "crux exec shop-cache -- redis-cli -h added ping";
-        var (pids, hosts) = (await LinesAsync(Pids), await LinesAsync(Hosts));
+        var pids = await LinesAsync(Pids);
         var added =
             $"services:\n  added: {{image: '{Registry}/shop:1', command: redis-server --protected-mode no --dir /seed, tmpfs: /seed}}";
         flock.Write("more.yaml", Project.Replace("services:", added, StringComparison.Ordinal));
@@ -132,7 +132,6 @@ public sealed class ComposeTests
         Assert.Contains("0 to replace", plan);
         await shell.RunAsync("crux apply more.yaml --wait");
         Assert.EndsWith("PONG\n", await shell.UntilAsync(Ping));
-        Assert.ProperSubset(await LinesAsync(Hosts), hosts);
         await shell.UntilAsync("crux exec shop-db -- psql -h added -p 1 2>&1 | grep -F '(127.77.0.'");
 
         var launcher = Assert.Single(flock.Pids(Programs.LauncherOf(Programs.Fulcrum), flock.Nodes[0]));
@@ -142,10 +141,10 @@ public sealed class ComposeTests
         flock.Nodes[0].Start();
         Assert.EndsWith("PONG\n", await shell.UntilAsync(Ping));
 
-        var address = (await shell.RunAsync($"{Hosts} | grep -w added")).Split(' ')[0];
+        var address = (await shell.RunAsync(LookUp)).Trim();
         await shell.UntilAsync("crux apply compose.yaml --remove-orphans --wait");
-        await shell.UntilAsync($"{Hosts} >hosts && ! grep -w added hosts");
-        Assert.Equal(hosts, await LinesAsync(Hosts));
+        await shell.UntilAsync($"! {LookUp}");
+        Assert.EndsWith("PONG\n", await shell.RunAsync("crux exec shop-cache -- redis-cli ping"));
         await shell.RunAsync($"crux exec shop-cache -- redis-cli -h {address} ping", expected: 1);
         Assert.NotEmpty(pids);
         Assert.Subset(await LinesAsync(Pids), pids);

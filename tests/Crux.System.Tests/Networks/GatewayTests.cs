@@ -31,6 +31,7 @@ public sealed class GatewayTests
                 work()
                 return 'ok'
             except Exception as problem:
+                print(time.strftime('%X'), repr(problem), file=open('problems', 'a'), flush=True)
                 return 'failed'
         def echo():
             held.write(b'x\n')
@@ -175,6 +176,7 @@ public sealed class GatewayTests
             await RoundsAsync(work, 40);
             Assert.True(Directory.Exists($"/proc/{first}"));
         }
+        Assert.Equal("", await shell.RunAsync($"[ ! -e {work}/problems ] || cat {work}/problems"));
         Assert.Equal(["held ok new ok"], (await RoundsAsync(work, 1)).Distinct());
     }
 

@@ -7,7 +7,7 @@ internal sealed class PrivateRegistry(RunningFlock flock, OperatorShell shell)
     public const string Address = "10.77.0.1:5443";
 
     /// <summary>Starts a script as a user whose home has the registry's certificate and a login.</summary>
-    public const string AsUser = "export HOME=$LAB/home XDG_RUNTIME_DIR=$LAB/home/run;";
+    public const string AsUser = "unset SSL_CERT_DIR; export HOME=$LAB/home XDG_RUNTIME_DIR=$LAB/home/run;";
 
     private const string TokenServer = """
         import base64, http.server, json, ssl, subprocess, time, urllib.parse

@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.Text.Json;
 using Crux.System.Tests.Lab;
 
@@ -165,26 +164,11 @@ internal static class ProgramImages
         [
             [.. files.Distinct(), .. accounts, "run/"],
         ];
-        _ = new TestImage(folder, JsonSerializer.Serialize(settings), layers, topLayer: Folders(user.Id, owned));
+        _ = new TestImage(
+            folder,
+            JsonSerializer.Serialize(settings),
+            layers,
+            topLayer: TestImage.Folders(user.Id, owned)
+        );
     }
-
-    private static byte[] Folders(int user, string[] owned)
-    {
-        using var tar = new MemoryStream();
-        using (var writer = new TarWriter(tar))
-        {
-            writer.WriteEntry(Folder("tmp", "1777", user: 0));
-            foreach (var name in owned)
-                writer.WriteEntry(Folder(name, "755", user));
-        }
-        return tar.ToArray();
-    }
-
-    private static PaxTarEntry Folder(string name, string mode, int user) =>
-        new(TarEntryType.Directory, name)
-        {
-            Mode = (UnixFileMode)Convert.ToInt32(mode, 8),
-            Uid = user,
-            Gid = user,
-        };
 }
