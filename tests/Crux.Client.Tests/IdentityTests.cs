@@ -21,8 +21,8 @@ public sealed class IdentityTests
         node.View.Add(elsewhere.Self);
         await using var first = await TestService.StartAsync(elsewhere.Socket, "galumph2_3");
         await using var second = await TestService.StartAsync(elsewhere.Socket, "burble1_1");
-        var swapped = await node.RegisterAsync("galumph2_3", AddressOf(first), second.Pin, keepsBeating: true);
-        using var other = await node.RegisterAsync("burble1_1", AddressOf(second), first.Pin, keepsBeating: true);
+        var swapped = await node.RegisterAsync("galumph2_3", AddressOf(first), second.Pin);
+        using var other = await node.RegisterAsync("burble1_1", AddressOf(second), first.Pin);
 
         foreach (var selector in (string[])["galumph2", "burble1"])
         {

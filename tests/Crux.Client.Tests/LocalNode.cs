@@ -141,7 +141,7 @@ internal sealed class LocalNode : IAsyncDisposable
     }
 
     /// <summary>Registers a point by hand; it stands until what is returned is disposed.</summary>
-    public async Task<IDisposable> RegisterAsync(string instance, NetAddress address, ReadOnlyMemory<byte> pin, bool keepsBeating = false)
+    public async Task<IDisposable> RegisterAsync(string instance, NetAddress address, ReadOnlyMemory<byte> pin)
     {
         var call = Heartbeater.Beat(cancellationToken: TestContext.Current.CancellationToken);
         var beat = new BeatRequest();
@@ -156,17 +156,7 @@ internal sealed class LocalNode : IAsyncDisposable
         await call.RequestStream.WriteAsync(beat, TestContext.Current.CancellationToken);
         Assert.True(await call.ResponseStream.MoveNext(TestContext.Current.CancellationToken));
         Assert.Empty(call.ResponseStream.Current.Refused);
-        if (keepsBeating)
-            _ = RepeatAsync(call, beat);
         return call;
-    }
-
-    // Until the call is disposed, which makes the next write fail.
-    private static async Task RepeatAsync(Grpc.Core.AsyncDuplexStreamingCall<BeatRequest, BeatReply> call, BeatRequest beat)
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
-        while (await timer.WaitForNextTickAsync())
-            await call.RequestStream.WriteAsync(beat);
     }
 
     public async ValueTask DisposeAsync()

@@ -54,7 +54,7 @@ internal static class Faults
         if (Find<SocketException>(exception) is { } socket)
             return Describe(socket);
         if (Find<AuthenticationException>(exception) is { } tls)
-            return tls.Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal)
+            return tls.GetBaseException().Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal)
                 ? "it showed another key than the registry says, so it is not the instance that was meant"
                 : $"no secure connection: {Reason(tls) ?? "the connection was closed during the handshake"}";
         return Reason(exception) is { } reason ? $"{ConnectionLost} ({reason})" : ConnectionLost;

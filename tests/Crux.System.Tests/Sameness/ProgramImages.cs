@@ -159,6 +159,7 @@ internal static class ProgramImages
         [
             $"etc/passwd = root:x:0:0::/root:/bin/sh\n{user.Name}:x:{user.Id}:{user.Id}::/:/bin/sh",
             $"etc/group = root:x:0:\n{user.Name}:x:{user.Id}:",
+            "etc/nsswitch.conf = passwd: files\ngroup: files\nhosts: files dns",
         ];
         string[][] layers =
         [
