@@ -170,6 +170,15 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         }
     }
 
+    // Unless its file is on a read-only mount, crun runs from a copy in memory, which is half of what a container costs.
+    private static void ProtectRuntime()
+    {
+        var path = Spawner.Tool(Runtime);
+        using var program = Libc.Open(path, Libc.PathOnly);
+        using var mount = MountTree.Clone(program, isReadOnly: true);
+        MountTree.Attach(mount, path);
+    }
+
     private JsonObject ProcessOf(Invocation invocation, PrivateNetwork? network, bool isMain) =>
         RuntimeProcess.Create(stored.Start.Spec, Load(), invocation, HostNameIn(network) ?? "", isMain);
 
@@ -212,6 +221,7 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         MountView.Attach(users, path);
         // crun refuses some machines that have both versions of cgroups, although the launcher manages them.
         _ = Libc.Unmount("/sys/fs/cgroup/unified", Lazily);
+        ProtectRuntime();
         return
         [
             Spawner.Tool("nsenter"),
