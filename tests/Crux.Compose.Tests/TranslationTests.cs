@@ -102,6 +102,9 @@ public sealed class TranslationTests
     [InlineData("extra_hosts: ['nas:10.0.0.9']", "host \"nas\" = \"10.0.0.9\"")]
     [InlineData("network_mode: none", "outbound off")]
     [InlineData("restart: 'no'", "restart never")]
+    [InlineData("stop_signal: SIGRTMIN+3", "stop signal 37")]
+    [InlineData("stop_signal: sigpwr", "stop signal PWR")]
+    [InlineData("network_mode: host", "stop-first")]
     [InlineData("stop_signal: SIGINT\nstop_grace_period: 1m30s", "stop signal INT within 90s")]
     [InlineData(
         "healthcheck: {test: [CMD, ok, -q], timeout: 2s, retries: 9}",
@@ -159,6 +162,9 @@ public sealed class TranslationTests
     [InlineData("ports: ['http:80']", "is not a port")]
     [InlineData("ports: ['1000-9000:1000-9000']", "at most 256 ports")]
     [InlineData("ports: 80", "must be a list")]
+    [InlineData("stop_signal: SIGSTOP", "a signal that ends a program")]
+    [InlineData("dns: dns.example", "a list of addresses")]
+    [InlineData("sysctls: [net.core.somaxconn]", "has no value")]
     [InlineData("mem_limit: lots", "must be a size")]
     [InlineData("depends_on: [db]", "no service of the project")]
     [InlineData("networks: [back]", "declares no network")]
@@ -180,6 +186,17 @@ public sealed class TranslationTests
         var translation = TranslateWeb(keys).Says(MessageKind.Error, words);
         Assert.Equal(("", 4), (translation.Text, Assert.Single(translation.Messages).Place.Line));
     }
+
+    [Theory]
+    [InlineData("dns: 172.30.0.53")]
+    [InlineData("extra_hosts: ['names:172.30.0.53']")]
+    public void What_names_the_fixed_address_of_another_service_is_refused(string keys) =>
+        Translate(
+                "services:\n  web: {image: a, "
+                    + keys
+                    + "}\n  unbound: {image: b, networks: {default: {ipv4_address: 172.30.0.53}}}"
+            )
+            .Says(MessageKind.Error, "the fixed address of 'unbound'");
 
     [Fact]
     public void All_problems_come_at_once_with_the_names_of_their_services()

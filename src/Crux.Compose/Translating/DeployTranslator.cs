@@ -49,6 +49,12 @@ internal static class DeployTranslator
         deploy?["resources"]?.Take("reservations");
         statement.With(deploy, "placement", placement => Placement(statement.Main ?? statement, placement));
         statement.With(deploy, "update_config", update => Update(statement, update));
+        // The file does not say which of the node's ports such a program takes, and two can't have the same.
+        if (
+            statement is { IsOnHostNetwork: true, IsJob: false, Main: null }
+            && deploy?["update_config"]?["order"] is null
+        )
+            statement.Add(service, "stop-first", "the old instance may hold ports of the node");
     }
 
     private static void Placement(Statement statement, Node placement)

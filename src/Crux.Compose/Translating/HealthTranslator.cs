@@ -1,4 +1,5 @@
 using Crux.Compose.Reading;
+using Crux.Contracts.Instances;
 
 namespace Crux.Compose.Translating;
 
@@ -116,28 +117,12 @@ internal static class HealthTranslator
     private static void Stop(Statement statement)
     {
         var (signal, grace) = (statement.Service.Take("stop_signal"), statement.Service.Take("stop_grace_period"));
-        var name = signal is null
-            ? null
-            : signal.AsPlain("stop_signal").ToUpperInvariant() switch
-            {
-                "1" => "HUP",
-                "2" => "INT",
-                "3" => "QUIT",
-                "15" => "TERM",
-                "9" or "KILL" or "SIGKILL" => "KILL",
-                var word when word.Length > 0 && word.All(char.IsAsciiLetterOrDigit) => word.StartsWith(
-                    "SIG",
-                    StringComparison.Ordinal
-                )
-                    ? word[3..]
-                    : word,
-                _ => throw signal.Wrong(
-                    "stop_signal",
-                    "one of SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH and SIGKILL"
-                ),
-            };
+        int? number = signal is null ? null : SignalNames.NumberOf(signal.AsPlain("stop_signal"));
+        if (number is 0 or SignalNames.Stop)
+            throw signal!.Wrong("stop_signal", "a signal that ends a program, such as SIGTERM, SIGINT or SIGRTMIN+3");
+        var name = number is { } known ? SignalNames.NameOf(known) : null;
         var within = grace is null ? "" : $" within {Time(statement, grace, "stop_grace_period", 1, HourMs) ?? "1ms"}";
-        if (name == "KILL")
+        if (number == SignalNames.Kill)
             statement.Add(signal!, "stop within 1ms");
         else if ((signal ?? grace) is { } at)
             statement.Add(at, $"stop{(name is null ? "" : $" signal {name}")}{within}");

@@ -13,6 +13,9 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
     private readonly Dictionary<Statement, OrderedDictionary<string, List<string>>> _networks =
         statements.Values.ToDictionary(statement => statement, _ => new OrderedDictionary<string, List<string>>());
 
+    /// <summary>The fixed addresses that the file gives its services, which Crux ignores.</summary>
+    private readonly Dictionary<string, Statement> _fixed = [];
+
     /// <summary>Call it for all services before <see cref="Translate"/>.</summary>
     public void Read(Statement statement)
     {
@@ -38,12 +41,15 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             var aliases = settings.Take("aliases")?.AsList("aliases").ConvertAll(alias => alias.AsPlain("aliases"))
                 ?? [];
             _networks[statement][name] = aliases;
+            if (settings["ipv4_address"]?.Text is { } address)
+                _fixed[address] = statement;
         }
     }
 
     public void Translate(Statement statement)
     {
         var service = statement.Service;
+        RefuseFixedAddresses(statement);
         if (statement.IsOnHostNetwork || statement.NetworkOwner != statement)
         {
             service.Take("container_name");
@@ -168,6 +174,29 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
                     "network_mode",
                     "Crux knows no container or network outside the project. Write host, none or service:NAME."
                 );
+        }
+    }
+
+    // These two keys take only addresses, so they would lead nowhere.
+    private void RefuseFixedAddresses(Statement statement)
+    {
+        foreach (var key in new[] { "dns", "extra_hosts" })
+        {
+            foreach (var item in statement.Service[key]?.Items ?? [])
+            {
+                var address = item.Text?.Split('=')[^1] ?? "";
+                if (!_fixed.TryGetValue(address, out var owner))
+                    continue;
+                var advice =
+                    key == "dns"
+                        ? "Publish its port 53, and name its node's address."
+                        : "Give it that name in 'aliases'.";
+                statement.Refuse(
+                    item,
+                    key,
+                    $"{address} is the fixed address of '{owner.Name}', and instances have none. {advice}"
+                );
+            }
         }
     }
 }

@@ -52,7 +52,7 @@ internal sealed class ProjectTranslator(
                 place,
                 service,
                 "beyond khan",
-                $"A list can't say this. {error.Message} {error.Suggestion}"
+                $"Crux can't run this as it is written. {error.Message} {error.Suggestion}"
             );
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Crux.Compose.Reading;
 
 namespace Crux.Compose.Translating;
@@ -19,6 +20,8 @@ internal static class ResolverTranslator
                 var items = LongForms.ListOf(value).AsList(key).FindAll(item => item.Text != "");
                 if (items.Count > atMost)
                     statement.Note(value, key, $"Only the first {atMost} of '{key}' are used.");
+                if (key == "dns" && items.Find(item => !IPAddress.IsValid(item.AsPlain(key))) is { } name)
+                    throw name.Wrong(key, "a list of addresses, such as 10.0.0.53");
                 foreach (var item in items.Take(atMost))
                     statement.Add(item, $"{setting} {item.AsString(key)}");
             });

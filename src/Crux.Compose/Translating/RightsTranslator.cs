@@ -126,6 +126,8 @@ internal static class RightsTranslator
                 "sysctls",
                 $"{name} is a setting of the whole machine, which Docker refuses too. Set it on the nodes, and remove it here."
             );
+        if (value.IsNull)
+            throw new ComposeException(value.Place, "sysctls", $"{name} has no value. Write {name}=VALUE.");
         var text = value.AsPlain("sysctls");
         // The kernel takes only the gids that the container has.
         if (

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
@@ -8,17 +9,6 @@ internal sealed class ResourceParser(TokenReader tokens)
     private const int MaxOfAKind = 32,
         MaxPathLength = 200,
         DigestDigits = 64;
-
-    private static readonly (string Name, int Number)[] Signals =
-    [
-        ("HUP", 1),
-        ("INT", 2),
-        ("QUIT", 3),
-        ("USR1", 10),
-        ("USR2", 12),
-        ("TERM", 15),
-        ("WINCH", 28),
-    ];
 
     private readonly ValueParser _values = new(tokens);
 
@@ -143,15 +133,14 @@ internal sealed class ResourceParser(TokenReader tokens)
         return Signal(Example);
     }
 
-    public int Signal(string example) =>
-        Array.Find(Signals, signal => tokens.TryTake(signal.Name) || tokens.TryTake($"SIG{signal.Name}")).Number
-            is > 0
-                and var number
-            ? number
-            : throw tokens.Unexpected(
-                $"a signal ({string.Join(", ", Signals.Select(signal => signal.Name))})",
-                example
-            );
+    public int Signal(string example)
+    {
+        var number = SignalNames.NumberOf(tokens.Next.Text);
+        if (number is 0 or SignalNames.Kill or SignalNames.Stop)
+            throw tokens.Unexpected("a signal that a program can handle, such as HUP, INT, TERM, USR1 or 37", example);
+        tokens.Take();
+        return number;
+    }
 
     private static void DemandNew<T>(Token at, string setting, IReadOnlyList<T> earlier, Func<T, bool> conflicts)
     {

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
 
 namespace Crux.Launcher.Containers;
 
@@ -11,43 +11,6 @@ public sealed class ImageConfig
     /// <summary>A larger configuration or manifest, or an image with more layers, is refused.</summary>
     public const int MaxBytes = 4 << 20,
         MaxLayers = 128;
-
-    private const int FirstRealTimeSignal = 34;
-
-    private static readonly string[] Signals =
-    [
-        "",
-        "HUP",
-        "INT",
-        "QUIT",
-        "ILL",
-        "TRAP",
-        "ABRT",
-        "BUS",
-        "FPE",
-        "KILL",
-        "USR1",
-        "SEGV",
-        "USR2",
-        "PIPE",
-        "ALRM",
-        "TERM",
-        "STKFLT",
-        "CHLD",
-        "CONT",
-        "STOP",
-        "TSTP",
-        "TTIN",
-        "TTOU",
-        "URG",
-        "XCPU",
-        "XFSZ",
-        "VTALRM",
-        "PROF",
-        "WINCH",
-        "IO",
-        "PWR",
-    ];
 
     private ImageConfig(JsonNode? json)
     {
@@ -62,7 +25,7 @@ public sealed class ImageConfig
         (User, Directory, StopSignal) = (
             (string?)run?[nameof(User)] ?? "",
             "/" + ((string?)run?["WorkingDir"])?.TrimStart('/'),
-            SignalOf((string?)run?[nameof(StopSignal)] ?? "")
+            SignalNames.NumberOf((string?)run?[nameof(StopSignal)] ?? "")
         );
         (Arch, Layers) = (
             ArchOf((string?)json["architecture"] ?? ""),
@@ -122,15 +85,4 @@ public sealed class ImageConfig
 
     internal static string[] Strings(JsonNode? array) =>
         [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
-
-    private static int SignalOf(string text) =>
-        text.ToUpperInvariant().Replace("SIG", "", StringComparison.Ordinal).Split('+') switch
-        {
-            ["RTMIN", var offset] when byte.TryParse(offset, CultureInfo.InvariantCulture, out var number) =>
-                FirstRealTimeSignal + number,
-            [var name] => byte.TryParse(name, CultureInfo.InvariantCulture, out var number)
-                ? number
-                : Math.Max(0, Array.IndexOf(Signals, name)),
-            _ => 0,
-        };
 }

@@ -197,6 +197,8 @@ services:
     volumes: ["/:/host:ro,rslave", "/proc:/host-proc:ro", "/sys:/host-sys:ro"]
     environment:
       ON_HOST_NETWORK: "1"
+      LISTEN: "9100"
+      VERSION: ${VERSION}
       NAMES: other
       LOOK_UP: special.example
       LOOK: /host/etc/passwd /host-sys/kernel/mm/transparent_hugepage/enabled
@@ -204,7 +206,7 @@ services:
   life:
     image: 127.0.0.1:5000/life:1
     restart: always
-    stop_signal: SIGUSR1
+    stop_signal: SIGRTMIN+3
     stop_grace_period: 5s
     tmpfs: [/memory]
     volumes: ["named:/named", /anonymous]

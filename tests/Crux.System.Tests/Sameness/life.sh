@@ -6,12 +6,12 @@ for place in /layer /named/mark /anonymous/mark /of-image/mark /memory/mark /dev
     note "run $run finds $place" "$(grep -q kept $place 2>/dev/null && echo yes || echo no)"
     [ ! -d "$(dirname $place)" ] || echo '# kept' >>$place
 done
-for signal in TERM INT QUIT USR1 USR2 PWR; do
+for signal in TERM INT QUIT USR1 USR2 37; do
     # shellcheck disable=SC2064
     trap "note 'run $run ends by' $signal; exit 0" $signal
 done
 # A signal to stop is for the first process alone.
-sh -c "trap 'echo @ child of run $run gets = a signal >>/named/report' TERM USR1 USR2; while :; do sleep 0.1; done" &
+sh -c "trap 'echo @ child of run $run gets = a signal >>/named/report' TERM USR2 37; while :; do sleep 0.1; done" &
 echo $run >/named/runs
 until rm /crash 2>/dev/null; do sleep 0.1; done
 exit 3

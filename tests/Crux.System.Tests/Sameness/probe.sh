@@ -132,6 +132,8 @@ if [ -z "${NOTED:-}" ]; then
     echo 'Start it through "calls start".'
     exit 1
 fi
+# As a server does, it gives up if its port is taken.
+[ -z "${LISTEN:-}" ] || httpd -p "$LISTEN" || exit 1
 process | grep -v '^@ variable NOTED' | sed -E "s/^(@ variable HOSTNAME = )$host\$/\\1HOST/"
 main_process "$@"
 names
