@@ -17,6 +17,7 @@ public sealed class DatacenterTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_site_of_200_hollow_nodes_gets_through_the_day_and_a_changed_line_costs_what_it_costs_on_40()
     {
         await using var site = await HollowSite.StartAsync(AllNodes, usesEtcd: false, Cancel);

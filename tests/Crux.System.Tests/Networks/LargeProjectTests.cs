@@ -45,7 +45,7 @@ public sealed class LargeProjectTests
         {
             var hosts = await shell.UntilAsync($"crux exec shop-app{caller} -- busybox wget -qO- http://{name}/hosts");
             // Only the service itself has its name at an address of its own.
-            Assert.Matches($@"(?m)^10\.207\.\S+ {name}$", hosts);
+            Assert.Matches($@"(?m)^10\.207\.\S+\t{name}$", hosts);
         }
         var after = (await shell.RunAsync(Pids)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal((Services - 1, Services), (before.Length, after.Length));

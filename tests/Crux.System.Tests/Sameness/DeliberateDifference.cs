@@ -28,6 +28,7 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         new(Users, "ping itself", "yes", "no", Service: "beside|exporter"),
         new(Users, "system call socket of raw IP", "ok", "EPERM", Service: "beside|exporter"),
         new(Users, "system call listen on port 81", "ok", "EACCES", Service: "exporter"),
+        new(Users, "edits of the other service", "1", "0", Service: "beside"),
         new(Filter, "system call io_uring_setup", "ok", "ENOSYS"),
         new(Filter, "system call socket of vsock", "ok", "EAFNOSUPPORT"),
         new(Mounts, "mount .*", "((?:proc |sysfs )?r[ow])", "$1 nosuid nodev"),

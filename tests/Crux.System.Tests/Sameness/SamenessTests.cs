@@ -84,6 +84,10 @@ public sealed class SamenessTests
             reports[service] = await File.ReadAllTextAsync(Path.Combine(engine.Folder, log));
         }
         reports["process"] += await engine.RunAsync($"{Engine.For(engine.Exec, "process")} /probe exec");
+        await engine.RunAsync($"{Engine.For(engine.Exec, "network")} /bin/sh -c 'echo 192.0.2.8 edited >>/etc/hosts'");
+        reports["beside"] += await engine.RunAsync(
+            $"{Engine.For(engine.Exec, "beside")} /bin/sh -c 'echo @ edits of the other service = $(grep -c edited /etc/hosts)'"
+        );
         reports[Life] = await LiveAsync(engine);
         reports[Unwatched] = await CrashUnwatchedAsync(engine);
         reports[Job] = $"@ runs = {await engine.RunAsync($"{Engine.For(engine.Logs, Job)} | grep -cw ran")}";

@@ -3,7 +3,6 @@
 # LOOK names further paths to describe, SYSCTLS further kernel settings, and CALL hosts to fetch a page from.
 say() { key=$1; shift; echo "@ $key = $(echo $*)"; }
 can() { key=$1; shift; if ("$@") >/dev/null 2>&1; then echo "@ $key = yes"; else echo "@ $key = no"; fi; }
-append() { echo '# probe' >>"$1"; }
 create() { mkdir "$1/.probe$$" && rmdir "$1/.probe$$"; }
 runs() { cp /bin/calls "$1/.calls$$" && "$1/.calls$$" euid; code=$?; rm -f "$1/.calls$$"; return $code; }
 
@@ -52,8 +51,9 @@ mounts() {
 
 writes() {
     for path in / /tmp /dev /dev/shm /etc; do can "write $path" create $path; done
-    for path in /etc/hosts /etc/resolv.conf /etc/hostname; do can "write $path" append $path; done
-    for path in /dev/null /dev/stdout /dev/stderr; do can "write $path" sh -c ": >>$path"; done
+    for path in /etc/hosts /etc/resolv.conf /etc/hostname /dev/null /dev/stdout /dev/stderr; do
+        can "write $path" sh -c ": >>$path"
+    done
     can 'write a sysctl' sh -c 'value=$(cat /proc/sys/kernel/shmmni); echo $value >/proc/sys/kernel/shmmni'
     can 'run from /dev/shm' runs /dev/shm
     can 'make a device' mknod /open/null c 1 3
