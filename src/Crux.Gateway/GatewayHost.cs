@@ -215,7 +215,7 @@ public sealed class GatewayHost : IDisposable
         (ConnectionEnd End, RouteEntry Entry) reached;
         try
         {
-            reached = await _dialer.OpenAsync(call.Caller, call.Route, port: 0, isConfined: false, _stopping.Token);
+            reached = await _dialer.OpenAsync(call.Caller, call.Route, call.Port, isConfined: false, _stopping.Token);
         }
         catch (IOException problem)
         {
