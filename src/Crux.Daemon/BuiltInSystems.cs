@@ -10,6 +10,7 @@ using Crux.Pastiche.S3.Hosting;
 using Crux.Picket;
 using Crux.Picket.Dns;
 using Crux.Picket.Hosting;
+using Crux.Picket.Networks;
 using Crux.Picket.Proxy;
 using Crux.Picket.Volumes;
 using Crux.Placement.Dean;
@@ -39,6 +40,9 @@ internal static class BuiltInSystems
         ),
         new("picket", node => new PicketSystem(node)),
         new("proxy", (node, earlier) => new ProxySystem(node, earlier.Get<PicketSystem>())),
+        new("network", (node, earlier) =>
+            new NetworkSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<PicketSystem>(), earlier.Get<ProxySystem>().Gateway)
+        ),
         new("dns", node => new DnsSystem(node)),
         new("dean", (node, earlier) =>
             DeanSystem.Create(

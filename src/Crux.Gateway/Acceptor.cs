@@ -6,6 +6,9 @@ namespace Crux.Gateway;
 /// <summary>A listening TCP socket that serves each connection in a task of its own.</summary>
 public sealed class Acceptor : IDisposable
 {
+    /// <summary>The name under which the gateway counts the connections that it has no room for.</summary>
+    public const string ConnectionLimit = "gateway-connections";
+
     private static readonly TimeSpan FailurePause = TimeSpan.FromMilliseconds(50);
 
     private readonly Socket _socket;
@@ -23,6 +26,9 @@ public sealed class Acceptor : IDisposable
 
     /// <summary>Gets 1 when a connection is accepted, and -1 when it has ended.</summary>
     public Action<int>? Counted { get; init; }
+
+    /// <summary>Called for each connection beyond the limit.</summary>
+    public Action? Dropped { get; init; }
 
     /// <summary>Accepts until it is disposed or cancelled. Open connections go on after that. One beyond <paramref name="maxOpen"/> is reset.</summary>
     public async Task RunAsync(int maxOpen, Func<Socket, Task> serve, CancellationToken cancellationToken)
@@ -72,7 +78,10 @@ public sealed class Acceptor : IDisposable
         try
         {
             if (Interlocked.Increment(ref _open) > maxOpen)
+            {
+                Dropped?.Invoke();
                 return;
+            }
             // A listener from another process is marked as non-blocking. Its connections inherit that, and no stream takes those.
             connection.Blocking = true;
             await serve(connection);

@@ -8,6 +8,10 @@ public static class ConnectionRules
     /// <summary>The method that a connection counts as.</summary>
     public const string Method = "/tcp/Connect";
 
+    /// <summary>Whether another node may vouch for a caller of this name.</summary>
+    public static bool IsCallerName(string name) =>
+        NameRules.Holds(name) && !name.StartsWith(RuleSet.ReservedPrefix, StringComparison.Ordinal);
+
     /// <param name="group">The name of the flock's own group.</param>
     public static TrustParty PartyOf(string fullName, string group) =>
         new(HordeNames.HordeOf(fullName) is { Length: > 0 } horde ? horde : group, HordeNames.LocalOf(fullName));

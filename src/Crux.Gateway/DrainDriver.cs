@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Gateway;
 
@@ -7,8 +8,7 @@ namespace Crux.Gateway;
 /// <remarks>Thread-safe.</remarks>
 public sealed class DrainDriver(LauncherWatch launcher)
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(20),
-        IdleAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<Use, bool> _uses = [];
 
@@ -43,17 +43,9 @@ public sealed class DrainDriver(LauncherWatch launcher)
         }
     }
 
-    private static bool Delays(Use use, InstanceSpec spec)
-    {
-        // Nothing serves until such an instance has stopped, so its callers' pools must not prolong that.
-        var stopsFirst =
-            spec.Exclusive
-            || spec.StopFirst
-            || spec.Volumes.Count > 0
-            || spec.Ports.Any(port => (spec.PrivateNetwork ? port.Published : port.Number) > 0);
-        return use.End is not { } end
-            || !(end.HasPeerEnded || (stopsFirst && !spec.HasDrainWithinMs && end.IsIdleFor(IdleAfter)));
-    }
+    private static bool Delays(Use use, InstanceSpec spec) =>
+        use.End is not { } end
+        || !(end.HasPeerEnded || (!DrainRules.WaitsForIdle(spec) && end.IsIdleFor(DrainRules.IdleAfter)));
 
     /// <summary>One connection to an instance.</summary>
     public sealed class Use(DrainDriver driver, string id) : IDisposable

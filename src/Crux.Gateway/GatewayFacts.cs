@@ -10,6 +10,7 @@ public sealed class GatewayFacts
     public const int MissingMs = 10 * 60_000;
 
     private readonly Dictionary<(string Horde, string Service), Route> _routes;
+    private readonly Dictionary<(string Horde, string Service), ServiceInstances> _instances;
     private readonly Dictionary<ByteString, TunnelCaller> _callers;
     private readonly HashSet<string> _hosts,
         _members;
@@ -19,6 +20,7 @@ public sealed class GatewayFacts
     {
         State = state;
         _routes = state.Routes.ToDictionary(route => (route.Horde, route.Service));
+        _instances = (state.Instances?.Services ?? []).ToDictionary(service => (service.Horde, service.Service));
         _callers = state.Callers.DistinctBy(caller => caller.Pin).ToDictionary(caller => caller.Pin);
         _hosts = [.. state.Callers.Select(caller => caller.Host)];
         _members =
@@ -45,6 +47,9 @@ public sealed class GatewayFacts
 
     public Route? FindRoute(string caller, string service) =>
         _routes.GetValueOrDefault((HordeNames.HordeOf(caller), service));
+
+    public IReadOnlyList<NamedInstance> FindInstances(string caller, string service) =>
+        _instances.GetValueOrDefault((HordeNames.HordeOf(caller), service))?.Instances ?? [];
 
     public TunnelCaller? FindCaller(ByteString pin) => _callers.GetValueOrDefault(pin);
 
@@ -88,6 +93,7 @@ public sealed class GatewayFacts
             Peers = update.Peers ?? State.Peers,
             Membership = membership,
             Ingress = update.Ingress ?? State.Ingress,
+            Instances = update.Instances ?? State.Instances,
         };
         return new(state, this);
     }

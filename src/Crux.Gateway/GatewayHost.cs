@@ -55,16 +55,16 @@ public sealed class GatewayHost : IDisposable
         var gate = new ConnectionGate(_node, _launcher, _open, _drains, _spares);
         _dialer = new(_node, gate, new TunnelClient(_node, _tunnels, _open), _identity, _open);
         _preparer = new(_tunnels, _identity, _retiring.Token);
-        _table = new(predecessor.Sockets);
+        _table = new(predecessor.Sockets, () => _node.Dropped(Acceptor.ConnectionLimit));
         _ingress = new(_table, launcherFolder, () => http(_node, _dialer, folder, _retiring.Token));
         _node.TakeIngressReport = () => _ingress.Side?.TakeReport();
-        var resolver = new Resolver();
+        var resolver = new Resolver(_node);
         var server = new TunnelServer(_node, _certificate, gate, _retiring.Token, _stopping.Token);
         _listeners = new(
             _table,
             launcherFolder,
             folder,
-            new UsePorts(_node, _dialer, resolver, _stopping.Token),
+            new UsePorts(_node, _launcher, _dialer, resolver, _stopping.Token),
             resolver,
             server,
             _ingress
@@ -165,7 +165,7 @@ public sealed class GatewayHost : IDisposable
                         }
                 )
                 .ToList();
-            _node.Report(facts, await _listeners.UpdateAsync(facts, inside, ServeLocalAsync));
+            _node.Report(facts, await _listeners.UpdateAsync(facts, inside, _launcher.Current.Router, ServeLocalAsync));
             var uses = inside.SelectMany(view =>
                 view.Spec.Uses.Select(use => (UsePorts.CallerOf(view.Spec), use.Service))
             );

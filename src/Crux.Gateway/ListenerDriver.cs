@@ -24,10 +24,12 @@ internal sealed class ListenerDriver(
     private readonly Dictionary<string, StrongBox<InstanceSpec>> _specs = [];
 
     /// <summary>Returns what listens now. A listener that can't be opened is tried again at the next call.</summary>
+    /// <param name="router">As in <see cref="Snapshot.Router"/>.</param>
     /// <param name="serveLocal">Serves the gateway's own Unix socket.</param>
     public async Task<OpenListeners> UpdateAsync(
         GatewayFacts facts,
         IReadOnlyList<InstanceView> privateInstances,
+        ulong router,
         Func<Socket, Task> serveLocal
     )
     {
@@ -60,6 +62,15 @@ internal sealed class ListenerDriver(
         listening.TunnelPort = (uint)(
             (table.Find($"{Tunnels} {facts.Address}")?[0].LocalEndPoint as IPEndPoint)?.Port ?? 0
         );
+        if (router != 0)
+        {
+            wanted.Add($"router {router}");
+            await table.EnsureAsync(
+                wanted[^1],
+                async () => [await InsideSockets.ListenInRouterAsync(launcherFolder)],
+                (sockets, token) => table.AcceptAsync(sockets[0], UsePorts.MaxFromRouter, uses.ServeRoutedAsync, token)
+            );
+        }
         foreach (var view in privateInstances)
         {
             // The kernel uses the number of a namespace again, but not while these sockets are in it.

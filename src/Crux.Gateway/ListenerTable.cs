@@ -6,7 +6,8 @@ namespace Crux.Gateway;
 /// <summary>The sockets on which a gateway waits, in named groups. A successor gets them by the same names.</summary>
 /// <remarks>Not thread-safe, except for <see cref="OpenConnections"/>.</remarks>
 /// <param name="inherited">The sockets of the predecessor.</param>
-internal sealed class ListenerTable(Dictionary<string, Socket[]> inherited)
+/// <param name="dropped">Called for each connection that a listener has no room for.</param>
+internal sealed class ListenerTable(Dictionary<string, Socket[]> inherited, Action? dropped = null)
 {
     private readonly Dictionary<string, (Socket[] Sockets, CancellationTokenSource End, Task Running)> _groups = [];
     private int _open;
@@ -49,7 +50,7 @@ internal sealed class ListenerTable(Dictionary<string, Socket[]> inherited)
         Func<Socket, Task> serve,
         CancellationToken cancellationToken
     ) =>
-        new Acceptor(listener) { Counted = change => Interlocked.Add(ref _open, change) }.RunAsync(
+        new Acceptor(listener) { Counted = change => Interlocked.Add(ref _open, change), Dropped = dropped }.RunAsync(
             maxOpen,
             serve,
             cancellationToken

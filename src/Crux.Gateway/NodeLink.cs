@@ -64,6 +64,15 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
             _report.Refusal = new() { Address = address, Problem = problem };
     }
 
+    /// <summary>Counts work that a limit has dropped.</summary>
+    public void Dropped(string limit, ulong count = 1)
+    {
+        if (count == 0)
+            return;
+        lock (_gate)
+            _report.Drops[limit] = _report.Drops.GetValueOrDefault(limit) + count;
+    }
+
     /// <param name="kind">With no count.</param>
     public void Count(SeenConnections kind)
     {

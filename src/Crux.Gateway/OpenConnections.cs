@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using Crux.Linux;
 
 namespace Crux.Gateway;
@@ -8,10 +7,7 @@ namespace Crux.Gateway;
 /// <remarks>Thread-safe.</remarks>
 public sealed class OpenConnections(NodeLink node)
 {
-    private const int MaxProbes = 2;
-
-    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1),
-        ProbeLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ConnectionEnd, Watched> _open = [];
 
@@ -31,32 +27,6 @@ public sealed class OpenConnections(NodeLink node)
 
     public Task RunAsync(CancellationToken stopping) =>
         Task.WhenAll(FollowRulesAsync(stopping), ProbeMissingAsync(stopping));
-
-    // A machine whose daemon is not running still refuses the connection.
-    private static async Task<bool> AnswersAsync(NetAddress address, CancellationToken stopping)
-    {
-        for (var probes = 0; probes < MaxProbes; probes++)
-        {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            limit.CancelAfter(ProbeLimit);
-            try
-            {
-                using var socket = new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync(address.ToEndPoint(), limit.Token);
-                return true;
-            }
-            catch (SocketException problem)
-                when (problem.SocketErrorCode is SocketError.ConnectionRefused or SocketError.TooManyOpenSockets)
-            {
-                return true;
-            }
-            catch (Exception problem) when (problem is SocketException or OperationCanceledException)
-            {
-                stopping.ThrowIfCancellationRequested();
-            }
-        }
-        return false;
-    }
 
     private async Task FollowRulesAsync(CancellationToken stopping)
     {
@@ -84,7 +54,7 @@ public sealed class OpenConnections(NodeLink node)
             await Task.WhenAll(
                 missing.Select(async one =>
                 {
-                    if (!facts.IsTrusted(one.Peer, Libc.BootMs) || !await AnswersAsync(one.Host, stopping))
+                    if (!facts.IsTrusted(one.Peer, Libc.BootMs) || !await MachineProbe.AnswersAsync(one.Host, stopping))
                         Reset(watched => watched.Peer == one.Peer);
                 })
             );

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Contracts.Instances;
@@ -9,19 +10,23 @@ namespace Crux.Gateway;
 
 /// <summary>The name server of private networks. It passes queries to a container's own servers, or to the machine's, which may be on the node's loopback.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class Resolver
+public sealed class Resolver(NodeLink node)
 {
-    /// <summary>Of one instance. A further query is dropped.</summary>
-    private const int MaxOpenQueries = 128;
+    /// <summary>The name under which dropped queries are counted.</summary>
+    public const string QueryLimit = "name-queries";
 
-    private const int MaxDatagramBytes = 4_096,
+    /// <summary>The queries of one instance that wait for other name servers. A further one fails at once.</summary>
+    private const int MaxOpenQueries = 4_096;
+
+    private const int MaxMessageBytes = ushort.MaxValue,
         MaxServers = 3,
         Port = 53,
         RereadMs = 1_000,
         ServerFailure = 2,
         Refused = 5;
 
-    private static readonly TimeSpan ServerLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ServerLimit = TimeSpan.FromSeconds(2),
+        IdleLimit = TimeSpan.FromMinutes(2);
 
     private volatile IPEndPoint[] _servers = [];
     private long _readAtMs;
@@ -57,14 +62,18 @@ public sealed class Resolver
     public async Task RunAsync(Func<InstanceSpec> spec, Socket socket, CancellationToken cancellationToken)
     {
         var open = new List<Task>();
+        var counted = RawSockets.CountDrops(socket);
         try
         {
             while (true)
             {
                 var (query, client) = await ReceiveAsync(socket, cancellationToken);
+                var drops = RawSockets.CountDrops(socket);
+                node.Dropped(QueryLimit, drops - counted);
+                counted = drops;
                 open.RemoveAll(task => task.IsCompleted);
-                if (query.Length >= NameAnswers.HeaderBytes && open.Count < MaxOpenQueries)
-                    open.Add(AnswerAsync(spec(), socket, query, client!));
+                if (query.Length >= NameAnswers.HeaderBytes)
+                    open.Add(AnswerAsync(spec(), socket, query, client!, mayAsk: open.Count < MaxOpenQueries));
             }
         }
         finally
@@ -73,42 +82,46 @@ public sealed class Resolver
         }
     }
 
-    /// <summary>Passes a TCP connection to the first server that takes it.</summary>
-    public async Task ForwardAsync(InstanceSpec spec, Socket client, CancellationToken cancellationToken)
+    /// <summary>Answers the queries of one TCP connection, in turn.</summary>
+    public async Task ServeAsync(InstanceSpec spec, Socket client, CancellationToken cancellationToken)
     {
-        foreach (var server in ServersOf(spec))
+        await using var stream = new NetworkStream(client, ownsSocket: true);
+        while (true)
         {
-            using var upstream = new SocketEnd(new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
-            using var limit = new CancellationTokenSource(ServerLimit);
-            try
-            {
-                await upstream.Socket.ConnectAsync(server, limit.Token);
-            }
-            catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
-            {
-                continue;
-            }
-            using var source = new SocketEnd(client);
-            await source.JoinAsync(upstream, cancellationToken);
-            return;
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limit.CancelAfter(IdleLimit);
+            var query = await ReadAsync(stream, limit.Token);
+            var answer = NameAnswers.For(query, new(spec, node.Facts), MaxMessageBytes)
+                ?? await AskServersAsync(spec, query, SocketType.Stream);
+            if (answer is null)
+                return;
+            await stream.WriteAsync(Frame(answer), limit.Token);
         }
     }
 
-    private static async Task<(byte[] Query, EndPoint? Client)> ReceiveAsync(
+    private static byte[] Frame(byte[] message) => [(byte)(message.Length >> 8), (byte)message.Length, .. message];
+
+    private static async Task<byte[]> ReadAsync(Stream stream, CancellationToken cancellationToken)
+    {
+        var length = new byte[sizeof(ushort)];
+        await stream.ReadExactlyAsync(length, cancellationToken);
+        var message = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
+        await stream.ReadExactlyAsync(message, cancellationToken);
+        return message;
+    }
+
+    private static async Task<(byte[] Message, EndPoint? Sender)> ReceiveAsync(
         Socket socket,
         CancellationToken cancellationToken
     )
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(MaxDatagramBytes);
+        // Without a buffer, because it may wait long.
+        await socket.ReceiveAsync(Memory<byte>.Empty, SocketFlags.Peek, cancellationToken);
+        var buffer = ArrayPool<byte>.Shared.Rent(MaxMessageBytes);
         try
         {
-            var received = await socket.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), cancellationToken);
+            var received = await socket.ReceiveFromAsync(buffer, socket.LocalEndPoint!, cancellationToken);
             return (buffer[..received.ReceivedBytes], received.RemoteEndPoint);
-        }
-        catch (SocketException problem)
-            when (problem.SocketErrorCode is SocketError.MessageSize or SocketError.ConnectionRefused)
-        {
-            return ([], null);
         }
         finally
         {
@@ -117,18 +130,20 @@ public sealed class Resolver
     }
 
     // Null if it does not answer.
-    private static async Task<byte[]?> AskAsync(IPEndPoint server, byte[] query)
+    private static async Task<byte[]?> AskAsync(IPEndPoint server, byte[] query, SocketType kind)
     {
         using var limit = new CancellationTokenSource(ServerLimit);
         try
         {
             // A socket for each query has a random port, which makes an answer hard to forge.
-            using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            using var socket = new Socket(server.AddressFamily, kind, ProtocolType.Unspecified);
             await socket.ConnectAsync(server, limit.Token);
-            await socket.SendAsync(query, limit.Token);
-            var answer = new byte[MaxDatagramBytes];
-            var count = await socket.ReceiveAsync(answer, limit.Token);
-            return count >= NameAnswers.HeaderBytes ? answer[..count] : null;
+            await socket.SendAsync(kind == SocketType.Stream ? Frame(query) : query, limit.Token);
+            var answer =
+                kind == SocketType.Stream
+                    ? await ReadAsync(new NetworkStream(socket), limit.Token)
+                    : (await ReceiveAsync(socket, limit.Token)).Message;
+            return answer.Length >= NameAnswers.HeaderBytes ? answer : null;
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
         {
@@ -146,16 +161,26 @@ public sealed class Resolver
             _ => Servers,
         };
 
-    private async Task AnswerAsync(InstanceSpec spec, Socket socket, byte[] query, EndPoint client)
+    private async Task<byte[]?> AskServersAsync(InstanceSpec spec, byte[] query, SocketType kind)
     {
-        var answer = NameAnswers.For(query, spec);
-        foreach (var server in answer is null ? ServersOf(spec) : [])
+        byte[]? answer = null;
+        foreach (var server in ServersOf(spec))
         {
-            answer = await AskAsync(server, query) ?? answer;
+            answer = await AskAsync(server, query, kind) ?? answer;
             if (answer is not null && (answer[3] & 0xF) is not (ServerFailure or Refused))
                 break;
         }
-        if ((answer ?? NameAnswers.Failure(query)) is { } reply)
-            await socket.SendToAsync(reply, client);
+        return answer ?? NameAnswers.Failure(query);
+    }
+
+    // The flock's own names are answered also while other servers hang.
+    private async Task AnswerAsync(InstanceSpec spec, Socket socket, byte[] query, EndPoint client, bool mayAsk)
+    {
+        var answer = NameAnswers.For(query, new(spec, node.Facts));
+        if (answer is null && !mayAsk)
+            node.Dropped(QueryLimit);
+        answer ??= mayAsk ? await AskServersAsync(spec, query, SocketType.Dgram) : NameAnswers.Failure(query);
+        if (answer is not null)
+            await socket.SendToAsync(answer, client);
     }
 }

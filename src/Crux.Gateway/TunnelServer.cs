@@ -53,6 +53,8 @@ internal sealed class TunnelServer(
         {
             if (_openByHost.AddOrUpdate(host, 1, (_, open) => open + 1) <= MaxFromOneHost)
                 await ServeAsync(socket, host);
+            else
+                node.Dropped(Acceptor.ConnectionLimit);
         }
         finally
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Networks;
@@ -7,10 +8,13 @@ namespace Crux.Gateway;
 
 /// <summary>Takes the connections that this node's instances make through <c>uses</c>, and finds out who calls what.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, CancellationToken stopping)
+public sealed class UsePorts(NodeLink node, LauncherWatch launcher, Dialer dialer, Resolver resolver, CancellationToken stopping)
 {
     /// <summary>A further connection to one port, or from one private network, is reset.</summary>
     public const int MaxConnections = 4_096;
+
+    /// <summary>The same for all the names that the router leads here.</summary>
+    public const int MaxFromRouter = 4 * MaxConnections;
 
     private static readonly TimeSpan RouteLimit = TimeSpan.FromSeconds(10);
     private static readonly string ResolverAddress = $"{NetworkLayout.Resolver}:53";
@@ -31,12 +35,28 @@ public sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, Ca
         });
 
     /// <summary>In a private network, the listener tells the caller, and the address that it has called tells the service.</summary>
-    public Task ServePrivateAsync(InstanceSpec spec, Socket socket)
+    public Task ServePrivateAsync(InstanceSpec spec, Socket socket) =>
+        ServeAsync(spec, RawSockets.DestinationOf(socket), socket);
+
+    /// <summary>The router leads here the name of a service that has no address to translate it to. It vouches for the source.</summary>
+    public async Task ServeRoutedAsync(Socket socket)
     {
-        var destination = RawSockets.DestinationOf(socket);
+        var source = ((IPEndPoint)socket.RemoteEndPoint!).Address.ToString();
+        var destination = RawSockets.OriginalDestinationOf(socket);
+        // A program may call before a snapshot shows that it runs.
+        using var limit = new CancellationTokenSource(RouteLimit);
+        var caller = await launcher
+            .WatchAsync(limit.Token)
+            .SelectMany(snapshot => snapshot.Instances)
+            .FirstAsync(view => view.Spec.Address == source && view.State.Phase != InstancePhase.Stopped, limit.Token);
+        await ServeAsync(caller.Spec, destination, socket);
+    }
+
+    private Task ServeAsync(InstanceSpec spec, NetAddress destination, Socket socket)
+    {
         if (NetworkLayout.UseAt(spec, destination) is not { } use)
             return destination.ToString() == ResolverAddress
-                ? resolver.ForwardAsync(spec, socket, stopping)
+                ? resolver.ServeAsync(spec, socket, stopping)
                 : Task.CompletedTask;
         var hasName = use.Name.Length > 0;
         var address = hasName ? $"{use.Name}:{destination.Port}" : use.Address;

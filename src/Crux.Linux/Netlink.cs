@@ -8,6 +8,7 @@ namespace Crux.Linux;
 public sealed class Netlink(int protocol) : IDisposable
 {
     public const int Routing = 0,
+        SocketDiagnostics = 4,
         Netfilter = 12;
 
     private const int Family = 16,

@@ -8,6 +8,7 @@ public sealed class NetlinkMessage
 {
     public const int HeadBytes = 16;
     public const ushort Create = 0x600,
+        CreateOrReplace = 0x500,
         Dump = 0x300;
 
     private const ushort IsRequest = 1,
@@ -34,15 +35,23 @@ public sealed class NetlinkMessage
     /// <summary>The value of the first attribute of a type; empty if there is none.</summary>
     public static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> attributes, int type)
     {
-        while (attributes.Length >= AttributeHeadBytes && BitConverter.ToUInt16(attributes) is var length)
+        while (TryTake(ref attributes, out var found, out var value))
         {
-            if (length < AttributeHeadBytes || length > attributes.Length)
-                break;
-            if ((BitConverter.ToUInt16(attributes[2..]) & TypeMask) == type)
-                return attributes[AttributeHeadBytes..length];
-            attributes = attributes[Math.Min(Align(length), attributes.Length)..];
+            if (found == type)
+                return value;
         }
         return [];
+    }
+
+    /// <summary>Reads the first attribute, and leaves the others in <paramref name="attributes"/>.</summary>
+    public static bool TryTake(scoped ref ReadOnlySpan<byte> attributes, out int type, out ReadOnlySpan<byte> value)
+    {
+        var length = attributes.Length >= AttributeHeadBytes ? BitConverter.ToUInt16(attributes) : 0;
+        var isWhole = length >= AttributeHeadBytes && length <= attributes.Length;
+        type = isWhole ? BitConverter.ToUInt16(attributes[2..]) & TypeMask : 0;
+        value = isWhole ? attributes[AttributeHeadBytes..length] : [];
+        attributes = isWhole ? attributes[Math.Min(Align(length), attributes.Length)..] : [];
+        return isWhole;
     }
 
     public static int Align(int length) => (length + 3) & ~3;

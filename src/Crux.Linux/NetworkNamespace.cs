@@ -54,6 +54,14 @@ public static unsafe class NetworkNamespace
             return work();
         });
 
+    /// <inheritdoc cref="Enter{T}"/>
+    public static void Enter(SafeFileHandle network, Action work) =>
+        Enter(network, () =>
+        {
+            work();
+            return 0;
+        });
+
     /// <summary>Runs <paramref name="work"/> on a thread that ends afterwards, so it may change its namespaces.</summary>
     public static T OnNewThread<T>(Func<T> work)
     {

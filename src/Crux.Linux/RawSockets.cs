@@ -10,7 +10,10 @@ public static partial class RawSockets
 {
     private const int Internet = 2,
         Stream = 1,
-        AddressBytes = 16;
+        AddressBytes = 16,
+        SocketLevel = 1,
+        MemoryInfo = 55,
+        OriginalDestination = 80;
 
     /// <summary>A TCP socket in the network namespace of the calling thread.</summary>
     public static SafeFileHandle OpenTcp() =>
@@ -22,11 +25,31 @@ public static partial class RawSockets
         Span<byte> address = stackalloc byte[AddressBytes];
         var length = AddressBytes;
         Libc.Demand(GetName(connection.SafeHandle, address, ref length), "read a socket's address");
-        return NetAddress.V4(
+        return Read(address);
+    }
+
+    /// <summary>Where a connection was going before the firewall translated its destination.</summary>
+    /// <exception cref="SocketException">It is not tracked.</exception>
+    public static NetAddress OriginalDestinationOf(Socket connection)
+    {
+        Span<byte> address = stackalloc byte[AddressBytes];
+        connection.GetRawSocketOption((int)SocketOptionLevel.IP, OriginalDestination, address);
+        return Read(address);
+    }
+
+    /// <summary>How many datagrams the kernel has dropped because this socket's buffer was full.</summary>
+    public static uint CountDrops(Socket socket)
+    {
+        Span<uint> counts = stackalloc uint[9];
+        socket.GetRawSocketOption(SocketLevel, MemoryInfo, MemoryMarshal.AsBytes(counts));
+        return counts[^1];
+    }
+
+    private static NetAddress Read(ReadOnlySpan<byte> address) =>
+        NetAddress.V4(
             BinaryPrimitives.ReadUInt32BigEndian(address[4..]),
             BinaryPrimitives.ReadUInt16BigEndian(address[2..])
         );
-    }
 
     [LibraryImport("libc", EntryPoint = "getsockname", SetLastError = true)]
     private static partial int GetName(SafeHandle socket, Span<byte> address, ref int length);

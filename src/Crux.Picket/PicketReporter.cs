@@ -42,4 +42,7 @@ public sealed partial class PicketReporter(ILogger logger)
         Message = "A connection to {Address} was refused: {Problem}"
     )]
     public partial void NotConnected(string address, string problem);
+
+    [LoggerMessage(EventId = 6602, Level = LogLevel.Warning, Message = "{Problem}")]
+    public partial void NetworkTrouble(string problem);
 }

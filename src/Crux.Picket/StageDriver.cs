@@ -12,6 +12,13 @@ internal sealed class StageDriver(HeartbeaterDriver heartbeater)
     private readonly Lock _gate = new();
     private readonly Latest<Inputs> _inputs = new(new Inputs([], []));
 
+    /// <summary>Now and after each change.</summary>
+    public IAsyncEnumerable<IReadOnlyList<(string Instance, Staging Staging)>> WatchAsync(
+        CancellationToken cancellationToken
+    ) => _inputs.WatchAsync(cancellationToken).Select(inputs => inputs.Stages);
+
+    public IReadOnlyList<(string Instance, Staging Staging)> Current => _inputs.Current.Stages;
+
     public void Apply(IReadOnlyList<(string Instance, Staging Staging)> stages)
     {
         lock (_gate)

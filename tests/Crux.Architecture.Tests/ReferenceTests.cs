@@ -28,7 +28,7 @@ public sealed class ReferenceTests
         ["Crux.Pastiche"] = ["Crux.Node", "Crux.Store"],
         ["Crux.Launcher"] = ["Crux.Plumbing"],
         ["Crux.Gateway"] = ["Crux.Launcher", "Crux.Services"],
-        ["Crux.Picket"] = ["Crux.Gateway", "Crux.Node"],
+        ["Crux.Picket"] = ["Crux.Gateway", "Crux.Store"],
         ["Crux.Placement"] = ["Crux.Pastiche", "Crux.Picket", "Crux.Scheduling"],
         ["Crux.Hordes"] = ["Crux.Placement"],
         ["Crux.Backups"] = ["Crux.Hordes"],

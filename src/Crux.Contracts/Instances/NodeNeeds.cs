@@ -6,6 +6,9 @@ public static class NodeNeeds
     /// <summary>The init of containers. It is linked statically, so it runs in any image.</summary>
     public const string InitProgram = "catatonit";
 
+    /// <summary>A node has it while instances without an address run there, and a link that they will need is not proved.</summary>
+    public const string UnprovedLinks = "links-unproved";
+
     private const string InitAttribute = "container-init",
         ConsentPrefix = "consent ";
 
@@ -61,7 +64,7 @@ public static class NodeNeeds
 
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     public static bool IsOwn(string attribute) =>
-        attribute is InitAttribute or ImageSettings or CurrentLauncher
+        attribute is InitAttribute or ImageSettings or CurrentLauncher or UnprovedLinks
         || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
 
     /// <summary>The attributes of a node.</summary>

@@ -50,7 +50,7 @@ internal sealed class NodeFlags
         ("Metrics", new("--metrics") { Description = "Serve metrics and service discovery for Prometheus here, over plain HTTP. Default: off.", HelpName = "ADDRESS:PORT" }),
         ("InstanceNetwork", new("--instance-network")
         {
-            Description = "The IPv4 range from which instances with 'network private' get their addresses. Default: 10.207.0.0/20.",
+            Description = "The IPv4 range from which instances with 'network private' get their addresses. Default: 10.208.0.0/12, or another if the machine uses that.",
             HelpName = "CIDR",
         }),
         ("Consent", new("--consent")

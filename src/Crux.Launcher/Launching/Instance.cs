@@ -119,7 +119,7 @@ public sealed class Instance
         }
     }
 
-    /// <summary>Notes that a gateway has no connection to it left.</summary>
+    /// <summary>Notes that a gateway or the router has no connection to it left.</summary>
     public void NoteDrained(int gateway)
     {
         lock (_gate)
@@ -263,16 +263,14 @@ public sealed class Instance
         }
     }
 
-    // Sends the stop signal unless a gateway still has connections to it and may have. Then it waits for its sidecars.
+    // Sends the stop signal unless callers still have connections to it and may have. Then it waits for its sidecars.
     // Only after both does 'stop within' begin.
     private bool TryEndDrain(long now)
     {
-        if (
-            _tree is not null
-            && _exit is null
-            && now < _state.DrainDueBootMs
-            && !_drainedBy.IsSupersetOf(_site.Gateways.Pids)
-        )
+        var isDrained =
+            _drainedBy.IsSupersetOf(_site.Gateways.Pids)
+            && (_state.Network is not { InFlock: true } || _drainedBy.Contains(Routing.RouterDrain.Id));
+        if (_tree is not null && _exit is null && now < _state.DrainDueBootMs && !isDrained)
             return false;
         _waitsForSidecars = !StopSidecars() && (_tree is null || Lifecycle.MayDelayStop(Spec, LeaseMs, now));
         if (_waitsForSidecars)

@@ -2,6 +2,7 @@ using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Networks;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Routing;
 using Crux.Linux;
 
 namespace Crux.Launcher.Launching;
@@ -82,6 +83,7 @@ public static class LauncherHost
         Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
+        Background(() => new RouterDrain(site.Networks, supervisor, () => server.HasClients).Run(ending.Token));
         server.Start();
         log(
             $"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances."
@@ -98,7 +100,7 @@ public static class LauncherHost
         }
         if (isOrphaned || !(supervisor.IsBusy || site.Gateways.IsIngress))
             site.Gateways.KillAll();
-        site.Networks.Maintain();
+        site.Networks.Maintain(isFinal: true);
     }
 
     /// <summary>Stops all instances in the reverse order of their starts, with SIGTERM and then SIGKILL, and waits for them. The launcher then exits.</summary>
@@ -138,7 +140,9 @@ public static class LauncherHost
         using var gateways = new GatewayKeeper(folder, 0, DotnetRuntime.Find(), _ => { });
         gateways.Load();
         gateways.KillAll();
-        new NetworkTable(Libc.RealPath(folder) ?? folder, _ => { }).RemoveOrphans();
+        var networks = new NetworkTable(Libc.RealPath(folder) ?? folder, _ => { });
+        networks.RemoveOrphans();
+        networks.Maintain(isFinal: true);
     }
 
     /// <summary>The pid of the launcher that uses <paramref name="folder"/>; null if none runs.</summary>

@@ -168,6 +168,8 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.OpenPorts:
                 site.Networks.Open(request.OpenPorts.Ports);
                 break;
+            case Request.CallOneofCase.Router:
+                return new() { Router = site.Networks.Answer(request.Router) };
             case Request.CallOneofCase.Start:
                 Start(request.Start, stream);
                 break;
@@ -274,6 +276,11 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             Send([listener.SafeHandle]);
             return;
         }
+        if (call.Router)
+        {
+            site.Networks.LendGatewayListener(Send);
+            return;
+        }
         var id = supervisor.Table.Find(call.Id) is { } instance ? SidecarRules.NetworkOf(instance.Spec) : call.Id;
         var network = site.Networks.Find(id)
             ?? throw new InstanceRefusedException("the instance has no private network now");
@@ -345,7 +352,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         foreach (var instance in supervisor.Table.All)
             site.Networks.Release(instance.Spec.Id);
         site.Gateways.KillAll();
-        site.Networks.Maintain();
+        site.Networks.Maintain(isFinal: true);
     }
 
     private readonly record struct Caller(int Pid, uint Group);

@@ -99,6 +99,7 @@ public static class SpecRules
                 && (host.Address.Length == 0 || System.Net.IPAddress.IsValid(host.Address))
             )
             || !spec.Ports.All(port => IsAddress(port.Address))
+            || !IsAddress(spec.Address)
         )
             return "'hostname', 'host' and 'publish … on' need host names and addresses.";
         if (
@@ -152,7 +153,7 @@ public static class SpecRules
         || (NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1");
 
     private static bool IsHostName(UseSpec use) =>
-        use is { Address: "", Place: <= Launcher.Networks.NamePlaces.Last } && IsHostName(use.Name);
+        use.Address.Length == 0 && use.Place < Launcher.Networks.InstanceRange.Names.Size && IsHostName(use.Name);
 
     private static bool IsHostName(string name) =>
         name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');

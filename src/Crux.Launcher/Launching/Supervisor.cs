@@ -85,6 +85,7 @@ internal sealed class Supervisor : IDisposable
             Warnings = { _site.Isolation.Warnings },
             NetworkProblem = _site.Networks.Warning ?? "",
             Protocol = ProtocolVersion.Current,
+            Router = _site.Networks.RouterInode,
             Features =
             {
                 LauncherVersion.EarlierFeatures,

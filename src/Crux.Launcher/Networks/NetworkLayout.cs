@@ -6,8 +6,14 @@ namespace Crux.Launcher.Networks;
 /// <summary>The addresses and names inside a private network. It does no IO.</summary>
 public static class NetworkLayout
 {
+    /// <summary>The one interface of a private network.</summary>
+    public const string Interface = "eth0";
+
     /// <summary>The next hop of every instance. No interface has this address; it is also the source of calls from the node's loopback.</summary>
-    public const string Router = "169.254.1.1";
+    public const string NextHop = "169.254.1.1";
+
+    /// <summary>The node's router. It is the source of ICMP errors, and of a call that returns to its caller.</summary>
+    public const string Router = "169.254.1.3";
 
     /// <summary>The node, for a container with <c>host-gateway</c>. It reaches what listens on all addresses, and not the node's loopback.</summary>
     public const string Node = "169.254.1.2";
@@ -18,22 +24,21 @@ public static class NetworkLayout
     /// <summary>The name server. Docker's has the same address, which some images rely on.</summary>
     public const string Resolver = "127.0.0.11";
 
-    /// <summary>Holds one address for each name of <c>uses</c>.</summary>
-    public const string NameRange = "127.77.0.0/22";
-
-    /// <summary>The port that the gateway really has at <see cref="Resolver"/>. No protocol uses it, so programs may listen on any other.</summary>
+    /// <summary>The port that the gateway really has at <see cref="Resolver"/> and <see cref="Router"/>. No protocol uses it, so programs may listen on any other.</summary>
     public const int GatewayPort = 4;
 
-    private const uint NameBase = 0x7F4D_0000;
-
-    /// <summary>The names of an instance's <c>uses</c>, each with its address.</summary>
-    public static IEnumerable<(UseSpec Use, NetAddress Address)> NamesOf(InstanceSpec spec) =>
-        NamePlaces.Of(spec).Select(it => (it.Use, NetAddress.V4(NameBase + it.Place, 0)));
+    /// <summary>The names of an instance's <c>uses</c>, each with the address that it resolves to.</summary>
+    /// <remarks>Its own service's names mean itself, because programs such as Kafka and ZooKeeper bind to them.</remarks>
+    public static IEnumerable<(UseSpec Use, uint Address)> NamesOf(InstanceSpec spec)
+    {
+        var self = ProxiedNames.ApplyTo(spec) ? null : HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
+        return NamePlaces.Of(spec).Select(it => it.Use.Service == self ? (it.Use, Ipv4.Parse(spec.Address)) : it);
+    }
 
     /// <summary>The <c>uses</c> to which a connection to <paramref name="destination"/> belongs; null if there is none.</summary>
     public static UseSpec? UseAt(InstanceSpec spec, NetAddress destination) =>
         spec.Uses.FirstOrDefault(use => use.Address.Length > 0 && use.Address == destination.ToString())
-        ?? NamesOf(spec).FirstOrDefault(it => it.Address == destination.WithPort(0)).Use;
+        ?? NamePlaces.Of(spec).FirstOrDefault(it => it.Address == destination.V4Bits).Use;
 
     /// <summary>Whether an address means the caller's own machine, or is no address.</summary>
     public static bool IsLocal(string text)
@@ -47,11 +52,12 @@ public static class NetworkLayout
     public static bool ReachesLinkLocal(InstanceSpec spec) => !spec.Confined || spec.LinkLocal;
 
     /// <summary>The host name of a container.</summary>
-    public static string HostNameOf(InstanceSpec spec)
+    public static string HostNameOf(InstanceSpec spec) => spec.HostName.Length > 0 ? spec.HostName : InstanceNameOf(spec);
+
+    /// <summary>The name by which its callers know this one instance, such as <c>shop-app-0</c>.</summary>
+    public static string InstanceNameOf(InstanceSpec spec)
     {
         const int MaxApiLength = 50;
-        if (spec.HostName.Length > 0)
-            return spec.HostName;
         var api = HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
         return $"{string.Concat(api.Take(MaxApiLength).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'))}-{spec.Index}";
     }
@@ -59,7 +65,7 @@ public static class NetworkLayout
     /// <summary>The instance's <c>/etc/hosts</c>: its own names, then the machine's lines that name none of them.</summary>
     public static string Hosts(InstanceSpec spec, string hostName, string address, IEnumerable<string> machine)
     {
-        var own = NamesOf(spec).Select(it => (Address: $"{it.Address.ToIPAddress()}", it.Use.Name)).ToList();
+        var own = NamesOf(spec).Select(it => (Address: Ipv4.Format(it.Address), it.Use.Name)).ToList();
         own.AddRange(spec.Hosts.Select(host => (host.Address.Length > 0 ? host.Address : address, host.Name)));
         if (own.TrueForAll(it => it.Name != hostName) && hostName != "localhost")
             own.Add((address, hostName));

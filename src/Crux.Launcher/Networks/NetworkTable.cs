@@ -5,6 +5,7 @@ using System.Text;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Containers;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Routing;
 using Crux.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -14,9 +15,6 @@ namespace Crux.Launcher.Networks;
 /// <remarks>Thread-safe. It leaves the machine's network alone until the first one is made.</remarks>
 public sealed class NetworkTable
 {
-    /// <summary>Further ports of the node stay closed to private networks.</summary>
-    private const int MaxOpenPorts = 2_048;
-
     private static readonly TimeSpan InspectPeriod = TimeSpan.FromSeconds(1);
     private static readonly Lazy<bool> HasRights = new(NetworkNamespace.MayBeCreated);
 
@@ -25,12 +23,12 @@ public sealed class NetworkTable
     private readonly ConcurrentDictionary<string, PrivateNetwork> _networks = [];
     private readonly ConcurrentQueue<PrivateNetwork> _released = [];
     private readonly NodeFirewall _firewall;
+    private readonly RouterDriver _router;
     private readonly Action<string> _log;
     private readonly int _group;
     private volatile int[] _openPorts = [];
     private string? _failure;
     private string? _closedPorts;
-    private int _nextAddress;
     private int _creating;
     private bool _isDue;
 
@@ -39,6 +37,7 @@ public sealed class NetworkTable
         // From the folder, so that a later launcher finds the links and the table of this one.
         _group = 0x4300_0000 | (BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(folder))) & 0xFF_FFFF);
         _firewall = new NodeFirewall(folder, _group, log);
+        _router = new RouterDriver(folder, _group, () => ListNetworks().FindAll(it => it.State.HasRouter));
         _log = log;
     }
 
@@ -48,6 +47,11 @@ public sealed class NetworkTable
     public ConsentFile Consent { get; set; } = new(null);
 
     public string? Warning => _failure ?? _closedPorts ?? _firewall.Warning;
+
+    /// <inheritdoc cref="RouterDriver.Inode"/>
+    public ulong RouterInode => _router.Inode;
+
+    internal FlowRules Flows => _router.Flows;
 
     public PrivateNetwork? Find(string id) => _networks.GetValueOrDefault(id);
 
@@ -60,21 +64,22 @@ public sealed class NetworkTable
         var id = stored.Start.Spec.Id;
         if (Find(id) is { } known)
             return known;
-        var problem = InstanceRange.TryParse(stored.Start.NetworkRange, out var range)
-            ?? range.FindConflict(File.ReadLines("/proc/net/route").Skip(1));
-        if (problem is not null)
+        if (InstanceRange.TryParse(stored.Start.NetworkRange, out var range) is { } problem)
             throw new InstanceRefusedException(problem);
+        var spec = stored.Start.Spec;
+        var addresses = ProxiedNames.ApplyTo(spec) ? ProxiedNames.ListAddresses(range) : [Ipv4.Parse(spec.Address)];
         Interlocked.Increment(ref _creating);
         try
         {
             // No link may exist without the rules that confine it, and without the record that leads a later launcher to it.
             ApplyRules();
-            using var links = new Links();
-            var handle = stored.Start.Spec.Image
+            // An instance that starts again gets its address back, and its old link may still be there.
+            RemoveReleased();
+            var handle = spec.Image
                 ? UserNamespace.CreateWithNetwork(stored.User, sharedGroup)
                 : NetworkNamespace.Create();
-            var network = new PrivateNetwork(stored, handle, Claim(range, handle, links));
-            Connect(network, stored, links);
+            var network = new PrivateNetwork(stored, handle, Claim(addresses, handle), hasRouter: true);
+            Connect(network);
             return network;
         }
         finally
@@ -89,7 +94,7 @@ public sealed class NetworkTable
         try
         {
             var handle = Libc.Open($"/proc/{process.Pid}/ns/net", Libc.ReadOnly);
-            var network = new PrivateNetwork(stored, handle, IPAddress.Parse(state.Address));
+            var network = new PrivateNetwork(stored, handle, IPAddress.Parse(state.Address), state.HasRouter);
             if (network.State.Equals(state) && _networks.TryAdd(stored.Start.Spec.Id, network))
                 network.HoldPorts();
             else
@@ -107,12 +112,13 @@ public sealed class NetworkTable
         Try(() =>
         {
             _firewall.Load();
+            _router.Load(ApplyRules);
             if (!_firewall.IsInUse)
                 return;
             using var links = new Links();
-            foreach (
-                var name in links.List(_group).Except(_networks.Values.Select(network => Links.NameOf(network.Address)))
-            )
+            // The link to the router is named after the group.
+            var used = _networks.Values.Select(network => Ipv4.Of(network.Address)).Append((uint)_group);
+            foreach (var name in links.List(_group).Except(used.Select(Links.NameOf)))
                 links.Delete(name);
         });
         Maintain();
@@ -131,16 +137,29 @@ public sealed class NetworkTable
     /// <summary>Replaces the TCP ports of the node that private networks may reach.</summary>
     public void Open(IEnumerable<int> ports)
     {
-        _openPorts = [.. ports.Where(port => port is > 0 and <= ushort.MaxValue).Distinct().Order().Take(MaxOpenPorts)];
+        _openPorts = [.. ports.Where(port => port is > 0 and <= ushort.MaxValue).Distinct().Order()];
         Maintain();
     }
 
+    /// <inheritdoc cref="RouterDriver.Answer"/>
+    public RouterReport Answer(RouterCall call)
+    {
+        var report = _router.Answer(call);
+        if (call.Plan is not null)
+            Wake();
+        return report;
+    }
+
+    /// <inheritdoc cref="RouterDriver.LendGatewayListener"/>
+    public void LendGatewayListener(Action<IReadOnlyList<System.Net.Sockets.SafeSocketHandle>> send) =>
+        _router.LendGatewayListener(send);
+
     /// <summary>Removes released networks and repairs the firewall, until it is cancelled.</summary>
-    /// <param name="changed">Called when <see cref="Warning"/> or <see cref="IsPossible"/> has changed.</param>
+    /// <param name="changed">Called when <see cref="Warning"/>, <see cref="IsPossible"/> or <see cref="RouterInode"/> has changed.</param>
     public void Run(Action changed, CancellationToken stopping)
     {
         using var registration = stopping.Register(Wake);
-        for (var shown = (Warning, IsPossible); !stopping.IsCancellationRequested; )
+        for (var shown = (Warning, IsPossible, RouterInode); !stopping.IsCancellationRequested; )
         {
             lock (_news)
             {
@@ -150,43 +169,57 @@ public sealed class NetworkTable
             }
             Maintain();
             var before = shown;
-            if ((shown = (Warning, IsPossible)) != before)
+            if ((shown = (Warning, IsPossible, RouterInode)) != before)
                 changed();
         }
     }
 
     /// <summary>Brings the links and the firewall up to date. With the last network on the machine, all of Crux's rules go.</summary>
-    public void Maintain()
+    /// <param name="isFinal">Whether the launcher is about to exit.</param>
+    public void Maintain(bool isFinal = false)
     {
-        // A link goes before its namespace: the kernel would otherwise free its name while this still means to delete it.
-        while (_released.TryDequeue(out var network))
-        {
-            using (network)
-                Try(() => Delete(network));
-        }
+        RemoveReleased();
         Try(() =>
         {
             lock (_gate)
-            {
-                if (!_firewall.IsInUse)
-                    return;
-                if (Volatile.Read(ref _creating) == 0 && _networks.IsEmpty && !Forwarding.HasInstanceLinks)
-                {
-                    _closedPorts = null;
-                    _firewall.Remove();
-                    return;
-                }
-                _firewall.Inspect();
-                ApplyRules();
-            }
+                MaintainFirewall(isFinal);
+            _router.Maintain();
         });
     }
 
-    private static void Delete(PrivateNetwork network)
+    private void MaintainFirewall(bool isFinal)
     {
-        using var links = new Links();
-        links.Delete(Links.NameOf(network.Address));
+        var isUnused = Volatile.Read(ref _creating) == 0 && _networks.IsEmpty;
+        if (isUnused)
+            _router.Leave(isFinal);
+        if (!_firewall.IsInUse)
+            return;
+        if (isUnused && !Forwarding.HasInstanceLinks)
+        {
+            _closedPorts = null;
+            _firewall.Remove();
+            return;
+        }
+        _firewall.Inspect();
+        ApplyRules();
     }
+
+    private void RemoveReleased()
+    {
+        // With a lock, so that a start waits for the removal of a link whose address it may get.
+        lock (_released)
+        {
+            // The gateway may keep the namespace alive for a while, and with it the link.
+            while (_released.TryDequeue(out var network))
+            {
+                using (network)
+                    Try(network.Disconnect);
+            }
+        }
+    }
+
+    private List<PrivateNetwork> ListNetworks() =>
+        [.. _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal)];
 
     private void Wake()
     {
@@ -218,7 +251,7 @@ public sealed class NetworkTable
     {
         lock (_gate)
         {
-            var networks = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal).ToList();
+            var networks = ListNetworks();
             var published = networks.SelectMany(network =>
                 network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress))
             );
@@ -228,20 +261,6 @@ public sealed class NetworkTable
                 new NodeRules(_group, [.. published], _openPorts, Switched: [])
                 {
                     Closed = [.. closed.Select(it => it.Port)],
-                    ReachLinkLocal =
-                    [
-                        .. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address),
-                    ],
-                    OutboundOff =
-                    [
-                        .. networks
-                            .Where(it =>
-                                it.Owner
-                                    is { OutboundOff: true }
-                                        and ({ Confined: true } or { Container.LikeDocker: true })
-                            )
-                            .Select(it => it.Address),
-                    ],
                     ReachNode =
                     [
                         .. networks
@@ -260,18 +279,12 @@ public sealed class NetworkTable
         }
     }
 
-    // Addresses are used in turn, so that a new instance rarely meets the tracked connections of an old one.
-    private IPAddress Claim(InstanceRange range, SafeFileHandle handle, Links links)
+    private IPAddress Claim(IEnumerable<uint> addresses, SafeFileHandle handle)
     {
         try
         {
-            var addresses = Enumerable
-                .Range(0, range.Count)
-                .Select(_ => range.At(Interlocked.Increment(ref _nextAddress) & int.MaxValue));
-            return addresses.FirstOrDefault(address => links.TryCreate(address, _group, handle))
-                ?? throw new InstanceRefusedException(
-                    $"All addresses of {range} are in use. Choose a larger range with 'fulcrum run --instance-network'."
-                );
+            return addresses.Where(address => _router.TryAttach(address, handle)).Select(Ipv4.ToAddress).FirstOrDefault()
+                ?? throw new InstanceRefusedException("Its address is in use on this node.");
         }
         catch
         {
@@ -280,7 +293,7 @@ public sealed class NetworkTable
         }
     }
 
-    private void Connect(PrivateNetwork network, StoredSpec stored, Links links)
+    private void Connect(PrivateNetwork network)
     {
         try
         {
@@ -289,13 +302,14 @@ public sealed class NetworkTable
                     $"Port {taken.Outside}/{taken.Protocol} is in use on this node{(taken.Address is { } one ? $", or the node lacks the address {one}" : "")}. "
                         + "Stop what uses it, or publish another."
                 );
-            network.Connect(stored, links);
-            _networks[stored.Start.Spec.Id] = network;
+            network.Prepare();
+            _networks[network.Owner.Id] = network;
+            _router.ApplyRules();
             ApplyRules();
         }
         catch
         {
-            _networks.TryRemove(stored.Start.Spec.Id, out _);
+            _networks.TryRemove(network.Owner.Id, out _);
             network.ReleasePorts();
             _released.Enqueue(network);
             throw;

@@ -1,6 +1,5 @@
-using System.Text;
+using System.Buffers.Binary;
 using Crux.Linux;
-using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Launcher.Networks;
 
@@ -31,7 +30,7 @@ internal static class Nft
     public static string? ListLegacyFilter()
     {
         var path = Spawner.FindTool("iptables-legacy-save") ?? Spawner.FindTool("iptables-save");
-        return path is not null && Run(path, ["-t", "filter"], "") is (true, var output) ? output : null;
+        return path is not null && NetworkTool.Run(path, ["-t", "filter"]) is (true, var output) ? output : null;
     }
 
     /// <summary>Changes with every transaction of any program. It is much cheaper than a listing.</summary>
@@ -48,37 +47,40 @@ internal static class Nft
         return generation;
     }
 
+    /// <summary>The packets that each element of a set has counted. Its key is two IPv4 addresses, here in one number.</summary>
+    /// <param name="kernel">For <see cref="Netlink.Netfilter"/>, in the namespace that has the table.</param>
+    public static Dictionary<ulong, ulong> ReadCounters(Netlink kernel, string table, string set)
+    {
+        const ushort GetElements = (10 << 8) | 13,
+            Table = 1,
+            Set = 2,
+            Elements = 3,
+            Key = 1,
+            Value = 1,
+            Expression = 7,
+            Data = 2,
+            Packets = 2;
+        byte[] header = [2, 0, 0, 0];
+        var counts = new Dictionary<ulong, ulong>();
+        var request = new NetlinkMessage(GetElements, NetlinkMessage.Dump, header).Add(Table, table).Add(Set, set);
+        kernel.Ask(request, $"read the set {set}", reply =>
+        {
+            var elements = NetlinkMessage.Find(reply[header.Length..], Elements);
+            while (NetlinkMessage.TryTake(ref elements, out _, out var element))
+            {
+                var key = NetlinkMessage.Find(NetlinkMessage.Find(element, Key), Value);
+                var counter = NetlinkMessage.Find(NetlinkMessage.Find(element, Expression), Data);
+                if (BinaryPrimitives.TryReadUInt64BigEndian(NetlinkMessage.Find(counter, Packets), out var packets))
+                    counts[BinaryPrimitives.ReadUInt64BigEndian(key)] = packets;
+            }
+        });
+        return counts;
+    }
+
     private static (bool Succeeded, string Output) Run(string[] arguments, string script)
     {
         var path = Spawner.FindTool(Program)
             ?? throw new IOException("The program nft is missing. Run 'apt-get install nftables'.");
-        return Run(path, arguments, script);
-    }
-
-    private static (bool Succeeded, string Output) Run(string path, string[] arguments, string script)
-    {
-        var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
-        using SafeFileHandle inReader = input.Reader,
-            inWriter = input.Writer,
-            outReader = output.Reader,
-            outWriter = output.Writer;
-        var pid = Spawner.Start([path, .. arguments], [], new(outWriter, Input: inReader));
-        inReader.Dispose();
-        outWriter.Dispose();
-        string text;
-        int status;
-        try
-        {
-            // nft reads all of its input before it writes.
-            using (var stream = new FileStream(inWriter, FileAccess.Write, bufferSize: 0))
-                stream.Write(Encoding.ASCII.GetBytes(script));
-            using var reader = new StreamReader(new FileStream(outReader, FileAccess.Read, bufferSize: 0));
-            text = reader.ReadToEnd();
-        }
-        finally
-        {
-            Libc.WaitPid(pid, out status, 0);
-        }
-        return (status == 0, text);
+        return NetworkTool.Run(path, arguments, script);
     }
 }

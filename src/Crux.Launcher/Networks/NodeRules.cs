@@ -23,12 +23,6 @@ internal sealed record NodeRules(
     /// <summary>Those of <see cref="Published"/> that only the node's own programs reach.</summary>
     public IReadOnlyList<PublishedPort> Closed { get; init; } = [];
 
-    /// <summary>The instances that may connect to link-local addresses.</summary>
-    public IReadOnlyList<IPAddress> ReachLinkLocal { get; init; } = [];
-
-    /// <summary>The instances with <c>outbound off</c>. They have that rule inside too, where a capability could lift it.</summary>
-    public IReadOnlyList<IPAddress> OutboundOff { get; init; } = [];
-
     /// <summary>The instances that may connect to all ports of the node, at <see cref="NetworkLayout.Node"/>.</summary>
     public IReadOnlyList<IPAddress> ReachNode { get; init; } = [];
 
@@ -38,7 +32,8 @@ internal sealed record NodeRules(
     public static string Removal(int group) => $"table inet {TableOf(group)}\ndelete table inet {TableOf(group)}\n";
 
     /// <summary>A script that replaces the table. It changes no other, and its "accept" only ends its own chain.</summary>
-    /// <remarks>A container with raw sockets can send any source address, so each chain checks that first.</remarks>
+    /// <remarks>A container with raw sockets can send any source address, so each chain checks that first.
+    /// A call from one instance to another's published port gets a new source, or the answer would bypass this table.</remarks>
     public string Script() =>
         Removal(Group)
         + $$"""
@@ -69,8 +64,8 @@ internal sealed record NodeRules(
               }
               chain sources {
                 type nat hook postrouting priority 100
-                oifgroup {{Group}} ip saddr 127.0.0.0/8 snat ip to {{NetworkLayout.Router}}
-                {{Lines(Published.Select(it => it.Instance).Distinct().Select(CallOfItself))}}
+                oifgroup {{Group}} ip saddr 127.0.0.0/8 snat ip to {{NetworkLayout.NextHop}}
+                iifname {{AnyInstance}} oifgroup {{Group}} snat ip to {{NetworkLayout.NextHop}}
                 iifgroup {{Group}} oifname != {{AnyInstance}} masquerade
               }
               chain to_node {
@@ -78,7 +73,6 @@ internal sealed record NodeRules(
                 iifgroup != {{Group}} accept
                 fib saddr . iif oif missing drop
                 ct state established,related accept
-                {{Lines(OutboundOff.Select(NoOutbound))}}
                 {{Lines(ReachNode.Select(instance => $"ip saddr {instance} ip daddr {NetworkLayout.Node} accept"))}}
                 {{Lines(OpenPorts.Select(port => $"ip daddr != 127.0.0.0/8 tcp dport {port} accept"))}}
                 goto refuse
@@ -93,11 +87,9 @@ internal sealed record NodeRules(
                 iifgroup {{Group}} fib saddr . iif oif missing drop
                 ct state established,related accept
                 iifgroup {{Group}} ct state invalid drop
-                {{Lines(OutboundOff.Select(NoOutbound))}}
                 oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
                 oifgroup {{Group}} goto refuse
                 oifname {{AnyInstance}} accept
-                iifgroup {{Group}} ip daddr {{NetworkLayout.LinkLocal}} {{Except(ReachLinkLocal)}}goto refuse
                 iifgroup {{Group}} counter name {{Outbound}}_offered accept
                 {{Lines(Switched.Select(NoRouting))}}
               }
@@ -113,17 +105,8 @@ internal sealed record NodeRules(
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
 
-    private static string NoOutbound(IPAddress instance) => $"iifname {AnyInstance} ip saddr {instance} goto refuse";
-
-    private static string Except(IReadOnlyList<IPAddress> sources) =>
-        sources.Count == 0 ? "" : $"ip saddr != {{ {string.Join(", ", sources)} }} ";
-
     private static string Translation((PublishedPort Port, IPAddress Instance, IPAddress? Node) it) =>
         $"{(it.Node is null ? "" : $"ip daddr {it.Node} ")}{it.Port.Protocol} dport {it.Port.Outside} dnat ip to {it.Instance}:{it.Port.Inside}";
-
-    // Its answer would otherwise never leave its own namespace.
-    private static string CallOfItself(IPAddress instance) =>
-        $"ip saddr {instance} ip daddr {instance} snat ip to {NetworkLayout.Router}";
 
     // The machine must not become a router. Frames within one bridge may pass this hook too, and are left alone.
     private static string NoRouting(string name) => $"iifname \"{name}\" oifname != \"{name}\" drop";

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Routing;
 using Crux.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -17,7 +18,11 @@ public sealed class PrivateNetwork : IDisposable
     private const int SocketLevel = 1,
         ReuseAddress = 2,
         Transparent = 19,
+        ForceReceiveBuffer = 33,
         Backlog = 4_096;
+
+    /// <summary>Room for several thousand name queries. The gateway counts those that don't fit.</summary>
+    private const int QueryBufferBytes = 4 << 20;
 
     private readonly Lock _gate = new();
     private readonly List<Socket> _heldPorts = [];
@@ -25,12 +30,19 @@ public sealed class PrivateNetwork : IDisposable
     private Socket[]? _gatewaySockets;
 
     /// <param name="handle">The namespace, which this object then owns.</param>
-    public PrivateNetwork(StoredSpec stored, SafeFileHandle handle, IPAddress address)
+    /// <param name="hasRouter">As in <see cref="NetworkState"/>.</param>
+    public PrivateNetwork(StoredSpec stored, SafeFileHandle handle, IPAddress address, bool hasRouter)
     {
         Handle = handle;
         Address = address;
         _owner = stored;
-        State = new() { Address = $"{address}", Namespace = NetworkNamespace.InodeOf(handle) };
+        State = new()
+        {
+            Address = $"{address}",
+            Namespace = NetworkNamespace.InodeOf(handle),
+            HasRouter = hasRouter,
+            InFlock = !ProxiedNames.ApplyTo(Owner),
+        };
         Published = PortMap.Published(stored.Start.Spec, stored.Ports);
         // Nodes on loopback share a machine, and each has only its own address.
         NodeAddress = IPAddress.Parse(stored.Start.NodeAddress) is var node && IPAddress.IsLoopback(node) ? node : null;
@@ -58,27 +70,33 @@ public sealed class PrivateNetwork : IDisposable
                 .FindClosed(Owner, grants)
                 .Select(it => (PortMap.Published(Owner, _owner.Ports, it.Port), it.Line));
 
-    /// <summary>Sets up both ends of its new link, its firewall, and the gateway's sockets.</summary>
-    public void Connect(StoredSpec stored, Links links)
-    {
-        var name = Links.NameOf(Address);
-        // The firewall's rules are for IPv4, so the link carries nothing else.
-        Cgroup.TryWrite($"/proc/sys/net/ipv6/conf/{name}/disable_ipv6", "1");
-        Forwarding.Set(name, "forwarding", true);
-        Forwarding.Set(name, "route_localnet", Published.Count > 0);
-        links.ConnectOutside(Address);
-        if (stored.Start.Spec.Container is { NodeNames.Count: > 0 })
-            links.AddNodeAddress(Address);
+    /// <summary>Sets up a new namespace: its settings, its rules and the gateway's sockets.</summary>
+    public void Prepare() =>
         _gatewaySockets = NetworkNamespace.Enter(Handle, () =>
         {
-            Cgroup.TryWrite($"/proc/sys/net/ipv6/conf/{Links.Inner}/disable_ipv6", "1");
             Cgroup.TryWrite("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
             Cgroup.TryWrite("/proc/sys/net/ipv4/ping_group_range", $"0 {int.MaxValue}");
-            Nft.Apply(InsideRules.Script(stored.Start.Spec, stored.Ports));
-            using var inside = new Links();
-            inside.ConnectInside(Address);
+            Nft.Apply(InsideRules.Script(Owner));
+            ConnectHere();
             return OpenGatewaySockets();
         });
+
+    /// <summary>Sets up the inner end of a link that has replaced its first.</summary>
+    public void Reconnect() => NetworkNamespace.Enter(Handle, ConnectHere);
+
+    /// <summary>Removes its link, wherever that leads.</summary>
+    public void Disconnect() =>
+        NetworkNamespace.Enter(Handle, () =>
+        {
+            using var inside = new Links();
+            inside.Delete(NetworkLayout.Interface);
+        });
+
+    /// <summary>A socket with which to list and abort its <see cref="TcpSocket"/>s; null if the network is gone.</summary>
+    public Netlink? TryOpenDiagnostics()
+    {
+        lock (_gate)
+            return Handle.IsClosed ? null : NetworkNamespace.Enter(Handle, () => new Netlink(Netlink.SocketDiagnostics));
     }
 
     /// <summary>Binds the published ports. Another program that wants one then gets an error, instead of a port that nothing reaches.</summary>
@@ -132,6 +150,18 @@ public sealed class PrivateNetwork : IDisposable
         }
     }
 
+    private void ConnectHere()
+    {
+        // The firewall's rules are for IPv4, so the link carries nothing else.
+        Cgroup.TryWrite($"/proc/sys/net/ipv6/conf/{NetworkLayout.Interface}/disable_ipv6", "1");
+        using var inside = new Links();
+        inside.Assign(NetworkLayout.Interface, Ipv4.Of(Address));
+        inside.RouteOutwards(NetworkLayout.Interface);
+        // A link to another node takes smaller packets. TCP learns that in its handshake, but a sender of UDP only by losing one.
+        if (State.InFlock && InstanceRange.TryParse(_owner.Start.NetworkRange, out var range) is null)
+            inside.LimitDatagrams(NetworkLayout.Interface, [range, InstanceRange.Names], PathProbe.SafeMtu);
+    }
+
     private static Socket[] OpenGatewaySockets()
     {
         var address = new IPEndPoint(IPAddress.Parse(NetworkLayout.Resolver), NetworkLayout.GatewayPort);
@@ -145,6 +175,7 @@ public sealed class PrivateNetwork : IDisposable
             sockets[0].SetRawSocketOption((int)SocketOptionLevel.IP, Transparent, BitConverter.GetBytes(1));
             Array.ForEach(sockets, socket => socket.Bind(address));
             sockets[0].Listen(Backlog);
+            sockets[1].SetRawSocketOption(SocketLevel, ForceReceiveBuffer, BitConverter.GetBytes(QueryBufferBytes));
             return sockets;
         }
         catch (SocketException problem)

@@ -20,6 +20,11 @@ public static class InsideSockets
     public static Task<Socket> ListenAsync(string launcherFolder, System.Net.IPEndPoint address) =>
         Task.Run(() => new Socket(Ask(launcherFolder, new SocketsCall { Listen = $"{address}" })[0]));
 
+    /// <summary>Gets the socket in the router to which the names of proxied services lead.</summary>
+    /// <exception cref="InstanceRefusedException">There is no router, or the launcher can't be reached.</exception>
+    public static Task<Socket> ListenInRouterAsync(string launcherFolder) =>
+        Task.Run(() => new Socket(Ask(launcherFolder, new SocketsCall { Router = true })[0]));
+
     /// <summary>Connects such a socket to the instance's own address. Programs often trust callers from 127.0.0.1.</summary>
     public static async Task<Socket> ConnectAsync(
         SafeSocketHandle handle,

@@ -15,8 +15,8 @@ public static class Wire
     /// <summary>The size of the chunks in which artifacts and logs travel.</summary>
     public const int ChunkBytes = 64 * 1024;
 
-    /// <summary>A longer request ends the connection.</summary>
-    public const int MaxRequestBytes = 512 * 1024;
+    /// <summary>A longer request ends the connection. The longest is the router's plan for a full node.</summary>
+    public const int MaxRequestBytes = 16 * 1024 * 1024;
 
     /// <summary>A longer reply ends the connection.</summary>
     public const int MaxReplyBytes = 32 * 1024 * 1024;

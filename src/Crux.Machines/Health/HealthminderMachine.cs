@@ -48,6 +48,8 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     public void Hear(long atUnixMs, RegistryNews news, List<HealthRecord> records)
     {
         var entry = news.Entry;
+        if (Placeholder.Is(entry.InstanceId))
+            return;
         var (kind, state, reason) = news.Departure switch
         {
             null => (HealthRecordKind.There, HealthReasons.StateOf(entry.Status), HealthReasons.Of(entry)),

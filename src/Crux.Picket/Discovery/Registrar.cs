@@ -43,11 +43,8 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
     private async Task ApplyAsync(IReadOnlyList<TrackedInstance> instances, CancellationToken stopping)
     {
         var wanted = instances
-            .Where(it =>
-                !it.RegistersItself
-                && it.View.Spec is not { Job: true, Ports.Count: 0 }
-                && it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy
-            )
+            .Where(it => !it.RegistersItself && it.View.Spec is not { Job: true, Ports.Count: 0 })
+            .Where(it => IsStarting(it) || it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy)
             .ToDictionary(it => it.Status.Id, PointOf);
         foreach (
             var (id, (process, point)) in _registered
@@ -58,7 +55,8 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
             _registered.Remove(id);
             var last = instances.FirstOrDefault(it => it.Status.Id == id);
             if (
-                last
+                Placeholder.Is(point.InstanceId)
+                || last
                 is null
                     or { RegistersItself: true }
                     or { Status.Phase: InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.Exited }
@@ -90,20 +88,31 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
         }
     }
 
+    private static bool IsStarting(TrackedInstance instance) =>
+        instance is { View.State.Network.InFlock: true, Status.Phase: InstancePhase.Starting or InstancePhase.Backoff };
+
+    private static List<KeyValuePair<string, string>> LabelsOf(InstanceView view, bool isPublished)
+    {
+        List<KeyValuePair<string, string>> labels = view.Spec.PrivateNetwork && !isPublished ? [Offers.Unpublished] : [];
+        if (view.State.Network is { } network)
+            labels.Add(new(Offers.AddressLabel, network.InFlock ? network.Address : ""));
+        return labels;
+    }
+
     private BeatPoint PointOf(TrackedInstance instance)
     {
         var (spec, state) = (instance.View.Spec, instance.View.State);
         var port = PortMap.Listed(spec, state.Ports);
         return new BeatPoint
         {
-            InstanceId = RegistryId.EntryOf(state),
+            InstanceId = IsStarting(instance) ? Placeholder.Prefix + RegistryId.Of(state.User, run: 0) : RegistryId.EntryOf(state),
             Instance = spec.Instance,
             Address = heartbeater.Self.Address.WithPort((ushort)(port ?? NoPort)).ToString(),
-            Labels = spec.PrivateNetwork && port is null ? [Offers.Unpublished] : [],
+            Labels = LabelsOf(instance.View, isPublished: port is not null),
             // All zero: the program has no key that a client could pin.
             KeyHash = new byte[KeyHash.SizeBytes],
             Status = instance.Status.Phase == InstancePhase.Serving ? ServiceStatus.Serving : ServiceStatus.Unhealthy,
-            Reason = instance.Status.Reason,
+            Reason = IsStarting(instance) ? "it is starting" : instance.Status.Reason,
             IssuedUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
             ValidFor = Validity,
             Artifact = spec.Artifact,

@@ -14,6 +14,7 @@ using Crux.Node.Systems;
 using Crux.Picket.Checks;
 using Crux.Picket.Discovery;
 using Crux.Picket.Kernel;
+using Crux.Picket.Networks;
 using Crux.Picket.Tracking;
 using Crux.Services;
 
@@ -26,8 +27,6 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     /// <summary>Further starts wait, so that the launcher always has room for leases and stops.</summary>
     private const int MaxStarts = 16;
 
-    private static readonly TimeSpan FollowPeriod = TimeSpan.FromMilliseconds(200);
-
     private readonly NodeContext _context;
     private readonly LauncherLink _launcher;
     private readonly StatusBoard _board;
@@ -35,7 +34,6 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private readonly StageDriver _stages;
     private readonly TemplateDriver _templates;
     private readonly KernelDriver _kernel;
-    private readonly InstanceRange _networkRange;
     private readonly SemaphoreSlim _starts = new(MaxStarts);
 
     // A lease may arrive before or during the start of its instance.
@@ -50,7 +48,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     {
         _context = context;
         CheckSettings(context.Options);
-        _networkRange = RangeOf(context.Options);
+        NetworkRange = RangeOf(context.Options);
         var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(
@@ -83,7 +81,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IEnumerable<string> ContainerAttributes =>
-        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants);
+        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants).Concat(HasUnprovedLinks ? [NodeNeeds.UnprovedLinks] : []);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -92,6 +90,17 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public IReadOnlyDictionary<string, KernelCounts> KernelTotals => _kernel.Totals;
 
     internal StatusBoard Board => _board;
+
+    internal StageDriver Stages => _stages;
+
+    /// <summary>The operator's setting; null if there is none.</summary>
+    internal InstanceRange? NetworkRange { get; }
+
+    /// <summary>See <see cref="NodeNeeds.UnprovedLinks"/>.</summary>
+    internal bool HasUnprovedLinks { get; set; }
+
+    /// <summary>Gives a private instance its address before it starts. The result is disposed when the start has ended.</summary>
+    internal Func<InstanceSpec, CancellationToken, Task<AddressLease?>>? Addressing { get; set; }
 
     public LauncherLink Link => _launcher;
 
@@ -173,13 +182,15 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         if (SpecRules.FindProblem(spec) is { } problem)
             throw new InstanceRefusedException(problem);
         _launcher.Demand();
+        using var address = Addressing is null ? null : await Addressing(spec, cancellationToken);
+        var range = address?.Range ?? NetworkRange ?? ProxiedNames.Addresses;
         (long Revision, IDisposable? Reserved) launched;
         long lease;
         await _starts.WaitAsync(cancellationToken);
         try
         {
             lease = _leases.GetValueOrDefault(spec.Id);
-            launched = await LaunchAsync(spec, paths, lease, cancellationToken);
+            launched = await LaunchAsync(address?.Spec ?? spec, range, paths, lease, cancellationToken);
         }
         finally
         {
@@ -303,43 +314,14 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public IReadOnlyList<ResourceUse> ReadUsage() => UsageReader.Read(_board.Current);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<OutputChunk> ReadLogAsync(
+    public IAsyncEnumerable<OutputChunk> ReadLogAsync(
         string id,
         int tailLines,
         bool follow,
-        [EnumeratorCancellation] CancellationToken cancellationToken,
+        CancellationToken cancellationToken,
         long sinceUnixMs = 0,
         long? from = null
-    )
-    {
-        var call = new LogCall
-        {
-            Id = id,
-            Offset = from ?? -1,
-            TailLines = tailLines,
-            SinceUnixMs = sinceUnixMs,
-        };
-        var lines = new OutputLines(from);
-        for (long? end = null, firstEnd = null; _launcher.IsNeeded; )
-        {
-            var chunk = await TryReadLogAsync(call, follow, cancellationToken);
-            if (chunk is not null)
-            {
-                (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
-                var isLast = chunk.Next >= end && (!follow || chunk.Closed);
-                yield return lines.Take(
-                    chunk,
-                    isLast,
-                    isCaughtUp: chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End)
-                );
-                if (isLast)
-                    yield break;
-                if (chunk.Next < end)
-                    continue;
-            }
-            await Task.Delay(FollowPeriod, _context.Clock.Time, cancellationToken);
-        }
-    }
+    ) => new LogReader(_launcher, _context.Clock.Time).ReadAsync(id, tailLines, follow, sinceUnixMs, from, cancellationToken);
 
     /// <inheritdoc/>
     public void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages) => _stages.Apply(stages);
@@ -350,6 +332,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     // Returns the first revision that shows the instance, and what Starting has reserved for it.
     private async Task<(long Revision, IDisposable? Reserved)> LaunchAsync(
         InstanceSpec spec,
+        InstanceRange range,
         IReadOnlyList<string> paths,
         long leaseMs,
         CancellationToken cancellationToken
@@ -366,7 +349,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             Socket = Path.GetFullPath(_context.Options.Socket),
             SocketFolder = SocketShare.FolderOf(_context.Options.Socket),
             LeaseBootMs = leaseMs,
-            NetworkRange = spec.PrivateNetwork ? _networkRange.ToString() : "",
+            NetworkRange = spec.PrivateNetwork ? range.ToString() : "",
             Addresses = { await _templates.FindAddressesAsync(spec, isFirst: true, cancellationToken) },
         };
         await using var call = await _launcher.OpenAsync(new Request { Start = start }, cancellationToken);
@@ -397,20 +380,6 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             },
             cancellationToken
         );
-
-    // A follower waits for a launcher that restarts.
-    private async Task<LogChunk?> TryReadLogAsync(LogCall call, bool follow, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await _launcher.AskAsync(new Request { Log = call }, cancellationToken)).Log;
-        }
-        catch (InstanceRefusedException problem)
-            when (follow && problem.InnerException is not null && _launcher.Problem is null)
-        {
-            return null;
-        }
-    }
 
     private void Grant(uint user, InstanceSpec spec) =>
         _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined);
@@ -484,10 +453,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         }
     }
 
-    private static InstanceRange RangeOf(Node.CruxNodeOptions options)
+    private static InstanceRange? RangeOf(Node.CruxNodeOptions options)
     {
-        var text = string.IsNullOrEmpty(options.InstanceNetwork) ? InstanceRange.Default : options.InstanceNetwork;
-        return InstanceRange.TryParse(text, out var range) is { } problem
+        if (string.IsNullOrEmpty(options.InstanceNetwork))
+            return null;
+        return InstanceRange.TryParse(options.InstanceNetwork, out var range) is { } problem
             ? throw new Node.NodeStartException($"--instance-network: {problem}")
             : range;
     }

@@ -38,6 +38,7 @@ public sealed class GatewayDriver
         _seenMs = long.MaxValue;
     private volatile string? _failure;
     private volatile IngressState? _ingress;
+    private volatile KnownInstances? _known;
     private volatile HashSet<(string Horde, string Service)> _routed = [];
 
     public GatewayDriver(NodeContext node, PicketSystem picket, PicketReporter reporter)
@@ -63,6 +64,17 @@ public sealed class GatewayDriver
         set
         {
             _ingress = value;
+            _changes.Writer.TryWrite(true);
+        }
+    }
+
+    /// <summary>What its name server knows of single instances. While it is null, a running gateway keeps what it has.</summary>
+    public KnownInstances? KnownInstances
+    {
+        get => _known;
+        set
+        {
+            _known = value;
             _changes.Writer.TryWrite(true);
         }
     }
@@ -276,6 +288,7 @@ public sealed class GatewayDriver
             var state = await States.ComposeAsync(used, cancellationToken);
             state.Serial = serial;
             state.Ingress = ingress;
+            state.Instances = _known;
             state.HostUses.AddRange(ListHostUses(instances));
             // The gateway keeps a node that has left for as long as it may return.
             foreach (var left in _callers.Keys.Where(id => _node.View.Current.Find(id) is null))

@@ -26,6 +26,9 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     /// <summary>Raised on any thread with what a gateway has counted of routes.</summary>
     public event Action<ByteString>? IngressReported;
 
+    /// <summary>Raised on any thread with the name of a limit, and how much more it has dropped.</summary>
+    public event Action<string, ulong>? Dropped;
+
     /// <summary>What the newest gateway has reported last.</summary>
     public OpenListeners Listening => _listening.Current;
 
@@ -103,6 +106,8 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
             IngressReported?.Invoke(report.Ingress);
         foreach (var seen in report.Seen)
             Count(seen);
+        foreach (var (limit, count) in report.Drops)
+            Dropped?.Invoke(limit, count);
         if (report.Refusal is { } refusal && Libc.BootMs >= _logAtMs)
         {
             _logAtMs = Libc.BootMs + LogPauseMs;
@@ -110,7 +115,8 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
         }
     }
 
-    private void Count(SeenConnections seen)
+    /// <summary>Adds connections to what <c>crux calls</c> and <c>crux trust log</c> show.</summary>
+    public void Count(SeenConnections seen)
     {
         var (caller, target) = (
             ConnectionRules.PartyOf(seen.Caller, node.Facts.Group),

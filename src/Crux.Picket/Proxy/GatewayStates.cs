@@ -46,6 +46,7 @@ public sealed class GatewayStates(NodeContext node)
             Rules = Equals(state.Rules, last.Rules) ? null : state.Rules,
             Peers = Equals(state.Peers, last.Peers) ? null : state.Peers,
             Membership = Equals(state.Membership, last.Membership) ? null : state.Membership,
+            Instances = Equals(state.Instances, last.Instances) ? null : state.Instances,
             Ingress = Equals(state.Ingress, last.Ingress) ? null : state.Ingress,
         };
     }
@@ -109,11 +110,17 @@ public sealed class GatewayStates(NodeContext node)
         _members = (view, message.Equals(_members.Message) ? _members.Message : message);
     }
 
-    // What a restarted daemon has yet to learn is left out, so the gateway keeps what it has.
     private void UpdateRules(RulesInForce source)
     {
         if (ReferenceEquals(source, _rules.Source))
             return;
+        var (rules, peers) = RulesOf(source);
+        _rules = (source, rules, peers);
+    }
+
+    /// <summary>What a restarted daemon has yet to learn is null, so the gateway keeps what it has.</summary>
+    public static (Rules? Rules, PeerRules? Peers) RulesOf(RulesInForce source)
+    {
         var peers = source.Peers?.SelectMany(horde =>
             horde.Select(peer => new PeerRule
             {
@@ -128,6 +135,6 @@ public sealed class GatewayStates(NodeContext node)
             source.IsArriving ? new Rules()
             : source.IsBlind ? null
             : new Rules { Set = UnsafeByteOperations.UnsafeWrap(source.Set.Bytes) };
-        _rules = (source, rules, peers is null ? null : new() { Rules = { peers } });
+        return (rules, peers is null ? null : new() { Rules = { peers } });
     }
 }

@@ -50,6 +50,8 @@ internal static class StatusRules
             {
                 spec.Ports.Where(port => port.Address.Length > 0).ToDictionary(port => port.Name, port => port.Address),
             },
+            Address = state.Network is { InFlock: true } network ? network.Address : "",
+            LacksAddress = state is { Network.InFlock: false, Pid: not 0 },
             Restarts = state.Restarts,
             Reason = reason,
             Suspect = phase == InstancePhase.Serving && check.IsSuspect,

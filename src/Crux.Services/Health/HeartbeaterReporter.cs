@@ -37,6 +37,8 @@ internal sealed partial class HeartbeaterReporter : IDisposable
 
     public void Judged(Verdict verdict)
     {
+        if (Machines.Registry.Placeholder.Is(verdict.Entry.InstanceId))
+            return;
         _verdicts.Add(1, new KeyValuePair<string, object?>("kind", verdict.Kind.ToString()));
         switch (verdict.Kind)
         {

@@ -20,7 +20,7 @@ internal sealed class RegistryChronicle(HeartbeaterDriver? heartbeater, ReeveDri
             try
             {
                 var subscription = await heartbeater!.SubscribeAsync(stopping);
-                await foreach (var verdict in subscription.Following.ReadAllAsync(stopping))
+                await foreach (var verdict in subscription.Following.ReadAllAsync(stopping).Where(it => !Placeholder.Is(it.Entry.InstanceId)))
                     events.Publish("service", Sentence(verdict), verdict.Entry.Instance.ToString());
                 goesOn = false;
             }

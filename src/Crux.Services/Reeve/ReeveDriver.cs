@@ -118,7 +118,7 @@ public sealed class ReeveDriver : IAsyncDisposable
 
     /// <summary>Every entry in this node's cache, its own included.</summary>
     public Task<IReadOnlyList<ServiceEntry>> ListKnownAsync(CancellationToken cancellationToken) =>
-        _loop.AskAsync<IReadOnlyList<ServiceEntry>>(_ => [.. _machine.Known], cancellationToken);
+        _loop.AskAsync<IReadOnlyList<ServiceEntry>>(_ => [.. _machine.Known.Where(entry => !Placeholder.Is(entry.InstanceId))], cancellationToken);
 
     /// <summary>The entries from which this node answers its clients about an api; null if none of them asks for it.</summary>
     public Task<IReadOnlyList<ServiceEntry>?> ListFollowedAsync(string api, CancellationToken cancellationToken) =>

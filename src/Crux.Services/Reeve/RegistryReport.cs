@@ -52,7 +52,7 @@ public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers pe
             new ListRequest(), deadline: DateTime.UtcNow + ListLimit, cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
-            reply.Entries.AddRange(part.Entries);
+            reply.Entries.AddRange(part.Entries.Where(entry => !Machines.Registry.Placeholder.Is(entry.InstanceId)));
             reply.Steward = part.Standing.State;
             reply.Revision = part.Revision;
             reply.Note = part.Standing.State == StewardState.Ready

@@ -1,0 +1,50 @@
+using System.Net.Sockets;
+using Crux.Launcher.Networks;
+using Crux.Linux;
+
+namespace Crux.Launcher.Routing;
+
+/// <summary>Ends the flows that a new plan no longer allows, and lets others choose their target again.</summary>
+internal static class FlowSweep
+{
+    /// <summary>In any other state the peer has closed, and the program may still have its last bytes to read.</summary>
+    private static readonly TcpState[] Waiting =
+    [
+        TcpState.Established,
+        TcpState.SynSent,
+        TcpState.FinWait1,
+        TcpState.FinWait2,
+    ];
+
+    /// <param name="router">For the router's tracked flows.</param>
+    /// <param name="isCurrent">Whether <paramref name="rules"/> are still those in force.</param>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public static void Run(Netlink router, FlowRules rules, IEnumerable<PrivateNetwork> networks, Func<bool> isCurrent)
+    {
+        var flows = TrackedFlow.List(router, RouterRules.Mark);
+        // A newer plan may have allowed some of these. It gets a sweep of its own.
+        if (!isCurrent())
+            return;
+        var byVerdict = flows.ToLookup(rules.Allows);
+        foreach (var flow in byVerdict[false].Concat(byVerdict[true].Where(rules.ShouldMove)))
+            flow.Forget(router);
+        // A caller that has had no answer repeats its first packet, which then goes to another instance or is refused.
+        var ends = byVerdict[false]
+            .Where(flow => flow is { Protocol: ProtocolType.Tcp, IsAnswered: true })
+            .SelectMany(flow => new[] { (Local: flow.Source, Remote: flow.Destination), (Local: flow.Target, Remote: flow.SeenSource) })
+            .ToLookup(end => end.Local.V4Bits);
+        foreach (var network in networks.Where(network => ends.Contains(Ipv4.Of(network.Address))))
+            Abort(network, [.. ends[Ipv4.Of(network.Address)]]);
+    }
+
+    // Otherwise a program that only reads would never learn of it.
+    private static void Abort(PrivateNetwork network, HashSet<(NetAddress Local, NetAddress Remote)> ends)
+    {
+        using var kernel = network.TryOpenDiagnostics();
+        foreach (var socket in kernel is null ? [] : TcpSocket.List(kernel, Waiting))
+        {
+            if (ends.Contains((socket.Local, socket.Remote)))
+                socket.Abort(kernel!);
+        }
+    }
+}
