@@ -8,6 +8,9 @@ public sealed record GroupSnapshot
     /// <summary>The group's name: the flock's, or a horde's.</summary>
     public required string Group { get; init; }
 
+    /// <summary>The uuid as which the flock is sealed; null if it is not.</summary>
+    public Id128? FlockUuid { get; init; }
+
     /// <summary>The node whose view this is.</summary>
     public required NodeId Self { get; init; }
 

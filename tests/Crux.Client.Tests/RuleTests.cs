@@ -1,7 +1,9 @@
 using System.Net;
+using Crux.Client.Connect;
 using Crux.Client.Hosting;
 using Crux.Protos;
 using Crux.Protos.Samples;
+using Crux.Services.Trust;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Grpc.Health.V1;
@@ -49,6 +51,25 @@ public sealed class RuleTests
         Assert.Equal(StatusCode.PermissionDenied, other.StatusCode);
         Assert.Equal(StatusCode.OK, (await Check(batch)).Item1);
         await Eventually.True(() => node.Calls.Seen.Count(calls => !calls.Passed) == 2, "both refusals noted");
+    }
+
+    [Fact]
+    public async Task A_service_that_hears_of_a_new_flocks_nodes_before_its_rules_holds_its_calls()
+    {
+        Id128 flock = 7;
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var web = Client(node, "web");
+        await TableAsync(web);
+        var process = CruxProcess.Lease(node.Socket, TimeSpan.FromSeconds(1), TimeSpan.Zero);
+        await using var lease = new ProcessLease(process);
+
+        process.Nodes.Apply([node.Self.Id], KeyBans.None, isNewReeve: false, flockUuid: flock.ToString());
+        var held = TableAsync(web);
+        await Assert.ThrowsAsync<TimeoutException>(() => held.WaitAsync(TimeSpan.FromMilliseconds(500), Cancel));
+
+        node.Rules.Board.Show(RulesInForce.None with { FlockUuid = flock });
+        Assert.Equal("galumph2_3", (await held).ServedBy);
     }
 
     [Fact]

@@ -8,6 +8,9 @@ public sealed class SealedFlockTests
     /// <summary>How long a call waits that nobody is to answer.</summary>
     private static readonly TimeSpan InVain = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a service may take to hear what its node knows.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
     [Fact]
     public async Task A_flock_that_starts_with_rules_lets_in_whom_they_name_until_they_say_otherwise()
     {
@@ -42,10 +45,16 @@ public sealed class SealedFlockTests
         // Alone and not sealed, it has no rules to obey.
         await flock.UntilAsync(async () => await AskAsync(neighbour) == StatusCode.OK, "a call on the lone node", Stop);
 
-        // From this moment the flock's callers could reach it. The neighbour needs no look-up, and so is the first.
+        // From this moment the flock's callers could reach it.
         flock.Heal();
         await flock.UntilAsync(() => newcomer.View.Members.Length > 1, "the node to join", Stop);
-        Task<StatusCode>[] calls = [AskAsync(neighbour), AskAsync(batch), AskAsync(web)];
+        Task<StatusCode>[] ofFlock = [AskAsync(batch), AskAsync(web)];
+        // The service hears of the join a moment after its node. The flock's time stands still meanwhile, so the node gets no rules.
+        var start = TimeProvider.System.GetTimestamp();
+        while (await AskAsync(neighbour, InVain) == StatusCode.OK)
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < Patience, "The service takes calls without the flock's rules.");
+
+        Task<StatusCode>[] calls = [AskAsync(neighbour), .. ofFlock];
         await flock.UntilAsync(() => calls.All(call => call.IsCompleted), "the answers", Stop);
         Assert.Equal([StatusCode.PermissionDenied, StatusCode.PermissionDenied, StatusCode.OK], await Task.WhenAll(calls));
     }

@@ -28,6 +28,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
     private volatile FrozenSet<NodeId> _callers = FrozenSet<NodeId>.Empty;
     private volatile FrozenSet<NodeId>? _current;
     private volatile bool _isPartial;
+    private volatile string _flockUuid = "";
 
     /// <summary>Raised after a change, outside the lock.</summary>
     public event Action? Changed;
@@ -37,6 +38,9 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
 
     /// <summary>The keys that an operator took back.</summary>
     public KeyBans Bans { get; private set; } = KeyBans.None;
+
+    /// <summary>The sealed flock that the nodes are of; empty if there is none.</summary>
+    public string FlockUuid => _flockUuid;
 
     /// <summary>False where the node is unknown, and where nothing is known yet.</summary>
     public bool Contains(NodeId node) => _current?.Contains(node) ?? false;
@@ -84,13 +88,14 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
             _aging?.Dispose();
     }
 
-    internal void Apply(IEnumerable<NodeId> nodes, KeyBans bans, bool isNewReeve, IEnumerable<NodeId>? shutOut = null)
+    internal void Apply(IEnumerable<NodeId> nodes, KeyBans bans, bool isNewReeve, IEnumerable<NodeId>? shutOut = null, string flockUuid = "")
     {
         lock (_lock)
         {
             var now = link.Time.GetElapsedTime(_start);
             // Before the nodes: who is let in for the first time must find them.
             Bans = bans;
+            _flockUuid = flockUuid;
             var told = nodes.ToFrozenSet();
             _shutOut = (shutOut ?? []).Except(told).ToFrozenSet();
             if (isNewReeve && _current is { } before)
@@ -149,7 +154,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
         {
             _isPartial = reply.IsPartial;
-            Apply(Read(reply.NodeIds), reply.BansUnknown ? Bans : KeyBans.Of(reply.Bans), isNewReeve, Read(reply.ShutOutIds));
+            Apply(Read(reply.NodeIds), reply.BansUnknown ? Bans : KeyBans.Of(reply.Bans), isNewReeve, Read(reply.ShutOutIds), reply.FlockUuid);
             if (isNewReeve)
                 link.ReportUp();
             isNewReeve = false;

@@ -20,21 +20,25 @@ internal sealed class CallGate
     private static readonly object AllowedByRule = new();
 
     private readonly ReeveLink _link;
+    private readonly TrustedNodes _nodes;
     private readonly ImmutableArray<ServedTarget> _targets;
     private readonly ServiceReporter _reporter;
     private readonly CallReports _reports;
     private readonly LiveCalls _live = new();
-    private volatile TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isPending;
     private volatile Told? _current;
 
     /// <param name="link">The way to the node.</param>
+    /// <param name="nodes">Whose callers get in.</param>
     /// <param name="group">The services' group; empty for the flock's own.</param>
     /// <param name="instances">The services.</param>
     /// <param name="expects">Whom their author expects to call.</param>
     /// <param name="reporter">What is refused goes there.</param>
-    public CallGate(ReeveLink link, string group, IEnumerable<InstanceName> instances, IEnumerable<string> expects, ServiceReporter reporter)
+    public CallGate(ReeveLink link, TrustedNodes nodes, string group, IEnumerable<InstanceName> instances, IEnumerable<string> expects, ServiceReporter reporter)
     {
         (_link, _reporter) = (link, reporter);
+        _nodes = nodes;
         _reports = new CallReports(link, reporter);
         _targets = [.. instances.Select(instance => new ServedTarget { Group = group, Instance = instance.ToString(), Expects = { expects } })];
     }
@@ -43,7 +47,18 @@ internal sealed class CallGate
     public static bool IsAllowedByRule(HttpContext context) => context.Items.ContainsKey(AllowedByRule);
 
     /// <summary>Follows the rules until stopped.</summary>
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll(_link.KeepAsync(FollowAsync, ended: null, stop), _reports.RunAsync(stop));
+    public async Task RunAsync(CancellationToken stop)
+    {
+        _nodes.Changed += Wake;
+        try
+        {
+            await Task.WhenAll(_link.KeepAsync(FollowAsync, ended: null, stop), _reports.RunAsync(stop));
+        }
+        finally
+        {
+            _nodes.Changed -= Wake;
+        }
+    }
 
     /// <summary>The place of a service among those that it was made with.</summary>
     public int PlaceOf(InstanceName instance) => Math.Max(0, _targets.IndexOf(_targets.FirstOrDefault(target => target.Instance == instance.ToString())!));
@@ -62,7 +77,7 @@ internal sealed class CallGate
             Refuse(context, StatusCode.Unavailable, "This connection's key was signed for an old key of this service: call on a new one.", notProcessed: true);
             return;
         }
-        var current = _told.Task.IsCompleted ? _current : await FirstWordAsync(context.RequestAborted);
+        var current = FindValid() ?? await FirstWordAsync(context.RequestAborted);
         if (current is null)
         {
             Refuse(context, StatusCode.Unavailable, "This service's node has not said yet who may call it.", notProcessed: true);
@@ -112,17 +127,30 @@ internal sealed class CallGate
 
     private async ValueTask<Told?> FirstWordAsync(CancellationToken cancelled)
     {
-        try
+        using var limit = new CancellationTokenSource(FirstWordWait, _link.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancelled);
+        while (!over.IsCancellationRequested)
         {
-            await _told.Task.WaitAsync(FirstWordWait, _link.Time, cancelled);
+            // Read before the rules, so that no change falls between the two.
+            var news = _news.Task;
+            if (FindValid() is { } valid)
+                return valid;
+            await news.WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
-        {
-            // The caller is told, or gone.
-            return null;
-        }
-        return _current;
+        // The caller is told, or gone.
+        return null;
     }
+
+    // Nodes and rules come in two streams. The nodes of a new flock may come first, and its callers must not meet the old rules.
+    private Told? FindValid()
+    {
+        if (_isPending || _current is not { } told)
+            return null;
+        var flock = _nodes.FlockUuid;
+        return flock.Length == 0 || told.FlockUuid is null || told.FlockUuid == flock ? told : null;
+    }
+
+    private void Wake() => Interlocked.Exchange(ref _news, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     private async Task FollowAsync(CancellationToken stop)
     {
@@ -139,16 +167,16 @@ internal sealed class CallGate
         if (reply.Pending)
         {
             // Running calls began before the node joined. They are judged when the rules come.
-            if (_told.Task.IsCompleted)
-                _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _isPending = true;
             return;
         }
 
         var group = reply.Group;
         var told = new Told([.. _targets.Zip(reply.Targets, (target, rules) => new Target(
-            new TrustParty(target.Group.Length > 0 ? target.Group : group, target.Instance), RuleReader.Compile(rules)))]);
+            new TrustParty(target.Group.Length > 0 ? target.Group : group, target.Instance), RuleReader.Compile(rules)))], reply.HasFlockUuid ? reply.FlockUuid : null);
         _current = told;
-        _told.TrySetResult();
+        _isPending = false;
+        Wake();
         var ended = _live.EndAll(live => IsForbidden(live, told));
         if (ended > 0)
             _reporter.CallsEnded(ended, reply.Revision);
@@ -184,5 +212,5 @@ internal sealed class CallGate
 
     private sealed record Target(TrustParty Party, RuleTable Table);
 
-    private sealed record Told(ImmutableArray<Target> Targets);
+    private sealed record Told(ImmutableArray<Target> Targets, string? FlockUuid);
 }

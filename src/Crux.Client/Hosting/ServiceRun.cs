@@ -58,7 +58,7 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
             _process, new ServedKeys(_process, _instances.Select(instance => instance.ToString()), _options.Group, _options.KeyOverlap), _reporter);
         Listener.Keys.Announced += Announce;
         _beats = new BeatDriver(_process.Link, Listener.Keys.Answered, _reporter, Calls.Outcomes);
-        Gate = new CallGate(_process.Link, _options.Group, _instances, _options.Callers, _reporter);
+        Gate = new CallGate(_process.Link, _process.Nodes, _options.Group, _instances, _options.Callers, _reporter);
     }
 
     public CallGauge Calls { get; }

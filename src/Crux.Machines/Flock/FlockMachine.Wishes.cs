@@ -81,6 +81,9 @@ public sealed partial class FlockMachine
         return new(isChallenge, _beacons.Read(from, datagram), namesAnother);
     }
 
+    /// <summary>The uuid as which the flock is sealed; null if it is not.</summary>
+    public Id128? Uuid => _state.Uuid == 0 ? default(Id128?) : _state.Uuid;
+
     /// <summary>Whom an order has to be for to be taken here.</summary>
     public FlockAuthority Authority => new(_state.Bloc, _state.Flock, _state.Uuid, _orders.HighestSequence, _state.OperatorKey)
     {

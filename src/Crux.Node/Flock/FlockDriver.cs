@@ -67,7 +67,8 @@ public sealed class FlockDriver : IGroupView, IMembership, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(clock);
         (_machine, _confab, _clock) = (machine, confab, clock);
         _dueAt = machine.NextDeadline.Ticks;
-        _snapshots = new(_published = machine.Snapshot);
+        _published = machine.Snapshot;
+        _snapshots = new(_published with { FlockUuid = machine.Uuid });
         _reporter = new(loggers, machine.Snapshot.Find(machine.Snapshot.Self)?.Name ?? "", confab, machine.Counters, () => _snapshots.Current);
         _disk = new(store, clock.Time, _reporter, confab.Wake);
         if (confab is UdpConfab kernel)
@@ -315,15 +316,16 @@ public sealed class FlockDriver : IGroupView, IMembership, IAsyncDisposable
         if (_whyEvicted is not null && _machine.Life != _evictedLife)
             _whyEvicted = null;
         var now = _clock.Now();
-        if (ReferenceEquals(_machine.Snapshot, _published) && now < _votersDue)
+        var isShown = ReferenceEquals(_machine.Snapshot, _published) && _machine.Uuid == _snapshots.Current.FlockUuid;
+        if (isShown && now < _votersDue)
             return;
         _votersDue = now + VotersPeriod;
         ImmutableArray<NodeId> voters = [.. _machine.Election.Voters.Select(voter => voter.Id)];
-        if (ReferenceEquals(_machine.Snapshot, _published) && voters.AsSpan().SequenceEqual(_snapshots.Current.Voters.AsSpan()))
+        if (isShown && voters.AsSpan().SequenceEqual(_snapshots.Current.Voters.AsSpan()))
             return;
         _reporter.Report(_snapshots.Current, _machine.Snapshot);
         _published = _machine.Snapshot;
-        _snapshots.Publish(_published with { Voters = voters, ShutOut = ShutOut() });
+        _snapshots.Publish(_published with { Voters = voters, ShutOut = ShutOut(), FlockUuid = _machine.Uuid });
     }
 
     private void ShowLease() => Volatile.Write(ref _fencedUntil, _machine.FencedUntil.Ticks);

@@ -23,6 +23,9 @@ public sealed record RulesInForce(SignedRules? Source, bool IsMissing, string? N
     /// <summary>The node has just joined a sealed flock, and does not know its rules yet. What it has told services before is void.</summary>
     public bool IsArriving { get; init; }
 
+    /// <summary>The sealed flock that they are of; null if the node has entered none. The view may show a new flock sooner.</summary>
+    public Id128? FlockUuid { get; init; }
+
     /// <summary>There are rules, or may be, and this node has none of them: nobody can say what they forbid.</summary>
     public bool IsBlind => IsArriving || (Source is null && IsMissing);
 }

@@ -42,6 +42,7 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
                 var concerning = RuleShape.ToProto(rules.Set, targets, horde.Length > 0 ? rules.PeersOf(horde) : null)
                     ?? throw RpcFault.Exhausted($"The rules about these {targets.Count} services are more than one answer may be: serve them in several processes, or have fewer rules about '*'.");
                 var reply = new WatchRulesReply { Group = horde.Length > 0 ? horde : view.Current.Group, Targets = { concerning } };
+                reply.FlockUuid = rules.FlockUuid?.ToString() ?? "";
                 if (rules.IsArriving)
                     Withdraw(reply);
                 // A change elsewhere is no news here, and its number alone is not worth a message.

@@ -49,6 +49,7 @@ public sealed class TrustDriver : IAsyncDisposable
     private Task _fetching = Task.CompletedTask;
     private Task _arriving = Task.CompletedTask;
     private Id128? _unrecorded;
+    private Id128? _flockUuid;
     private string? _notKept;
     private Instant _writeDue = Instant.Never;
 
@@ -74,7 +75,10 @@ public sealed class TrustDriver : IAsyncDisposable
         _loop = new MachineLoop(clock, Tick, () => Instant.Min(_machine.NextDeadline, _writeDue));
         // The power may have gone after the node was taken into another flock, and what the disk has is of the one before.
         if (lineage != 0)
+        {
             _machine.Enter(lineage);
+            _flockUuid = lineage;
+        }
         // Before anybody can ask: a node that knows of rules and has lost them must not answer as one that has none.
         // One that knows of none serves at once, unless it stopped while it joined: a flock without rules may have no leader to say so.
         Step(() =>
@@ -137,6 +141,7 @@ public sealed class TrustDriver : IAsyncDisposable
             var wasAwaiting = _machine.Arrival == Arrival.AwaitingOrders;
             _machine.Enter(lineage);
             _machine.Arrive(now, authority, _outbox);
+            _flockUuid = lineage;
             _unrecorded = lineage;
             if (_machine.Arrival == Arrival.AwaitingOrders && !wasAwaiting)
                 _arriving = Task.Run(AwaitOrdersAsync, CancellationToken.None);
@@ -328,7 +333,7 @@ public sealed class TrustDriver : IAsyncDisposable
     }
 
     private void Show() =>
-        Board.Show(new(_machine.Current, _machine.Wanted is not null, _notKept) { IsArriving = _machine.Arrival != Arrival.Complete });
+        Board.Show(new(_machine.Current, _machine.Wanted is not null, _notKept) { IsArriving = _machine.Arrival != Arrival.Complete, FlockUuid = _flockUuid });
 
     private async Task FetchAsync(NodeId node)
     {
