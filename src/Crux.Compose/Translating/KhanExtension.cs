@@ -4,8 +4,12 @@ using Crux.Khan.Syntax;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates a service's <c>x-crux</c>: settings and clauses of khan, one for each item.</summary>
-internal static class KhanExtension
+/// <param name="leftOut">The services that are skipped, or whose profiles are off.</param>
+internal sealed class KhanExtension(IReadOnlyDictionary<string, Statement> statements, IReadOnlyDictionary<string, Node> leftOut)
 {
+    private const string ApartExample =
+        "a list in which 'apart from' and its services are one item, such as \"apart from etcd2, etcd3\"";
+
     private static readonly string[] Clauses = ["where", "apart", "prefer", "near", "after"];
 
     /// <summary>A line with one of these is added to the generated ones. Any other replaces its namesake.</summary>
@@ -23,7 +27,7 @@ internal static class KhanExtension
         .. ContainerParser.Repeatable,
     ];
 
-    public static void Translate(Statement statement)
+    public void Translate(Statement statement)
     {
         foreach (
             var item in statement.Service.TakeAll("x-crux") is { } value ? LongForms.ListOf(value).AsList("x-crux") : []
@@ -31,7 +35,7 @@ internal static class KhanExtension
             statement.Try(() => Line(statement, item));
     }
 
-    private static void Line(Statement statement, Node item)
+    private void Line(Statement statement, Node item)
     {
         var line = item.AsPlain("x-crux").Trim();
         var tokens = Lexer.Split(line);
@@ -49,6 +53,14 @@ internal static class KhanExtension
                 "x-crux",
                 "a list with one khan setting or clause in each item, such as 'apart node' or 'disk 10GiB'"
             );
+        if (line.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries) is [_, _, var names] && first.Is("apart") && tokens[1].Is("from"))
+        {
+            ApartFrom(statement, item, names.Split(',', StringSplitOptions.TrimEntries));
+            return;
+        }
+        // Its names would not be translated.
+        if (isClause && tokens.Zip(tokens.Skip(1)).Any(pair => pair.First.Is("apart") && pair.Second.Is("from")))
+            throw item.Wrong("x-crux", ApartExample);
         if (isClause)
         {
             (first.Is("after") ? statement : statement.Main ?? statement).Clauses.Add(line);
@@ -59,5 +71,30 @@ internal static class KhanExtension
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
         statement.Add(item, line);
+    }
+
+    // A service that runs beside another has no rules for nodes, so its main service stands for it on both sides.
+    private void ApartFrom(Statement statement, Node item, string[] names)
+    {
+        if (names.Any(name => name.Length == 0 || name.Contains(' ', StringComparison.Ordinal)))
+            throw item.Wrong("x-crux", ApartExample);
+        var own = statement.Main ?? statement;
+        var others = new List<string>();
+        foreach (var name in names.Where(name => !leftOut.ContainsKey(name)))
+        {
+            var other = OrderTranslator.Find(statements, name, item, "apart from");
+            var main = other.Main ?? other;
+            if (main == own)
+                throw new ComposeException(
+                    item.Place,
+                    "apart from",
+                    other == statement
+                        ? "It can't run apart from itself. To give each replica a node of its own, write 'apart node'."
+                        : $"It shares a volume or a network with '{name}', so it can't run apart from it. Remove one of the two."
+                );
+            others.Add(main.Api);
+        }
+        if (others.Count > 0)
+            own.Clauses.Add($"apart from {string.Join(", ", others.Distinct())}");
     }
 }

@@ -103,7 +103,7 @@ internal sealed class ProjectTranslator(
         Each(ContainerTranslator.Translate);
         Each(HealthTranslator.Translate);
         Each(DeployTranslator.Translate);
-        Each(KhanExtension.Translate);
+        Each(new KhanExtension(_statements, project.LeftOut).Translate);
         Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
         new ProjectKeys(_log).Check(root);

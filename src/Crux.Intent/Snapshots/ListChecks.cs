@@ -1,5 +1,6 @@
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
+using Crux.Khan.Syntax;
 
 namespace Crux.Intent.Snapshots;
 
@@ -30,6 +31,8 @@ public static class ListChecks
             .With(list)
             .Services.Where(service => service.Horde == list.Body.Horde)
             .ToDictionary(service => service.Name);
+        if (FindApartProblem(list, all) is { } apart)
+            return apart;
         var statements = all.Values.Select(service => service.Statement).ToList();
         if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
             return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
@@ -48,6 +51,7 @@ public static class ListChecks
             from other in service
                 .Statement.PlacedAfter()
                 .Union(service.Statement.After.Select(it => it.Service))
+                .Union(service.Statement.ApartFrom)
                 .Union(service.Called)
                 .Append(service.Statement.Program.Envoy)
                 .OfType<string>()
@@ -97,5 +101,26 @@ public static class ListChecks
             from use in service.Statement.Program.Uses
             from owner in owners[use.Address.Port].Take(1)
             select $"'{service.Name}' uses {use.Address}, and {(ServiceNames.IsIn(horde, owner) ? $"'{owner}'" : "a service outside the horde")} has that port too. On a common node one of them may fail; give 'uses' another port.";
+    }
+
+    // A mistyped name would keep nothing apart, and nobody would notice before a node fails.
+    private static string? FindApartProblem(AppliedList list, Dictionary<string, ListedService> all)
+    {
+        foreach (var service in all.Values.OrderBy(service => service.Name, StringComparer.Ordinal))
+        {
+            var isOwn = service.List == list.Name;
+            foreach (var name in service.Statement.ApartFrom)
+            {
+                var rule = $"'{service.Name}' runs apart from '{name}'";
+                var other = all.GetValueOrDefault(name);
+                if (other is null && isOwn)
+                    return Spelling.Closest(name, all.Keys.Where(it => it != service.Name)) is { } meant
+                        ? $"{rule}, which no list runs. Did you mean '{HordeNames.LocalOf(meant)}'?"
+                        : $"{rule}, which no list runs. Correct the name, or apply that service's list first.";
+                if (other?.Statement.Program.Beside is { } main && (isOwn || other.List == list.Name))
+                    return $"{rule}, which is a sidecar. Write: apart from {HordeNames.LocalOf(main)}";
+            }
+        }
+        return null;
     }
 }

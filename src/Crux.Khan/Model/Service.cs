@@ -36,6 +36,9 @@ public sealed record Service
     /// <summary>Attributes whose value no two instances may share; <c>node</c> is the node itself.</summary>
     public IReadOnlyList<string> Apart { get; init; } = [];
 
+    /// <summary>The full names of the services with which it shares no node. The rule binds those services too.</summary>
+    public IReadOnlyList<string> ApartFrom { get; init; } = [];
+
     /// <summary>What makes one allowed node better than another.</summary>
     public IReadOnlyList<Preference> Preferences { get; init; } = [];
 

@@ -6,7 +6,8 @@ internal sealed class NodeChoice(
     NodeTable nodes,
     AllowedNodes allowed,
     Occupancy occupancy,
-    HomeNodes? homes = null
+    HomeNodes? homes = null,
+    ExcludedNodes? excluded = null
 )
 {
     /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
@@ -27,6 +28,8 @@ internal sealed class NodeChoice(
     {
         if (homes?.FindBar(node) is { } elsewhere)
             return elsewhere;
+        if (excluded?.FindBar(node) is { } apart)
+            return apart;
         if (_refusals.Count > 0 && _refusals.TryGetValue(node, out var reason))
             return $"refused by the node: {reason}";
         var disk = nodes[node].Disk;

@@ -3,7 +3,7 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Planning;
 
 /// <summary>Where one service's instances are so far: which nodes can take another, and which of them is best.</summary>
-internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator sets)
+internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator sets, ExcludedNodes? excluded = null)
 {
     private readonly Dictionary<int, int> _onNode = [];
     private readonly int[] _onRack = new int[nodes.RackCount];
@@ -30,7 +30,7 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
             if (key == "node" ? OnNode(node) > 0 : _apartValues.Contains((key, nodes[node].ValueOf(key) ?? "")))
                 return $"apart {key}";
         }
-        return nodes.FindShortage(node, service.Program);
+        return excluded?.FindObstacle(node) ?? nodes.FindShortage(node, service.Program);
     }
 
     /// <summary>Lower is better: fewest instances of this service, most preferred, fewest of them in the rack, fewest instances of any service.</summary>

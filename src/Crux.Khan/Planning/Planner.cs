@@ -27,7 +27,10 @@ public static class Planner
 
         // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
         foreach (var service in services)
+        {
             table.Reserve(service.Service.Name, service.Reserved);
+            table.Declare(service);
+        }
 
         var plans = new List<ServicePlan>(services.Count);
         var movesLeft = input.MaxRebalanceMoves;

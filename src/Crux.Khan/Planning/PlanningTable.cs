@@ -9,6 +9,7 @@ public sealed class PlanningTable
     private readonly NodeTable _nodes;
     private ImmutableSortedDictionary<string, IReadOnlyList<Reservation>> _reserved;
     private ImmutableSortedDictionary<string, Resources> _usedByHorde;
+    private Separations _separations = Separations.None;
 
     /// <summary>A table in which nothing is reserved.</summary>
     public PlanningTable(IReadOnlyList<PlanNode> nodes)
@@ -23,6 +24,7 @@ public sealed class PlanningTable
         _nodes = other._nodes.Copy();
         _reserved = other._reserved;
         _usedByHorde = other._usedByHorde;
+        _separations = other._separations;
     }
 
     /// <summary>In the order of their names.</summary>
@@ -36,6 +38,19 @@ public sealed class PlanningTable
 
     /// <summary>What a service holds now. <c>nodes(…)</c> and <c>near</c> read this too.</summary>
     public IReadOnlyList<Reservation> ReservedBy(string service) => _reserved.GetValueOrDefault(service, []);
+
+    /// <summary>The services with which one shares no node, whichever statement says so.</summary>
+    public IReadOnlyList<string> ApartFrom(string service) => [.. _separations.Of(service).Select(it => it.Service)];
+
+    /// <summary>The nodes that a service closes to those that run apart from it.</summary>
+    public IEnumerable<NodeId> OccupiedBy(string service) => _separations.NodesOf(service);
+
+    /// <summary>Makes a service's <c>apart from</c> and its nodes count for the others, before it is planned itself.</summary>
+    public void Declare(ServiceInput input) =>
+        _separations = _separations.With(input.Service.Name, input.Service.ApartFrom, input.OccupiedNodes);
+
+    /// <summary>Ends what <see cref="Declare"/> or <see cref="Plan"/> has declared, for a service that no list runs.</summary>
+    public void Withdraw(string service) => _separations = _separations.With(service, [], []);
 
     /// <summary>Replaces what a service holds. Reservations on unknown nodes are left out.</summary>
     public void Reserve(string service, IEnumerable<Reservation> reservations)
@@ -62,9 +77,11 @@ public sealed class PlanningTable
         var service = input.Service;
         input = input with { Present = [.. input.Present.Where(slot => _nodes.Has(slot.Node))] };
         Reserve(service.Name, []);
+        Declare(input);
+        var excluded = new ExcludedNodes(service.Name, _separations, _nodes, NodesOf);
         var plan = service.Program.Beside is { } main
             ? SidecarPlanner.Plan(input, ReservedBy(main), _nodes, RoomFor(input))
-            : new ServicePlanner(input, _nodes, NodesOf) { Room = RoomFor(input) }.Plan();
+            : new ServicePlanner(input, _nodes, NodesOf, excluded) { Room = RoomFor(input) }.Plan();
         var planned = plan.Slots.Select(slot => new Reservation(slot.Node, service.Program) { Index = slot.Index });
         Reserve(service.Name, planned.Concat(plan.Misplaced.Select(it => input.ReservationOf(it.Slot))));
         return plan;

@@ -40,6 +40,19 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>What the present instances reserve, one for each index.</summary>
     public IReadOnlyList<Reservation> Reserved => [.. Present.DistinctBy(slot => slot.Index).Select(ReservationOf)];
 
+    /// <summary>The nodes of its instances, and of the storage that its count still asks for.</summary>
+    internal IReadOnlyList<NodeId> OccupiedNodes
+    {
+        get
+        {
+            var count = Service is { On: null, Count: Count.Number number }
+                ? Math.Clamp(number.Value, Service.Min, Service.Max)
+                : Service.Max;
+            var stored = Bound.Select(it => it.Slot).Where(slot => Service.Program.HasStorage && slot.Index < count);
+            return [.. Present.Concat(stored).Select(slot => slot.Node)];
+        }
+    }
+
     internal Reservation ReservationOf(Slot slot) =>
         new(slot.Node, Outdated.GetValueOrDefault(slot, Service.Program)) { Index = slot.Index };
 }

@@ -12,6 +12,7 @@ internal sealed class ServicePlanner
     private readonly NodeTable _nodes;
     private readonly SetEvaluator _sets;
     private readonly AllowedNodes _allowed;
+    private readonly ExcludedNodes _excluded;
     private readonly Occupancy _occupancy;
     private readonly NodeChoice _choice;
     private readonly IndexChoice _indexes;
@@ -22,15 +23,16 @@ internal sealed class ServicePlanner
     private readonly SortedDictionary<int, int> _placed = [];
 
     /// <param name="nodesOf">The nodes of another service.</param>
-    public ServicePlanner(ServiceInput input, NodeTable nodes, Func<string, IEnumerable<int>> nodesOf)
+    public ServicePlanner(ServiceInput input, NodeTable nodes, Func<string, IEnumerable<int>> nodesOf, ExcludedNodes excluded)
     {
         _sets = new SetEvaluator(nodes, nodesOf);
         _input = input;
         _service = input.Service;
         _nodes = nodes;
         _allowed = new AllowedNodes(_service, nodes.Count, _sets);
-        _occupancy = new Occupancy(_service, nodes, _sets);
-        _choice = new NodeChoice(input, nodes, _allowed, _occupancy, HomeNodes.Of(input, nodes, _sets, nodesOf));
+        _excluded = excluded;
+        _occupancy = new Occupancy(_service, nodes, _sets, excluded);
+        _choice = new NodeChoice(input, nodes, _allowed, _occupancy, HomeNodes.Of(input, nodes, _sets, nodesOf), excluded);
         _bound = (_service.Program.HasStorage ? input.Bound : [])
             .DistinctBy(it => it.Slot.Index)
             .OrderBy(it => it.Slot.Index)
@@ -87,6 +89,8 @@ internal sealed class ServicePlanner
         }
         if (_placed.Count < _wanted)
             ExplainShortfall();
+        else
+            ExplainExcluded();
 
         var slots = _placed.Select(it => new Slot(_service.Name, it.Key, _nodes[it.Value].Id)).ToList();
         var plan = new ServicePlan(_service, _wanted, slots, _allowed.Rules, moves)
@@ -242,6 +246,12 @@ internal sealed class ServicePlanner
         var used = _placed.Values.ToHashSet();
         return used.Count < _placed.Count
             && _choice.Preferred.Any(node => !used.Contains(node) && _occupancy.FindObstacle(node) is null);
+    }
+
+    private void ExplainExcluded()
+    {
+        var rules = _excluded.All.Where(_allowed.Contains).CountBy(node => _excluded.FindBar(node)!);
+        _allowed.Rules.AddRange(rules.Select(it => (it.Key, it.Value)));
     }
 
     private void ExplainShortfall()

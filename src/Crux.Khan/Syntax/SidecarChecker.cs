@@ -16,6 +16,20 @@ internal static class SidecarChecker
     /// <summary>A main service that is missing is no error here, because a node gets each statement by itself.</summary>
     public static void Check(Dictionary<string, (Token Name, Service Service)> services, TokenReader tokens)
     {
+        foreach (var (name, service) in services.Values)
+        {
+            foreach (var other in service.ApartFrom)
+            {
+                if (services.GetValueOrDefault(other).Service?.Program.Beside is { } main)
+                    tokens.Report(
+                        name,
+                        $"'{HordeNames.LocalOf(other)}' is a sidecar, which runs wherever its main service does.",
+                        main == service.Name
+                            ? "Remove it from 'apart from'."
+                            : $"Write: apart from {HordeNames.LocalOf(main)}"
+                    );
+            }
+        }
         foreach (
             var sidecars in services
                 .Values.Where(it => it.Service.Program.Beside is not null)

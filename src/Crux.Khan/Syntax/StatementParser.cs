@@ -165,7 +165,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             Column = name.Column,
         };
         var seen = new HashSet<string>();
-        var repeated = new RepeatedClauses([], [], [], []);
+        var repeated = new RepeatedClauses([], [], [], [], []);
         while (!tokens.AtLineEnd && !tokens.Next.Is("{"))
         {
             var word = tokens.Next;
@@ -203,6 +203,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         {
             Where = repeated.Where,
             Apart = [.. repeated.Apart.Distinct()],
+            ApartFrom = [.. repeated.ApartFrom.Distinct()],
             After = repeated.After,
             Preferences = repeated.Preferences,
         };
@@ -223,6 +224,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
                 Program = new() { Beside = _values.ServiceName("run shipper1 beside db1").Api },
             },
             "where" => Collect(repeated.Where, Conjuncts(_expressions.Set())),
+            "apart" when TryTakeFrom() => Collect(repeated.ApartFrom, Several(() => OtherService(service))),
             "apart" => Collect(repeated.Apart, Several(() => _expressions.Attribute("apart rack"))),
             "after" => Collect(repeated.After, Several(Prerequisite)),
             _ => Collect(repeated.Preferences, Several(Preference)),
@@ -233,6 +235,25 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             earlier.AddRange(more);
             return service;
         }
+    }
+
+    // Without a name after it, 'from' is an attribute, as in the lists of earlier releases.
+    private bool TryTakeFrom() =>
+        tokens.AfterNext.Kind is TokenKind.Word or TokenKind.Number
+        && !Clauses.Any(tokens.AfterNext.Is)
+        && tokens.TryTake("from");
+
+    private string OtherService(Service service)
+    {
+        var name = tokens.Next;
+        var other = _values.ServiceName("apart from etcd2, etcd3").Api;
+        return other != service.Name
+            ? other
+            : throw new SyntaxException(
+                name,
+                $"{name.Quoted} can't run apart from itself.",
+                "To give each of its instances a node of its own, write: apart node"
+            );
     }
 
     // Apart, so that 'crux why' can tell how many nodes each one removed.
@@ -301,6 +322,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private sealed record RepeatedClauses(
         List<NodeSet> Where,
         List<string> Apart,
+        List<string> ApartFrom,
         List<Prerequisite> After,
         List<Preference> Preferences
     );

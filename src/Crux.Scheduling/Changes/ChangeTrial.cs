@@ -13,7 +13,10 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
     public void Drop(IEnumerable<string> services)
     {
         foreach (var name in services)
+        {
             table.Reserve(name, []);
+            table.Withdraw(name);
+        }
     }
 
     /// <summary>One verdict for each of the changed services, which are planned together.</summary>

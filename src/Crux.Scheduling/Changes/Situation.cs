@@ -60,6 +60,15 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         var table = new PlanningTable(nodes);
         foreach (var name in Book.Services)
             table.Reserve(name, ReservedBy(Book.InstancesOf(name)));
+        // 'apart from' binds both services, whichever of them is planned first.
+        var separated = Catalog
+            .Effective.Where(service => service.Statement.ApartFrom.Count > 0)
+            .SelectMany(service => service.Statement.ApartFrom.Append(service.Name));
+        foreach (var name in separated.Distinct())
+        {
+            if (Catalog.Services.GetValueOrDefault(name)?.Effective is { } service)
+                table.Declare(InputFor(service));
+        }
         return table;
     }
 
@@ -69,6 +78,15 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         var byName = services.ToDictionary(service => service.Name);
         var ordered = ServiceOrder.ForPlanning([.. byName.Values.Select(service => service.Statement)]);
         return ordered.ToDictionary(service => service.Name, service => table.Plan(InputFor(byName[service.Name])));
+    }
+
+    /// <summary>For each node that has an instance of one of these services, the first such service. An instance that is stopping counts.</summary>
+    public Dictionary<NodeId, string> OccupantsAmong(IEnumerable<string> services)
+    {
+        var occupants = new Dictionary<NodeId, string>();
+        foreach (var record in services.SelectMany(Book.RecordsOf).Where(it => it.Assignment is not null || it.IsLeaving))
+            occupants.TryAdd(record.Node, record.Service);
+        return occupants;
     }
 
     public VolumeBook VolumesOf(string service) => new(service, Intent, Book, Absent);

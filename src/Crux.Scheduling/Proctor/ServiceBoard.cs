@@ -146,6 +146,8 @@ internal sealed class ServiceBoard
 
         var before = Outcomes.GetValueOrDefault(name);
         var held = table.ReservedBy(name);
+        var apart = table.ApartFrom(name);
+        var occupied = table.OccupiedBy(name);
         var moves = Rebalancer.MovesIn(situation);
         var outcome = _stepper.Step(name, situation, table, moves);
         Steps++;
@@ -156,11 +158,12 @@ internal sealed class ServiceBoard
 
         var holds = table.ReservedBy(name);
         _hasFreedRoom |= _lackingRoom.Count > 0 && FreesRoom(held, holds);
-        if (
-            ReadinessOf(before) != ReadinessOf(outcome)
-            || !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node))
-        )
+        var hasMoved = !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node));
+        if (hasMoved || ReadinessOf(before) != ReadinessOf(outcome))
             Queue.Touch(_dependents.Of(name));
+        var nowApart = table.ApartFrom(name);
+        if (hasMoved || !apart.SequenceEqual(nowApart) || !occupied.SequenceEqual(table.OccupiedBy(name)))
+            Queue.Touch(apart.Union(nowApart));
         // A sidecar follows each single instance, so any step may concern it.
         Queue.Touch(_dependents.SidecarsOf(name));
     }

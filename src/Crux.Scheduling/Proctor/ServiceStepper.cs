@@ -96,6 +96,7 @@ internal sealed class ServiceStepper(
                 Leaving = records
                     .Where(record => record.IsLeaving)
                     .ToLookup(record => record.Report!.Status.Index, record => record.Node),
+                Excluded = situation.OccupantsAmong(table.ApartFrom(name)),
                 Volumes = volumes,
                 Mounts = mounts!,
                 Pairs = pairs,
@@ -198,6 +199,7 @@ internal sealed class ServiceStepper(
             )
                 assigner.Stop(instance.Node, instance.Assignment.Id);
         }
+        table.Withdraw(outcome.Name);
         table.Reserve(outcome.Name, Situation.ReservedBy(situation.Book.InstancesOf(outcome.Name)));
         if (
             outcome.Versions is not { } versions
@@ -219,6 +221,7 @@ internal sealed class ServiceStepper(
         var (step, outcome) = facts.Service.IsJob ? StepJob(facts, situation) : StepService(facts, situation, table);
         assigner.Apply(step, facts);
         var slots = facts.Plan.Slots.Select(slot => slot.Index).ToHashSet();
+        var awaitsOccupant = facts.Plan.Slots.Any(slot => facts.Excluded.ContainsKey(slot.Node));
         return outcome with
         {
             Plan = facts.Plan,
@@ -239,7 +242,7 @@ internal sealed class ServiceStepper(
             Duties = ServiceDuties.Of(facts, step),
             StopsLast = step.StopsLast,
             Due =
-                step.StopsLast || facts.Mounts.AwaitsWriter
+                step.StopsLast || facts.Mounts.AwaitsWriter || awaitsOccupant
                     ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
                     : outcome.Due,
             Movable = ListMovable(facts),

@@ -194,6 +194,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             && !Plan.Service.Program.IsExclusive
             && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
             && !AwaitsOtherNode(slot)
+            && facts.FindOccupant(slot) is null
             && facts.ClaimStorage(slot, fallback) is null
         )
             Starts.Add((slot, fallback, TrafficStage.Active));

@@ -34,6 +34,9 @@ public sealed record ServiceFacts(
     /// <summary>The nodes that are not to be asked again yet, with their reasons.</summary>
     public required Dictionary<NodeId, string> Refusals { get; init; }
 
+    /// <summary>The nodes that have an instance of a service from which it runs apart, each with that service.</summary>
+    public required Dictionary<NodeId, string> Excluded { get; init; }
+
     public required VolumeBook Volumes { get; init; }
 
     public required MountBook Mounts { get; init; }
@@ -96,11 +99,16 @@ public sealed record ServiceFacts(
     public string? FindObstacle(Slot slot) =>
         Unmet
         ?? FindMissingMain(slot)
+        ?? FindOccupant(slot)
         ?? (
             Refusals.TryGetValue(slot.Node, out var reason)
                 ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
                 : ClaimStorage(slot, Service)
         );
+
+    /// <summary>The plan may give a node away while another service is still stopping there. Null if <c>apart from</c> allows a start.</summary>
+    public string? FindOccupant(Slot slot) =>
+        Excluded.TryGetValue(slot.Node, out var other) ? $"{other} to leave {Nodes[slot.Node].Inventory.Name}" : null;
 
     /// <summary>Claims volumes and mounts together, so that one write stores all their bindings.</summary>
     public string? ClaimStorage(Slot slot, ListedService version)
