@@ -46,11 +46,7 @@ public sealed class ConnectionGate(
             throw new IOException(verdict.Problem);
         var port = FindNamedPort(view, request)
             ?? PortMap.Reached(view.Spec, view.State.Ports, request.Port)
-            ?? throw new IOException(
-                request.Port == 0
-                    ? "It has no 'port' line for TCP."
-                    : $"It has no 'port' line for TCP port {request.Port}."
-            );
+            ?? throw new IOException(PortMap.ExplainUnreached(view.Spec, request.Port));
         return open.Watch(await ConnectAsync(view, request.Entry, port, cancellationToken), from, host, IsAllowed);
 
         bool IsAllowed(GatewayFacts facts) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Containers;
@@ -94,6 +95,20 @@ public sealed class ContainerRulesTests
                 ? $"{string.Join('|', it.Command.Select(word => word.Parts[0].Literal))} {it.PeriodMs} {it.TimeoutMs} {it.MaxFailures}"
                 : null
         );
+
+    [Theory]
+    [InlineData("""{"443/tcp":{},"80":{},"80/TCP":{},"53/udp":{}}""", new[] { 80, 443 })]
+    [InlineData("""{"0/tcp":{},"70000/tcp":{},"-1":{},"http":{},"":{}}""", new int[0])]
+    [InlineData("[80]", new int[0])]
+    [InlineData("null", new int[0])]
+    public void An_image_exposes_its_valid_tcp_ports(string ports, int[] expected)
+    {
+        var layer = $"sha256:{new string('0', 64)}";
+        var text = $$"""{"os":"linux","config":{"ExposedPorts":{{ports}} },"rootfs":{"diff_ids":["{{layer}}"]} }""";
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes(text));
+
+        Assert.Equal(expected, ImageConfig.Read(json).ExposedPorts);
+    }
 
     [Theory]
     [InlineData("""{"Test":["CMD"]}""")]

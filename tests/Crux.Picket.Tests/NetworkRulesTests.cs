@@ -86,6 +86,35 @@ public sealed class NetworkRulesTests
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Ports[1].Address = "127.0.0.1 accept")));
     }
 
+    [Theory]
+    [InlineData(true, new[] { 5432 }, 5432, "")]
+    [InlineData(true, new[] { 5432, NetworkLayout.GatewayPort }, 5432, "")]
+    [InlineData(true, new[] { 80, 443 }, null, "exposes the ports 80, 443")]
+    [InlineData(true, new int[0], null, "exposes no port")]
+    [InlineData(false, new[] { 5432 }, null, "no 'port' line for TCP.")]
+    public void Without_a_port_line_the_only_exposed_port_is_reached_if_all_ports_are_open(
+        bool isOpen,
+        int[] exposed,
+        int? reached,
+        string problem
+    )
+    {
+        var spec = new InstanceSpec
+        {
+            Instance = "db1_0",
+            PrivateNetwork = true,
+            AllPorts = isOpen,
+            ExposedPorts = { exposed },
+        };
+
+        Assert.Equal(reached, PortMap.Reached(spec, Assigned, 0));
+        Assert.Equal(isOpen ? 5432 : null, PortMap.Reached(spec, Assigned, 5432));
+        Assert.Contains(problem, PortMap.ExplainUnreached(spec, 0), StringComparison.Ordinal);
+        // A line comes first.
+        spec.Ports.Add(new PortSpec { Name = "admin", Number = 9000 });
+        Assert.Equal(9000, PortMap.Reached(spec, Assigned, 0));
+    }
+
     [Fact]
     public void A_name_keeps_its_address_and_that_of_a_removed_one_is_given_away_last()
     {

@@ -10,7 +10,10 @@ internal static class ConnectCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var name = new Argument<string>("API") { Description = "A service, or one version of it" };
+        var name = new Argument<string>("API")
+        {
+            Description = "A service, or one version of it; add :PORT for a certain port",
+        };
         var listen = new Option<string>("--listen")
         {
             Description = "An IPv4 loopback address; port 0 takes a free one",
@@ -25,7 +28,11 @@ internal static class ConnectCommand
         {
             Arguments = { name },
             Options = { listen },
-            Examples = [("crux connect db1 --listen 127.0.0.1:5432", "then: psql -h 127.0.0.1")],
+            Examples =
+            [
+                ("crux connect db1 --listen 127.0.0.1:5432", "then: psql -h 127.0.0.1"),
+                ("crux connect shop-queue:15672", "one of several ports"),
+            ],
         };
         command
             .Reads(terminal, options, values => (Name: values.GetNonEmpty(name)!, Listen: values.Get(listen)!))

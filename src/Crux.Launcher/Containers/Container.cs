@@ -53,10 +53,15 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             : null;
     }
 
-    /// <summary>Gives a spec its image's check, if it asks for that. The image must be unpacked.</summary>
+    /// <summary>Gives a spec its image's exposed ports, and its check if it asks for that. The image must be unpacked.</summary>
     /// <exception cref="InstanceRefusedException">The image or its check can't be used.</exception>
     public static void AddImageCheck(InstanceSpec spec, ArtifactStore artifacts)
     {
+        spec.ExposedPorts.Clear();
+        if (!spec.Image)
+            return;
+        var config = Refusing(() => ReadConfig(artifacts, spec));
+        spec.ExposedPorts.AddRange(config.ExposedPorts);
         if (spec is { Check: null, Container.ImageCheck: not ImageCheckUse.Never })
             spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container);
     }
@@ -156,6 +161,13 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         var terminal = invocation.Console?.AddTo(json) ?? [];
         File.WriteAllText(process, json.ToJsonString());
         return [.. crun, "exec", .. terminal, "--process", process, Name];
+    }
+
+    // Without the mounts that UnpackedImage needs to read the image's users.
+    private static ImageConfig ReadConfig(ArtifactStore artifacts, InstanceSpec spec)
+    {
+        using var json = File.OpenRead(Path.Combine(artifacts.PathOf(spec)!, ImageFolder.ConfigName));
+        return ImageConfig.Read(json);
     }
 
     private static T Refusing<T>(Func<T> read)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Crux.Contracts.Files;
@@ -11,6 +12,9 @@ public sealed class ImageConfig
     /// <summary>A larger configuration or manifest, or an image with more layers, is refused.</summary>
     public const int MaxBytes = 4 << 20,
         MaxLayers = 128;
+
+    /// <summary>Higher ports of an image that exposes more are left out.</summary>
+    private const int MaxExposedPorts = 64;
 
     private ImageConfig(JsonNode? json)
     {
@@ -31,6 +35,8 @@ public sealed class ImageConfig
             ArchOf((string?)json["architecture"] ?? ""),
             [.. Strings(json["rootfs"]?["diff_ids"]).Select(Checksum.Parse)]
         );
+        var exposed = (run?[nameof(ExposedPorts)] as JsonObject ?? []).Select(port => TcpPortOf(port.Key));
+        ExposedPorts = [.. exposed.Where(port => port > 0).Distinct().Order().Take(MaxExposedPorts)];
         if (Layers.Count is 0 or > MaxLayers)
             throw new InvalidDataException($"It has {Layers.Count} layers, and needs from 1 to {MaxLayers}.");
     }
@@ -40,6 +46,9 @@ public sealed class ImageConfig
 
     /// <summary>The checksums of the uncompressed layers, lowest first.</summary>
     public IReadOnlyList<Checksum> Layers { get; }
+
+    /// <summary>The TCP ports of its <c>EXPOSE</c> lines, in ascending order. An entry that is malformed is left out.</summary>
+    public IReadOnlyList<int> ExposedPorts { get; }
 
     /// <summary>Its <c>config</c> object, for what is read only on demand.</summary>
     internal JsonNode? Run { get; }
@@ -85,4 +94,11 @@ public sealed class ImageConfig
 
     internal static string[] Strings(JsonNode? array) =>
         [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
+
+    // 0 unless the text is like "80/tcp" or "80".
+    private static int TcpPortOf(string text)
+    {
+        var number = text.EndsWith("/tcp", StringComparison.OrdinalIgnoreCase) ? text[..^"/tcp".Length] : text;
+        return ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 0;
+    }
 }

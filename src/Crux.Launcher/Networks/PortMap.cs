@@ -13,6 +13,9 @@ public static class PortMap
     /// <summary>Inside, a port with no number gets this plus its place in the spec.</summary>
     private const int FirstChosen = 20_000;
 
+    /// <summary>An error names so many of the exposed ports.</summary>
+    private const int MaxNamed = 10;
+
     /// <summary>The ports that the instance needs on its node. The number 0 lets the node choose.</summary>
     public static IReadOnlyList<PortSpec> OnNode(InstanceSpec spec) =>
         !spec.PrivateNetwork
@@ -52,7 +55,7 @@ public static class PortMap
             : null;
 
     /// <summary>The port that a connection through the gateway reaches; null if the instance declares none like it.</summary>
-    /// <param name="wanted">0 for the first.</param>
+    /// <param name="wanted">0 for the first, or without a <c>port</c> line for the only one that its image exposes.</param>
     public static int? Reached(InstanceSpec spec, IDictionary<string, int> assigned, int wanted)
     {
         var ports = spec.Ports.Where(port => !port.Udp).ToList();
@@ -62,11 +65,34 @@ public static class PortMap
             && wanted is <= ushort.MaxValue and not NetworkLayout.GatewayPort;
         if (wanted > 0 && (isOpen || ports.Exists(port => Inside(spec, assigned, port) == wanted)))
             return wanted;
+        if (wanted == 0 && ports.Count == 0 && Exposed(spec) is [var only])
+            return only;
         // A caller can't know a number that the node has chosen.
         return ports is [var first, ..] && (wanted == 0 || first is { Number: 0, Published: 0 })
             ? Inside(spec, assigned, first)
             : null;
     }
+
+    /// <summary>Why <see cref="Reached"/> found no port, in sentences.</summary>
+    public static string ExplainUnreached(InstanceSpec spec, int wanted)
+    {
+        if (wanted != 0)
+            return $"It has no 'port' line for TCP port {wanted}.";
+        if (spec is not { PrivateNetwork: true, AllPorts: true })
+            return "It has no 'port' line for TCP.";
+        var exposed = Exposed(spec);
+        var service = HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
+        var choices = string.Join(", ", exposed.Take(MaxNamed)) + (exposed.Count > MaxNamed ? " and more" : "");
+        return exposed.Count == 0
+            ? $"It has no 'port' line for TCP, and its image exposes no port. Add one, or run 'crux connect {service}:PORT'."
+            : $"Its image exposes the ports {choices}. Choose one with a 'port' line, or as in 'crux connect {service}:{exposed[0]}'.";
+    }
+
+    // EXPOSE opens nothing: it only chooses among ports that are open already.
+    private static List<int> Exposed(InstanceSpec spec) =>
+        spec is { PrivateNetwork: true, AllPorts: true }
+            ? [.. spec.ExposedPorts.Where(port => port != NetworkLayout.GatewayPort)]
+            : [];
 
     private static IPAddress? AddressOf(PortSpec port) =>
         port.Address.Length > 0 ? IPAddress.Parse(port.Address) : null;

@@ -28,9 +28,13 @@ internal sealed class ProxyDeskService(NodeContext node, GatewayDriver gateway) 
             )
         )
             throw new RpcException(new Status(StatusCode.InvalidArgument, invalid));
+        var port = requestStream.Current.Port;
+        if (port is < 0 or > ushort.MaxValue)
+            throw new RpcException(new Status(StatusCode.InvalidArgument, $"{port} is no port. Use 1 to 65535."));
         try
         {
             var call = await PrepareAsync(CallerHorde.Qualify(context, Caller), service, cancellationToken);
+            call.Port = port;
             await using var stream = await gateway.Folder.TryConnectAsync(
                 GatewayFolder.GatewaySocket,
                 cancellationToken
@@ -47,7 +51,7 @@ internal sealed class ProxyDeskService(NodeContext node, GatewayDriver gateway) 
             );
             if (reply.Problem.Length > 0)
                 throw new IOException(reply.Problem);
-            await responseStream.WriteAsync(new ConnectionPart { Name = reply.Name }, cancellationToken);
+            await responseStream.WriteAsync(new ConnectionPart { Name = reply.Name, Port = port }, cancellationToken);
             using var target = new FramedEnd(new SocketEnd(stream.Socket));
             using var source = new CallEnd(requestStream, responseStream);
             await source.JoinAsync(target, cancellationToken);
