@@ -13,8 +13,21 @@ internal static class PlacementTables
 
     public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)
     {
-        var table = new TextTable("NAME", "INSTANCE", "NODE", "STATE", "PID", "PORTS", "RESTARTS", "");
-        foreach (var instance in PlacementText.InOrder(instances))
+        var ordered = PlacementText.InOrder(instances).ToList();
+        var hasAddresses = ordered.Exists(instance => instance.Status.Address.Length > 0);
+        string[] addressHead = hasAddresses ? ["ADDRESS"] : [];
+        var table = new TextTable([
+            "NAME",
+            "INSTANCE",
+            "NODE",
+            "STATE",
+            "PID",
+            .. addressHead,
+            "PORTS",
+            "RESTARTS",
+            "",
+        ]);
+        foreach (var instance in ordered)
         {
             var status = instance.Status;
             var tone = instance.State switch
@@ -28,16 +41,18 @@ internal static class PlacementTables
                 .EndpointsOf(instance)
                 .Select(port => $"{port.Key}={port.Value}")
                 .DefaultIfEmpty("-");
-            table.Add(
+            Cell[] address = hasAddresses ? [status.Address.Length > 0 ? status.Address : "-"] : [];
+            table.Add([
                 new Cell(PlacementText.Label(instance), Tone.Strong),
                 status.Instance,
                 instance.Node,
                 new Cell(instance.State, tone),
                 status.Pid == 0 ? "-" : $"{status.Pid}",
+                .. address,
                 string.Join(',', ports),
                 $"{status.Restarts}",
-                Note(instance)
-            );
+                Note(instance),
+            ]);
         }
         table.Write(terminal);
     }

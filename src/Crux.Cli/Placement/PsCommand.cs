@@ -29,7 +29,7 @@ internal static class PsCommand
         };
         var command = new TaughtCommand(
             "ps",
-            "Lists the instances that Crux runs, with node, state and ports.",
+            "Lists the instances that Crux runs, with node, state, address and ports.",
             Traits.InHorde | Traits.OnlyReads
         )
         {

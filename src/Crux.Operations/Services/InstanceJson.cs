@@ -3,6 +3,8 @@ using Crux.Scheduling;
 namespace Crux.Operations.Services;
 
 /// <summary>One instance that Crux runs.</summary>
+/// <param name="Address">That of its node.</param>
+/// <param name="PrivateAddress">Its own address in the flock; empty on the machine's network.</param>
 public sealed record InstanceJson(
     string Name,
     string Instance,
@@ -22,7 +24,8 @@ public sealed record InstanceJson(
     string Stage,
     string OutOfPlace,
     List<KernelActionJson> Kernel,
-    SortedDictionary<string, string> Endpoints
+    SortedDictionary<string, string> Endpoints,
+    string PrivateAddress
 )
 {
     public static List<InstanceJson> Of(IEnumerable<InstanceState> instances) =>
@@ -48,7 +51,8 @@ public sealed record InstanceJson(
             it.Stage,
             it.OutOfPlace,
             [.. it.Status.KernelActions.Select(KernelActionJson.Of)],
-            EndpointsOf(it)
+            EndpointsOf(it),
+            it.Status.Address
         );
 
     /// <summary>By the name of a port, the address and the number at which it answers.</summary>

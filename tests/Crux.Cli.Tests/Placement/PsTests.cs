@@ -36,6 +36,26 @@ public sealed class PsTests
         Assert.StartsWith("'crux ps --instances' lists all 3000", lines[^1]);
     }
 
+    [Fact]
+    public async Task A_private_instance_shows_its_own_address_beside_that_of_its_node()
+    {
+        await using var node = new RecordedProctor(services: 1, instancesEach: 2);
+        Assert.DoesNotContain("ADDRESS", (await node.RunAsync("ps")).Out);
+        node.State.Instances[0].Address = "192.0.2.1";
+        node.State.Instances[0].Status.Address = "10.208.0.2";
+
+        var rows = LinesOf(await node.RunAsync("ps"))
+            .Select(it => it.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var json = (await node.RunAsync("ps --json")).Json.GetProperty("instances");
+
+        Assert.Equal(["ADDRESS", "10.208.0.2", "-"], rows.Select(row => row[5]));
+        Assert.Equal(
+            ["10.208.0.2", ""],
+            json.EnumerateArray().Select(it => it.GetProperty("privateAddress").GetString())
+        );
+        Assert.Equal("192.0.2.1", json[0].GetProperty("address").GetString());
+    }
+
     [Theory]
     [InlineData(200, "ps")]
     [InlineData(201, "ps --instances")]

@@ -89,6 +89,7 @@ export function instanceTable(overview, usage, access) {
       Node: it => link('flock', it.node),
       Cores: it => use(it, 'cpu', 'cpuLimit', cores => cores.toFixed(2)),
       Memory: it => use(it, 'memoryBytes', 'memoryLimitBytes', size),
+      Address: it => it.status.address || '–',
       Ports: it => Object.entries(it.status.ports).map(([name, port]) => `${name} ${port}`).join(', ') || '–',
       Restarts: it => it.status.restarts,
       Open: it => terminalLink(access, it),
