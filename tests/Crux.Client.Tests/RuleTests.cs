@@ -73,6 +73,29 @@ public sealed class RuleTests
     }
 
     [Fact]
+    public async Task A_service_whose_node_awaits_a_new_flocks_rules_holds_its_calls_and_judges_them_by_those()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var batch = Client(node, "batch");
+        await TableAsync(batch);
+
+        node.Rules.Board.Show(RulesInForce.None with { IsArriving = true });
+        // Calls pass until the service has heard of it.
+        var start = TimeProvider.System.GetTimestamp();
+        var held = TableAsync(batch);
+        while (await Record.ExceptionAsync(() => held.WaitAsync(TimeSpan.FromSeconds(2), Cancel)) is not TimeoutException)
+        {
+            await held;
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < Eventually.Patience, "The service holds no call.");
+            held = TableAsync(batch);
+        }
+
+        node.Rules.Add("allow web galumph2");
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => held)).StatusCode);
+    }
+
+    [Fact]
     public async Task A_rule_that_is_dropped_ends_the_call_that_runs()
     {
         await using var node = await LocalNode.StartNewAsync();

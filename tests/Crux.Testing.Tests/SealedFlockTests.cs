@@ -49,7 +49,7 @@ public sealed class SealedFlockTests
         flock.Heal();
         await flock.UntilAsync(() => newcomer.View.Members.Length > 1, "the node to join", Stop);
         Task<StatusCode>[] ofFlock = [AskAsync(batch), AskAsync(web)];
-        // The service hears of the join a moment after its node. The flock's time stands still meanwhile, so the node gets no rules.
+        // The service hears of the join a moment after its node. From then on the neighbour waits, or is refused.
         var start = TimeProvider.System.GetTimestamp();
         while (await AskAsync(neighbour, InVain) == StatusCode.OK)
             Assert.True(TimeProvider.System.GetElapsedTime(start) < Patience, "The service takes calls without the flock's rules.");
