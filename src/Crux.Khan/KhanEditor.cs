@@ -66,7 +66,9 @@ public static class KhanEditor
     private static bool StartsClause(Token before) =>
         before.Kind == TokenKind.Symbol
             ? before.Is(")") || before.Is("%") || before.Is("]")
-            : !((string[])["where", "apart", "from", "prefer", "near", "after", "of", "and", "or", "not", "in"]).Any(before.Is);
+            : !((string[])["where", "apart", "from", "prefer", "near", "after", "of", "and", "or", "not", "in"]).Any(
+                before.Is
+            );
 
     private static int ClosingOf(List<Token> tokens, int open)
     {

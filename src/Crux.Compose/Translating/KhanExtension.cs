@@ -5,7 +5,10 @@ namespace Crux.Compose.Translating;
 
 /// <summary>Translates a service's <c>x-crux</c>: settings and clauses of khan, one for each item.</summary>
 /// <param name="leftOut">The services that are skipped, or whose profiles are off.</param>
-internal sealed class KhanExtension(IReadOnlyDictionary<string, Statement> statements, IReadOnlyDictionary<string, Node> leftOut)
+internal sealed class KhanExtension(
+    IReadOnlyDictionary<string, Statement> statements,
+    IReadOnlyDictionary<string, Node> leftOut
+)
 {
     private const string ApartExample =
         "a list in which 'apart from' and its services are one item, such as \"apart from etcd2, etcd3\"";
@@ -53,7 +56,11 @@ internal sealed class KhanExtension(IReadOnlyDictionary<string, Statement> state
                 "x-crux",
                 "a list with one khan setting or clause in each item, such as 'apart node' or 'disk 10GiB'"
             );
-        if (line.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries) is [_, _, var names] && first.Is("apart") && tokens[1].Is("from"))
+        if (
+            line.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries) is [_, _, var names]
+            && first.Is("apart")
+            && tokens[1].Is("from")
+        )
         {
             ApartFrom(statement, item, names.Split(',', StringSplitOptions.TrimEntries));
             return;

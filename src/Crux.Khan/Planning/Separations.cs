@@ -5,7 +5,9 @@ namespace Crux.Khan.Planning;
 /// <summary>The <c>apart from</c> rules of all services in both directions, and the nodes that each service is on. Immutable.</summary>
 internal sealed record Separations
 {
-    private static readonly ImmutableSortedSet<string> Nobody = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+    private static readonly ImmutableSortedSet<string> Nobody = ImmutableSortedSet.Create<string>(
+        StringComparer.Ordinal
+    );
 
     public static Separations None { get; } = new();
 

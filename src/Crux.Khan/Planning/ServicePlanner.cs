@@ -23,7 +23,12 @@ internal sealed class ServicePlanner
     private readonly SortedDictionary<int, int> _placed = [];
 
     /// <param name="nodesOf">The nodes of another service.</param>
-    public ServicePlanner(ServiceInput input, NodeTable nodes, Func<string, IEnumerable<int>> nodesOf, ExcludedNodes excluded)
+    public ServicePlanner(
+        ServiceInput input,
+        NodeTable nodes,
+        Func<string, IEnumerable<int>> nodesOf,
+        ExcludedNodes excluded
+    )
     {
         _sets = new SetEvaluator(nodes, nodesOf);
         _input = input;
@@ -32,7 +37,14 @@ internal sealed class ServicePlanner
         _allowed = new AllowedNodes(_service, nodes.Count, _sets);
         _excluded = excluded;
         _occupancy = new Occupancy(_service, nodes, _sets, excluded);
-        _choice = new NodeChoice(input, nodes, _allowed, _occupancy, HomeNodes.Of(input, nodes, _sets, nodesOf), excluded);
+        _choice = new NodeChoice(
+            input,
+            nodes,
+            _allowed,
+            _occupancy,
+            HomeNodes.Of(input, nodes, _sets, nodesOf),
+            excluded
+        );
         _bound = (_service.Program.HasStorage ? input.Bound : [])
             .DistinctBy(it => it.Slot.Index)
             .OrderBy(it => it.Slot.Index)

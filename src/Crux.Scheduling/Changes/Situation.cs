@@ -84,7 +84,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     public Dictionary<NodeId, string> OccupantsAmong(IEnumerable<string> services)
     {
         var occupants = new Dictionary<NodeId, string>();
-        foreach (var record in services.SelectMany(Book.RecordsOf).Where(it => it.Assignment is not null || it.IsLeaving))
+        foreach (
+            var record in services.SelectMany(Book.RecordsOf).Where(it => it.Assignment is not null || it.IsLeaving)
+        )
             occupants.TryAdd(record.Node, record.Service);
         return occupants;
     }

@@ -1,8 +1,6 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using System.Web;
 using System.Xml.Linq;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -155,7 +153,7 @@ public sealed class EndpointTests(S3Flock flock) : IClassFixture<S3Flock>, IAsyn
             await CodeOfAsync(await http.GetAsync(url.Replace("/k?", "/j?", StringComparison.Ordinal), Cancel))
         );
         Assert.Equal("AccessDenied", await CodeOfAsync(await http.GetAsync(url.Split('?')[0], Cancel)));
-        await UntilAsync(() => DateTimeOffset.UtcNow > ExpiryOf(shortLived), "the URL to expire");
+        await UntilAsync(() => DateTimeOffset.UtcNow > PresignedUrl.ExpiryOf(shortLived), "the URL to expire");
         Assert.Equal("AccessDenied", await CodeOfAsync(await http.GetAsync(shortLived, Cancel)));
         http.DefaultRequestHeaders.Add("x-amz-meta-crux-instance", "web_1");
         Assert.Equal(
@@ -457,19 +455,6 @@ public sealed class EndpointTests(S3Flock flock) : IClassFixture<S3Flock>, IAsyn
             Key = key,
             InputStream = new MemoryStream(content),
         };
-
-    // The SDK reads the clock once for the lifetime and again for the date, so a pause between them extends the URL.
-    private static DateTimeOffset ExpiryOf(string url)
-    {
-        var query = HttpUtility.ParseQueryString(new Uri(url).Query);
-        var signedAt = DateTimeOffset.ParseExact(
-            query["X-Amz-Date"]!,
-            "yyyyMMdd'T'HHmmss'Z'",
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal
-        );
-        return signedAt.AddSeconds(int.Parse(query["X-Amz-Expires"]!, CultureInfo.InvariantCulture));
-    }
 
     private GetPreSignedUrlRequest Presign(HttpVerb verb, string? key = "k") =>
         new()
