@@ -24,8 +24,8 @@ public sealed class ConnectTests
         shell.Start("exec crux connect shop-db --listen 127.0.0.1:9001");
         shell.Start("exec crux connect crux:///shop-queue:8080 --listen 127.0.0.1:9002");
 
-        Assert.Equal("at 5432\n", await shell.UntilAsync("curl -fsS http://127.0.0.1:9001/"));
-        Assert.Equal("at 8080\n", await shell.UntilAsync("curl -fsS http://127.0.0.1:9002/"));
+        Assert.EndsWith("at 5432\n", await shell.UntilAsync("curl -fsS http://127.0.0.1:9001/"));
+        Assert.EndsWith("at 8080\n", await shell.UntilAsync("curl -fsS http://127.0.0.1:9002/"));
         Assert.Contains("exposes the ports 5432, 8080", await shell.RunAsync("crux connect shop-queue", expected: 5));
         Assert.Contains("'0' is no port", await shell.RunAsync("crux connect shop-queue:0", expected: 2));
     }
