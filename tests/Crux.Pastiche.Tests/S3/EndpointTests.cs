@@ -153,7 +153,7 @@ public sealed class EndpointTests(S3Flock flock) : IClassFixture<S3Flock>, IAsyn
             await CodeOfAsync(await http.GetAsync(url.Replace("/k?", "/j?", StringComparison.Ordinal), Cancel))
         );
         Assert.Equal("AccessDenied", await CodeOfAsync(await http.GetAsync(url.Split('?')[0], Cancel)));
-        await UntilAsync(() => DateTime.UtcNow > expired.Expires.Value.AddSeconds(1), "the URL to expire");
+        await UntilAsync(() => DateTimeOffset.UtcNow > PresignedUrl.ExpiryOf(shortLived), "the URL to expire");
         Assert.Equal("AccessDenied", await CodeOfAsync(await http.GetAsync(shortLived, Cancel)));
         http.DefaultRequestHeaders.Add("x-amz-meta-crux-instance", "web_1");
         Assert.Equal(
