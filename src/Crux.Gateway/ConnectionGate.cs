@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Crux.Launcher.Networks;
 using Crux.Launcher.Protocol;
-using Crux.Machines.Trust;
 
 namespace Crux.Gateway;
 
@@ -29,10 +28,7 @@ public sealed class ConnectionGate(
         CancellationToken cancellationToken
     )
     {
-        var isValidCaller =
-            NameRules.Holds(request.Caller)
-            && !request.Caller.StartsWith(RuleSet.ReservedPrefix, StringComparison.Ordinal);
-        if (request.Version != TunnelKey.Version || !isValidCaller)
+        if (request.Version != TunnelKey.Version || !ConnectionRules.IsCallerName(request.Caller))
             throw new IOException("The request has another version, or names no valid caller.");
         if (
             launcher.FindRunning(request.Entry) is not { } view

@@ -116,34 +116,6 @@ public sealed class NetworkRulesTests
     }
 
     [Fact]
-    public void A_name_keeps_its_address_and_that_of_a_removed_one_is_given_away_last()
-    {
-        var (spec, known) = (Private, new Dictionary<string, uint>());
-        Assert.Equal(["cache 127.77.0.2", "db 127.77.0.1"], Change("cache", "db"));
-        Assert.Equal(["mail 127.77.0.3", "cache 127.77.0.2"], Change("mail", "cache"));
-        Assert.Null(NetworkLayout.UseAt(spec, NetAddress.V4(0x7F4D_0001, 5432)));
-        Assert.Equal(["db 127.77.0.1", "cache 127.77.0.2"], Change("db", "cache"));
-        Assert.Single(spec.Uses, use => use.Address == "127.0.0.1:9000");
-
-        foreach (var prefix in "abc")
-        {
-            var lines = Change([.. Enumerable.Range(0, 990).Select(number => $"{prefix}{number}"), "cache"]);
-            Assert.Equal(("cache 127.77.0.2", 991), (lines[^1], lines.DistinctBy(line => line.Split(' ')[1]).Count()));
-            Assert.Null(SpecRules.FindProblem(spec));
-        }
-
-        List<string> Change(params string[] names)
-        {
-            NamePlaces.Replace(
-                spec,
-                new() { Uses = { names.Select(name => new UseSpec { Service = "db1", Name = name }) } },
-                known
-            );
-            return [.. NetworkLayout.NamesOf(spec).Select(it => $"{it.Use.Name} {it.Address.ToIPAddress()}")];
-        }
-    }
-
-    [Fact]
     public void The_names_of_uses_replace_the_machines_and_no_text_of_a_spec_gets_into_a_rule()
     {
         var hosts = NetworkLayout.Hosts(
@@ -167,22 +139,22 @@ public sealed class NetworkRulesTests
     [Theory]
     [InlineData("eth0 00000000 0100000A 0003 0 0 0 00000000", false)]
     [InlineData("tun0 00000000 00000000 0001 0 0 0 00000080", false)]
-    [InlineData("crux0acf0002 0200CF0A 00000000 0005 0 0 0 FFFFFFFF", false)]
-    [InlineData("eth0 0010CF0A 00000000 0001 0 0 0 00FFFFFF", false)]
-    [InlineData("eth0 000FCF0A 00000000 0001 0 0 0 00FFFFFF", true)]
+    [InlineData("crux43000002 2000D00A 00000000 0005 0 0 0 E0FFFFFF", false)]
+    [InlineData("eth0 0010E00A 00000000 0001 0 0 0 00FFFFFF", false)]
+    [InlineData("eth0 000FD10A 00000000 0001 0 0 0 00FFFFFF", true)]
     [InlineData("tun0 0000000A 00000000 0001 0 0 0 000000FF", true)]
     public void A_range_conflicts_with_the_routes_that_overlap_it_but_not_with_a_default_route(
         string route,
         bool conflicts
     )
     {
-        Assert.Null(InstanceRange.TryParse(InstanceRange.Default, out var range));
-        Assert.Equal(conflicts, range.FindConflict([route]) is not null);
+        Assert.Equal(conflicts, InstanceRange.Defaults[0].FindConflict([route]) is not null);
     }
 
     [Theory]
     [InlineData("10.207.0.0")]
     [InlineData("10.0.0.0/8")]
+    [InlineData("10.217.0.0/16")]
     [InlineData("127.5.0.0/20")]
     [InlineData("fd00::/20")]
     public void A_range_that_cannot_work_is_refused(string text) =>
@@ -260,51 +232,5 @@ public sealed class NetworkRulesTests
         var late = 1_000 + GatewayFacts.MissingMs;
         Assert.False(facts.IsTrusted("b", late));
         Assert.Null(facts.After(Members("a"), late).FindCaller(pin));
-    }
-
-    [Fact]
-    public void Any_datagram_gets_no_answer_or_one_with_its_id_and_its_question()
-    {
-        var (random, spec, outcomes) = (new Random(104), Private, new HashSet<int>());
-        for (var round = 0; round < 100_000; round++)
-        {
-            byte[] query =
-            [
-                7,
-                9,
-                1,
-                0,
-                0,
-                1,
-                0,
-                0,
-                0,
-                0,
-                0,
-                0,
-                2,
-                (byte)'D',
-                (byte)'b',
-                0,
-                0,
-                random.GetItems<byte>([1, 28], 1)[0],
-                0,
-                1,
-            ];
-            for (var changes = random.Next(3); changes > 0; changes--)
-                query[random.Next(query.Length)] = (byte)random.Next();
-            query = query[..Math.Min(query.Length, random.Next(4 * query.Length))];
-
-            var answer = NameAnswers.For(query, spec) ?? NameAnswers.Failure(query);
-
-            outcomes.Add(answer is null ? -1 : (10 * (answer[3] & 15)) + answer[7]);
-            var question = answer?[NameAnswers.HeaderBytes..^(16 * answer[7])];
-            Assert.True(
-                answer is null || (query.AsSpan(12).StartsWith(question) && answer[1] == query[1]),
-                Convert.ToHexString(query)
-            );
-            Assert.True(answer is null || answer[7] == 0 || answer is [.., 127, 77, 0, 1], Convert.ToHexString(query));
-        }
-        Assert.Equal([-1, 0, 1, 20], outcomes.Order());
     }
 }

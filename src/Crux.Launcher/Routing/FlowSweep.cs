@@ -26,8 +26,6 @@ internal static class FlowSweep
         if (!isCurrent())
             return;
         var byVerdict = flows.ToLookup(rules.Allows);
-        foreach (var flow in byVerdict[false].Concat(byVerdict[true].Where(rules.ShouldMove)))
-            flow.Forget(router);
         // A caller that has had no answer repeats its first packet, which then goes to another instance or is refused.
         var ends = byVerdict[false]
             .Where(flow => flow is { Protocol: ProtocolType.Tcp, IsAnswered: true })
@@ -35,6 +33,9 @@ internal static class FlowSweep
             .ToLookup(end => end.Local.V4Bits);
         foreach (var network in networks.Where(network => ends.Contains(Ipv4.Of(network.Address))))
             Abort(network, [.. ends[Ipv4.Of(network.Address)]]);
+        // Last, because the reset of an aborted socket reaches a peer on another node only while its flow is tracked.
+        foreach (var flow in byVerdict[false].Concat(byVerdict[true].Where(rules.ShouldMove)))
+            flow.Forget(router);
     }
 
     // Otherwise a program that only reads would never learn of it.

@@ -40,7 +40,8 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
         if (exists && !Key.IsEmpty)
             return false;
         Key = ByteString.Empty;
-        if (!exists)
+        // A wireguard-go that has lost its control socket can't be told of new peers.
+        if (!exists || !TryRun(["show", name, "listen-port"]).Succeeded)
             Create();
         // Also if the last launcher died before it had set the key.
         if (Run(["show", name, "public-key"]).StartsWith('('))
@@ -104,6 +105,7 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
     private void Create()
     {
         Find("wg");
+        inRouter.Delete(name);
         using var machine = new Links();
         // A launcher may have died before it had moved one. And the wireguard-go of a lost router exits when its socket is gone.
         machine.Delete(name);
@@ -112,6 +114,8 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
         // wireguard-go returns once its interface exists, and goes on as a process of its own.
         if (!machine.TryCreateWireGuard(name) && NetworkTool.Run(Find("wireguard-go"), [name]) is (false, var output))
             throw new IOException($"wireguard-go does not start: {output.Trim().Split('\n')[^1]}");
+        // That process looks for the interface here, so it must have answered once before the move.
+        NetworkTool.Run(Find("wg"), ["show", name, "listen-port"]);
         machine.Move(name, router, PathProbe.LargestMtu, QueueLength);
     }
 
@@ -128,9 +132,12 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
         Run(["addconf", name, "/dev/stdin"], settings);
     }
 
+    private (bool Succeeded, string Output) TryRun(string[] arguments, string input = "") =>
+        NetworkNamespace.Enter(router, () => NetworkTool.Run(Find("wg"), arguments, input));
+
     private string Run(string[] arguments, string input = "")
     {
-        var (succeeded, output) = NetworkNamespace.Enter(router, () => NetworkTool.Run(Find("wg"), arguments, input));
+        var (succeeded, output) = TryRun(arguments, input);
         return succeeded ? output.Trim() : throw new IOException($"wg {arguments[0]} fails: {output.Split('\n')[0]}");
     }
 }

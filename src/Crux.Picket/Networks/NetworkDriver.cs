@@ -185,8 +185,9 @@ internal sealed class NetworkDriver : IDisposable
         lock (_gate)
         {
             _machine.Services = services;
-            _machine.Rules.Update(_node.Rules.Current);
-            _machine.Begin(plan, instances, groups, _node.View.Current, Libc.BootMs);
+            var view = _node.View.Current;
+            _machine.Rules.Update(_node.Rules.Current.For(view));
+            _machine.Begin(plan, instances, groups, view, Libc.BootMs);
             stored = _machine.ToStored();
         }
         var isInUse = instances.Count > 0 || stored.Peers.Count > 0;
@@ -237,7 +238,7 @@ internal sealed class NetworkDriver : IDisposable
             {
                 try
                 {
-                    return UsedServices.Resolve(it.Service, await it.Query.FindAsync(_node.Reeve, stopping), _node.Facts.Id);
+                    return UsedServices.Resolve(it.Service, await it.Query.FindAsync(_node.Reeve, stopping), _node.View.Current);
                 }
                 catch (InvalidOperationException)
                 {

@@ -12,8 +12,9 @@ internal static class UsedServices
     public const int MaxNodes = 256;
 
     /// <param name="before">What was known; at least its horde and service are set.</param>
-    public static UsedService Resolve(UsedService before, ReeveAnswer answer, NodeId self)
+    public static UsedService Resolve(UsedService before, ReeveAnswer answer, GroupSnapshot view)
     {
+        var self = view.Self;
         var entries = answer.Ranked.Offered.Concat(answer.Ranked.LeftOut).Select(offer => offer.Entry).ToList();
         var nodes = entries.Where(entry => AddressOf(entry) is not null).Select(entry => entry.Node).Except([self]);
         // Without a leader the registry knows only a part, so what was known stays.
@@ -27,12 +28,16 @@ internal static class UsedServices
         {
             Horde = before.Horde,
             Service = before.Service,
-            FullName = isKept ? before.FullName : answer.Selector.ToString(),
+            FullName = isKept ? before.FullName : NameOf(answer.Selector, view.Group),
             Nodes = { chosen.Order(StringComparer.Ordinal) },
             Proxied = lacksAddress || (isUnknown && before.Proxied),
             IsCapped = all.Count > MaxNodes,
         };
     }
+
+    // That of another flock must match no instance here.
+    private static string NameOf(Selector selector, string group) =>
+        selector.Group.Length == 0 || selector.Group == group ? selector.Name : selector.ToString();
 
     private static string? AddressOf(ServiceEntry entry) =>
         entry.Labels.Pairs.FirstOrDefault(label => label.Key == Offers.AddressLabel).Value;

@@ -61,8 +61,9 @@ public sealed class GatewayStates(NodeContext node)
     {
         var routes = await Task.WhenAll(used.Distinct().Select(key => FindAsync(key, cancellationToken)));
         _routes = routes.ToDictionary(it => (it.Route.Horde, it.Route.Service));
-        UpdateMembers(node.View.Current);
-        UpdateRules(node.Rules.Current);
+        var view = node.View.Current;
+        UpdateMembers(view);
+        UpdateRules(node.Rules.Current.For(view));
         return new GatewayState
         {
             Node = node.Facts.Id.ToString(),

@@ -85,7 +85,7 @@ internal sealed class ReeveService(
             {
                 var (snapshot, inForce) = (view.Current, rules.Current);
                 // Statements count while their node is in the view, reachable or not; what else moves there is no news here.
-                var reply = new WatchNodesReply { IsPartial = snapshot.IsPartial, BansUnknown = inForce.IsBlind };
+                var reply = new WatchNodesReply { IsPartial = snapshot.IsPartial, BansUnknown = inForce.IsBlind, FlockUuid = snapshot.FlockUuid?.ToString() ?? "" };
                 reply.NodeIds.AddRange(snapshot.Members.Select(member => EntryShape.ToProto(member.Id)));
                 reply.Bans.AddRange(inForce.Set.Bans.Select(RuleShape.ToProto));
                 reply.ShutOutIds.AddRange(snapshot.ShutOut.Select(EntryShape.ToProto));

@@ -26,6 +26,9 @@ public sealed record RulesInForce(SignedRules? Source, bool IsMissing, string? N
     /// <summary>The sealed flock that they are of; null if the node has entered none. The view may show a new flock sooner.</summary>
     public Id128? FlockUuid { get; init; }
 
+    /// <summary>These, marked as arriving if the view already shows another flock, whose callers must not meet them.</summary>
+    public RulesInForce For(GroupSnapshot view) => view.FlockUuid is null || view.FlockUuid == FlockUuid ? this : this with { IsArriving = true };
+
     /// <summary>There are rules, or may be, and this node has none of them: nobody can say what they forbid.</summary>
     public bool IsBlind => IsArriving || (Source is null && IsMissing);
 }

@@ -120,7 +120,7 @@ public sealed class ComposeTests
     private static async Task AddAndRemoveServiceAsync(RunningFlock flock, OperatorShell shell)
     {
         const string Pids = "crux ps --json | grep -oP '\"pid\": ?\\K[1-9][0-9]*'",
-            LookUp = "crux exec shop-cache -- busybox timeout 3 nslookup -type=a added | grep -oP '127\\.77\\.\\S+'";
+            LookUp = "crux exec shop-cache -- busybox timeout 3 nslookup -type=a added | grep -oP '10\\.2\\S+'";
         const string Ping = "crux exec shop-cache -- redis-cli -h added ping";
         var pids = await LinesAsync(Pids);
         var added =
@@ -132,7 +132,7 @@ public sealed class ComposeTests
         Assert.Contains("0 to replace", plan);
         await shell.RunAsync("crux apply more.yaml --wait");
         Assert.EndsWith("PONG\n", await shell.UntilAsync(Ping));
-        await shell.UntilAsync("crux exec shop-db -- psql -h added -p 1 2>&1 | grep -F '(127.77.0.'");
+        await shell.UntilAsync("crux exec shop-db -- psql -h added -p 1 2>&1 | grep -F '(10.2'");
 
         var launcher = Assert.Single(flock.Pids(Programs.LauncherOf(Programs.Fulcrum), flock.Nodes[0]));
         flock.Nodes[0].Process.Signal(LabSignal.Kill);
@@ -200,10 +200,8 @@ public sealed class ComposeTests
             await shell.RunAsync("crux exec shop-worker -- redis-cli -h 127.0.0.1 ping", expected: 1)
         );
         Assert.Contains(
-            "chain to_outside",
-            await shell.RunAsync(
-                "nsenter -n -t $(crux ps shop-worker --json | grep -oP '\"pid\": ?\\K[0-9]+') nft list ruleset"
-            )
+            "refused",
+            await shell.RunAsync("crux exec shop-worker -- redis-cli -h 10.77.0.1 -p 8080 ping", expected: 1)
         );
         Assert.Equal("from the image\n", await shell.RunAsync("crux exec shop-worker -- busybox cat /seed/hello"));
         Assert.Equal(

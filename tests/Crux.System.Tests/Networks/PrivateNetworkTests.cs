@@ -205,7 +205,7 @@ public sealed class PrivateNetworkTests
             await one.RunAsync($"crux exec apart1 --horde shop -- {Probe($"{database} {others}")}")
         );
 
-        // 'outbound off' holds without the rules inside, which a container with NET_ADMIN could remove.
+        // 'outbound off' holds whatever a container with NET_ADMIN does to the rules inside.
         var pid = (await flock.PsAsync("shop--shut1"))[0].Pid;
         Assert.Equal(
             "",
@@ -218,7 +218,7 @@ public sealed class PrivateNetworkTests
         await one.RunAsync(
             "ip link add side type veth peer name far; ip address add 10.99.0.1/24 dev side; ip link set side up; ip link set far up"
         );
-        await three.RunAsync("ip route add 10.207.0.0/20 via 10.77.0.1; ip route add 10.99.0.0/24 via 10.77.0.1");
+        await three.RunAsync("ip route add 10.208.0.0/12 via 10.77.0.1; ip route add 10.99.0.0/24 via 10.77.0.1");
         Assert.Equal("", await three.RunAsync(Probe($"{inside}:5432 10.99.0.2:80")));
         Assert.Equal(
             "0\n",
@@ -360,24 +360,26 @@ public sealed class PrivateNetworkTests
     private static async Task LeaveNothingAsync(RunningFlock flock, OperatorShell one, OperatorShell three)
     {
         const string Links = "ip -o link | grep -c crux || true";
-        var (first, before) = (flock.Nodes[0], await one.RunAsync(Links));
+        var first = flock.Nodes[0];
+        var inRouter = $"{first.EnterRouter()} {Links}";
+        var before = await one.RunAsync(inRouter);
 
         // This nft kills the launcher once, when a new namespace and its link exist.
         flock.Write(
             "nft",
             """
             #!/bin/sh
-            [ "$1" = -f ] || exec /run/nft "$@"
+            [ "$1" = -f ] || exec /mnt/nft "$@"
             script=$(/bin/cat)
-            case $script in *tproxy*) /bin/rm /run/armed 2>/dev/null && kill -9 $PPID && exit 1 ;; esac
-            echo "$script" | /run/nft "$@"
+            case $script in *tproxy*) /bin/rm /mnt/armed 2>/dev/null && kill -9 $PPID && exit 1 ;; esac
+            echo "$script" | /mnt/nft "$@"
             """
         );
         await one.RunAsync(
-            "mount -t tmpfs tmpfs /run; cp /usr/sbin/nft /run; touch /run/armed; mount --bind nft /usr/sbin/nft"
+            "mount -t tmpfs tmpfs /mnt; cp /usr/sbin/nft /mnt; touch /mnt/armed; mount --bind nft /usr/sbin/nft"
         );
-        await one.RunAsync("crux restart web2 --wait; test ! -e /run/armed; umount /usr/sbin/nft");
-        await one.UntilAsync($"[ $({Links}) = {before.Trim()} ]");
+        await one.RunAsync("crux restart web2 --wait; test ! -e /mnt/armed; umount /usr/sbin/nft");
+        await one.UntilAsync($"[ $({inRouter}) = {before.Trim()} ]");
 
         // The next launcher has adopted the networks.
         Assert.Equal("web2-0\n", await three.RunAsync($"{Curl} 10.77.0.1:8080/peer"));
