@@ -1,6 +1,7 @@
 using System.Net;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Networks;
+using Crux.Launcher.Routing;
 using static Crux.Picket.Tests.Lab.Specs;
 
 namespace Crux.Picket.Tests;
@@ -8,28 +9,29 @@ namespace Crux.Picket.Tests;
 /// <summary>What a private network may reach, and who may reach it. These tests read rules, and send no packet.</summary>
 public sealed class FirewallRulesTests
 {
-    private static readonly IPAddress First = IPAddress.Parse("10.207.0.2"),
-        Second = IPAddress.Parse("10.207.0.3");
+    private static readonly IPAddress First = IPAddress.Parse("10.207.0.2");
 
     private static InstanceSpec Confined =>
         Sleeper("a").With(it => it.MergeFrom(new InstanceSpec { PrivateNetwork = true, Confined = true }));
 
     [Fact]
-    public void Link_local_addresses_are_closed_inside_and_on_the_node_unless_a_line_opens_them()
+    public void Link_local_addresses_are_closed_in_the_router_unless_a_line_opens_them()
     {
-        const string Inside = "ip daddr 169.254.0.0/16 ct state new reject";
-        var ports = new Dictionary<string, int>();
-        Assert.Contains(Inside, InsideRules.Script(Confined, ports));
-        Assert.DoesNotContain("169.254", InsideRules.Script(Confined.With(it => it.LinkLocal = true), ports));
-        Assert.DoesNotContain("169.254", InsideRules.Script(Confined.With(it => it.Confined = false), ports));
+        Assert.False(NetworkLayout.ReachesLinkLocal(Confined));
+        Assert.True(NetworkLayout.ReachesLinkLocal(Confined.With(it => it.LinkLocal = true)));
+        Assert.True(NetworkLayout.ReachesLinkLocal(Confined.With(it => it.Confined = false)));
 
-        var rules = new NodeRules(7, [], [], []);
-        var forward = ChainOf(rules, "before_others");
-        var refusal = forward.IndexOf("iifgroup 7 ip daddr 169.254.0.0/16 goto refuse");
-        Assert.InRange(refusal, 0, forward.IndexOf("iifgroup 7 counter name outbound_offered accept"));
-        Assert.Contains(
-            "iifgroup 7 ip daddr 169.254.0.0/16 ip saddr != { 10.207.0.2, 10.207.0.3 } goto refuse",
-            ChainOf(rules with { ReachLinkLocal = [First, Second] }, "before_others")
+        var script = new RouterRules(new(), "wg0").Script(new([], OutboundOff: [2], ReachLinkLocal: [2, 3]));
+
+        Assert.Equal(
+            [
+                "iifgroup != 1 drop",
+                "ip saddr { 0.0.0.2 } goto refuse",
+                "ip daddr 169.254.1.2 accept",
+                "ip saddr { 0.0.0.2, 0.0.0.3 } accept",
+                "ip daddr 169.254.0.0/16 goto refuse",
+            ],
+            ChainOf(script, "outbound").Skip(1).Where(line => line.Length > 0)
         );
     }
 
@@ -185,10 +187,11 @@ public sealed class FirewallRulesTests
     public void So_does_one_of_the_old_iptables(string table, bool drops) =>
         Assert.Equal(drops, InputChains.IptablesDrops(table));
 
-    private static List<string> ChainOf(NodeRules rules, string name) =>
+    private static List<string> ChainOf(NodeRules rules, string name) => ChainOf(rules.Script(), name);
+
+    private static List<string> ChainOf(string script, string name) =>
         [
-            .. rules
-                .Script()
+            .. script
                 .Split('\n', StringSplitOptions.TrimEntries)
                 .SkipWhile(line => line != $"chain {name} {{")
                 .TakeWhile(line => line != "}"),

@@ -135,7 +135,7 @@ public sealed class AddressTests
         await site.Shell.UntilAsync($"! {Peer} call web 2>/dev/null");
 
         await WhenPrintedAsync(held, "reset");
-        await site.Shell.UntilAsync($"! {Peer} call web 2>/dev/null && crux trust log | grep 'caller1.*web1'");
+        await site.Shell.UntilAsync($"! {Peer} call web 2>/dev/null && crux calls | grep 'caller1 *web1 *refused'");
         await site.Shell.RunAsync("crux trust allow caller1 web1");
         await site.Shell.UntilAsync($"{Peer} call web 20");
     }

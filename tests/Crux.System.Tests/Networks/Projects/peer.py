@@ -107,4 +107,12 @@ def send(host, *sizes):
             print(sender.recv(65535).decode().strip())
 
 
+def flood():
+    """Asks for an outside name far more often than any program does."""
+    query = bytes.fromhex("070901000001000000000000") + b"\7example\0\0\1\0\1"
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for _ in range(30000):
+            sender.sendto(query, ("127.0.0.11", 53))
+
+
 globals()[sys.argv[1]](*sys.argv[2:])
