@@ -67,7 +67,7 @@ public sealed class NetworkTable
         if (InstanceRange.TryParse(stored.Start.NetworkRange, out var range) is { } problem)
             throw new InstanceRefusedException(problem);
         var spec = stored.Start.Spec;
-        var addresses = ProxiedNames.ApplyTo(spec) ? ProxiedNames.ListAddresses(range) : [Ipv4.Parse(spec.Address)];
+        var addresses = ProxiedNames.ApplyTo(spec) ? ProxiedNames.ListAddresses(range) : [DemandAddress(spec)];
         Interlocked.Increment(ref _creating);
         try
         {
@@ -185,6 +185,14 @@ public sealed class NetworkTable
                 MaintainFirewall(isFinal);
             _router.Maintain();
         });
+    }
+
+    // The machine gets a route to the address's block, which must not take the place of one of its own.
+    private static uint DemandAddress(InstanceSpec spec)
+    {
+        var address = Ipv4.Parse(spec.Address);
+        var conflict = InstanceRange.BlockOf(address).FindConflict(InstanceRange.ReadRoutes());
+        return conflict is null ? address : throw new InstanceRefusedException(conflict);
     }
 
     private void MaintainFirewall(bool isFinal)

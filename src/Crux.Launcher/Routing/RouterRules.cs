@@ -45,6 +45,8 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         _parts.Clear();
         AddSetsAndChains();
         var callers = plan.Callers.SelectMany((group, index) => group.Addresses.Select(address => (address, index))).ToList();
+        // The node's text never gets into a rule.
+        InstanceRange[] closed = InstanceRange.TryParse(plan.Range, out var range) is null ? [range] : [];
         var admitted = plan.Admissions.Select(it => it.Address).Distinct();
         var returning = callers.Select(it => $"{Ipv4.Format(it.address)} . {Ipv4.Format(it.address)}");
         var published = outside.Published.Select(it => $"{Ipv4.Format(it.Address)} . {it.Port.Protocol} . {it.Port.Inside}");
@@ -75,7 +77,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
               }
               chain outbound {
                 iifgroup != {{Instances}} drop
-                {{Rule("ip daddr", new[] { plan.Range }.Where(range => range.Length > 0), "goto refuse")}}
+                {{Rule("ip daddr", closed, "goto refuse")}}
                 {{Rule("ip saddr", outside.OutboundOff.Select(Ipv4.Format), "goto refuse")}}
                 ip daddr {{NetworkLayout.Node}} accept
                 {{Rule("ip saddr", outside.ReachLinkLocal.Select(Ipv4.Format), "accept")}}
