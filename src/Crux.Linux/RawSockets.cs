@@ -12,6 +12,8 @@ public static partial class RawSockets
         Stream = 1,
         AddressBytes = 16,
         SocketLevel = 1,
+        ForceSendBuffer = 32,
+        ForceReceiveBuffer = 33,
         MemoryInfo = 55,
         OriginalDestination = 80;
 
@@ -35,6 +37,20 @@ public static partial class RawSockets
         Span<byte> address = stackalloc byte[AddressBytes];
         connection.GetRawSocketOption((int)SocketOptionLevel.IP, OriginalDestination, address);
         return Read(address);
+    }
+
+    /// <summary>Sets the limits of both buffers, past the machine's maximum. A process without the right keeps the usual ones.</summary>
+    public static void ForceBuffers(Socket socket, int bytes)
+    {
+        try
+        {
+            socket.SetRawSocketOption(SocketLevel, ForceReceiveBuffer, BitConverter.GetBytes(bytes));
+            socket.SetRawSocketOption(SocketLevel, ForceSendBuffer, BitConverter.GetBytes(bytes));
+        }
+        catch (SocketException problem) when (problem.SocketErrorCode == SocketError.AccessDenied)
+        {
+            // It is root only in a user namespace.
+        }
     }
 
     /// <summary>How many datagrams the kernel has dropped because this socket's buffer was full.</summary>

@@ -77,7 +77,7 @@ public sealed class FlowTests
 
         Assert.Equal((PathProbe.SafeMtu, false), (probe.Mtu, probe.IsProved));
         Assert.Equal([1_420, 1_420, 1_420], [Round(passes: 1_420), Round(passes: 1_380), Round(passes: 1_420)]);
-        Assert.Equal([1_420, 1_420, 1_320], [Round(passes: 1_330), Round(passes: 1_330), Round(passes: 1_330)]);
+        Assert.Equal([1_420, 1_420, 1_420, 1_320], Enumerable.Range(0, 4).Select(_ => Round(passes: 1_330)));
         Assert.Equal(1_370, Round(passes: 1_420, pathMtu: 1_450));
         Assert.Equal(0, probe.SilentMs(now));
 

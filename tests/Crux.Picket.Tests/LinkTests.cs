@@ -133,6 +133,7 @@ public sealed class LinkTests
         One.ChangeKey();
         One.Step(_flock);
         Assert.Empty(One.Choices);
+        Assert.Equal([db.Address], One.Plan.Services[0].Instances);
 
         Settle();
         Assert.Equal([db.Address], One.Choices);

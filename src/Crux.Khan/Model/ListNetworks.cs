@@ -39,9 +39,12 @@ public sealed class ListNetworks(IReadOnlyList<NetworkMember> members)
         // What the block itself says about a name comes first, so no other member can take that name over.
         var taken = network.Hosts.Select(host => host.Name).Append(network.HostName).ToHashSet();
         taken.UnionWith(service.Program.Container.Names.OfNode);
+        // Its own names for itself still lead to its service, or its instances could not reach each other.
+        var own = network.Hosts.Where(host => host.Address.Length == 0).Select(host => host.Name).Append(network.HostName).ToHashSet();
         foreach (var use in network.Names)
         {
             taken.Add(use.Name);
+            own.Remove(use.Name);
             yield return use;
         }
         var reached = network
@@ -53,7 +56,7 @@ public sealed class ListNetworks(IReadOnlyList<NetworkMember> members)
         {
             foreach (var name in member.Names)
             {
-                if (taken.Add(name))
+                if (taken.Add(name) || (member.Service == self && own.Remove(name)))
                     yield return (member.Service, name);
             }
         }

@@ -48,7 +48,7 @@ public readonly record struct InstanceRange(uint First, int PrefixLength)
     }
 
     /// <summary>The lines of the machine's routing table, for <see cref="FindConflict"/>.</summary>
-    public static string[] ReadRoutes() => [.. File.ReadLines("/proc/net/route").Skip(1)];
+    public static string[] ReadRoutes() => [.. File.ReadLines("/proc/self/net/route").Skip(1)];
 
     public bool Contains(uint address) => address - First < Size;
 

@@ -71,7 +71,7 @@ public static class NetworkLayout
             own.Add((address, hostName));
         var names = own.Select(it => it.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var others = machine.Where(line => !WordsOf(line).Any(names.Contains));
-        string[] lines = ["127.0.0.1 localhost", .. own.Select(it => $"{it.Address} {it.Name}"), .. others];
+        string[] lines = ["127.0.0.1 localhost", .. own.Distinct().Select(it => $"{it.Address} {it.Name}"), .. others];
         return string.Join('\n', lines) + '\n';
     }
 

@@ -18,7 +18,6 @@ public sealed class PrivateNetwork : IDisposable
     private const int SocketLevel = 1,
         ReuseAddress = 2,
         Transparent = 19,
-        ForceReceiveBuffer = 33,
         Backlog = 4_096;
 
     /// <summary>Room for several thousand name queries. The gateway counts those that don't fit.</summary>
@@ -175,7 +174,7 @@ public sealed class PrivateNetwork : IDisposable
             sockets[0].SetRawSocketOption((int)SocketOptionLevel.IP, Transparent, BitConverter.GetBytes(1));
             Array.ForEach(sockets, socket => socket.Bind(address));
             sockets[0].Listen(Backlog);
-            sockets[1].SetRawSocketOption(SocketLevel, ForceReceiveBuffer, BitConverter.GetBytes(QueryBufferBytes));
+            RawSockets.ForceBuffers(sockets[1], QueryBufferBytes);
             return sockets;
         }
         catch (SocketException problem)

@@ -18,6 +18,9 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
     /// <summary>Between two attempts to make the device.</summary>
     private const int RetryMs = 5_000;
 
+    /// <summary>Room for the probes of thousands of links. One that finds none counts as unanswered, and is repeated.</summary>
+    private const int EchoBufferBytes = 16 << 20;
+
     private const int IpHeaderBytes = 20,
         EchoRequest = 8,
         MtuDiscovery = 10,
@@ -48,7 +51,7 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
             _plan = plan;
             _problem = "";
         }
-        catch (Exception problem) when (problem is IOException or SocketException or UnauthorizedAccessException)
+        catch (Exception problem) when (problem is IOException or SocketException or ArgumentException or FormatException)
         {
             _problem = problem.Message;
             _retryAtMs = Libc.BootMs + RetryMs;
@@ -132,7 +135,7 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
             () => new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Icmp)
         );
         _echo.Blocking = false;
-        _echo.ReceiveBufferSize = int.MaxValue;
+        RawSockets.ForceBuffers(_echo, EchoBufferBytes);
         // Or a route's MTU could never rise again.
         _echo.SetRawSocketOption((int)SocketOptionLevel.IP, MtuDiscovery, BitConverter.GetBytes(IgnorePathMtu));
         _echo.Bind(new IPEndPoint(Ipv4.ToAddress(own), 0));
@@ -140,12 +143,12 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
 
     private void Hear(List<LinkPeer> peers, long now)
     {
+        var byAddress = peers.ToDictionary(peer => peer.Blocks[0]);
         while (_echo!.Poll(0, SelectMode.SelectRead))
         {
             EndPoint source = new IPEndPoint(IPAddress.Any, 0);
             var count = _echo.ReceiveFrom(_answer, ref source);
-            var address = Ipv4.Of(((IPEndPoint)source).Address);
-            if (peers.Find(peer => peer.Blocks[0] == address) is { } peer)
+            if (byAddress.TryGetValue(Ipv4.Of(((IPEndPoint)source).Address), out var peer))
                 _probes[peer.Key].Hear(IpHeaderBytes + count, now);
         }
     }

@@ -40,14 +40,15 @@ internal sealed class PathProbe(long startMs)
     {
         // One lost packet must not lower it, so it takes two rounds.
         if (_largest > 0)
-            Mtu = Math.Max(_largest, _largestBefore);
+            Mtu = Math.Max(_largest, _largestBefore > 0 ? _largestBefore : Mtu);
         IsProved = _largest > 0 || _largestBefore > 0;
         _heardMs = _largest > 0 ? nowMs : _heardMs;
         _largestBefore = _largest;
         _largest = 0;
         _dueMs = nowMs + RetryMs;
         var limit = Math.Clamp(pathMtu - OverheadBytes, Sizes[^1], LargestMtu);
-        return Sizes.Where(size => size < limit).Prepend(limit).Reverse();
+        // While the largest passes, the others would tell nothing.
+        return Sizes.Where(size => size < limit && _largestBefore < limit).Prepend(limit).Reverse();
     }
 
     public void Hear(int size, long nowMs)

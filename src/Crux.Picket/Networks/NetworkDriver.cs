@@ -61,7 +61,7 @@ internal sealed class NetworkDriver : IDisposable
 
     public CancellationToken Stopped => _stopped.Token;
 
-    private bool HasRouter => LauncherVersion.Of(_picket.Last) >= ProtocolVersion.Current && _picket.HasPrivateNetworks;
+    private bool HasRouter => _picket.Last.Protocol >= ProtocolVersion.Current && _picket.HasPrivateNetworks;
 
     /// <summary>Gives an instance with a network of its own an address, and waits until its names work. Null for any other.</summary>
     /// <exception cref="InstanceRefusedException">There is no address for it, or the launcher can't be reached.</exception>

@@ -11,7 +11,7 @@ internal sealed class Planner
     private readonly NodeId _self;
     private readonly CallRules _rules;
     private readonly List<Target> _targets;
-    private readonly List<Peer> _linked = [];
+    private readonly SortedSet<Peer> _linked = new(Comparer<Peer>.Create((one, other) => one.Node.CompareTo(other.Node)));
     private readonly List<(Peer? Peer, HashSet<string> Services, List<Caller> Callers)> _callers = [];
 
     /// <param name="plan">Has the range, the blocks and the port. It gets the rest.</param>
@@ -92,7 +92,6 @@ internal sealed class Planner
             blocks.UnionWith(peer.End.Blocks);
             _linked.Add(peer);
         }
-        _linked.Sort((one, other) => one.Node.CompareTo(other.Node));
         Plan.Peers.AddRange(
             _linked.Select(peer => new LinkPeer
             {
@@ -106,13 +105,14 @@ internal sealed class Planner
 
     private void AddNames(NetworkFacts facts, ByteString key)
     {
-        // A packet to a peer that lacks this node's key would start a handshake that fails, and the next comes only after 5 s.
+        // A packet to a peer that lacks this node's key starts a handshake that fails, and the next comes only after 5 s.
+        // So its instances keep their connections, and get no new ones until then.
         var remote =
             from peer in _linked
-            where peer.Knows(key)
             from target in peer.Called?.Heard?.Targets ?? []
             where IsUsable(target, peer)
-            select (Target: target, IsAway: peer.IsMissing || !peer.Called!.IsConnected);
+            let offered = peer.Knows(key) ? target : new Target(target) { Readiness = Readiness.Stopping }
+            select (Target: offered, IsAway: peer.IsMissing || !peer.Called!.IsConnected);
         var byName = _targets
             .Select(target => (Target: target, IsAway: false))
             .Concat(remote)

@@ -67,11 +67,11 @@ public sealed class AddressTests
 
         // Its own name means an instance itself, and it knows the address that others have for that name.
         var name = await ResolveAsync(site, "web");
-        var inside = $"crux exec {(await site.Flock.PsAsync("web1")).Single(it => it.Index == 0).Name} --";
-        Assert.Equal($"{web[0]}\n", await shell.RunAsync($"{inside} dig +short web"));
+        const string Inside = "crux exec web1.0 --";
+        Assert.Equal($"{web[0]}\n", await shell.RunAsync($"{Inside} dig +short web"));
         Assert.Equal(
             new[] { $"one {web[0]} 169.254.1.3", $"one {web[1]} {web[0]}" }.Order(),
-            Lines(await shell.RunAsync($"{inside} python3 peer.py call {name} 60")).Distinct().Order()
+            Lines(await shell.RunAsync($"{Inside} python3 peer.py call {name} 60")).Distinct().Order()
         );
 
         // A service on the machine's network has no address, so its name leads to the gateway.

@@ -40,17 +40,22 @@ public sealed class ClusterTests
         var replica = (await site.FindAsync("ha-replica"))[0];
         Assert.NotEqual(master.Node, replica.Node);
         var shell = site.Shells[site.Flock.Nodes.Index().Single(it => it.Item.Name == replica.Node).Index];
-        var sentinel = (await site.Flock.PsAsync("ha-sentinel")).First(it => it.Node == replica.Node).Name;
+        var sentinel = $"ha-sentinel.{(await site.Flock.PsAsync("ha-sentinel")).First(it => it.Node == replica.Node).Index}";
         var ask = $"crux exec {sentinel} -- redis-cli -p 26379 sentinel";
         await shell.UntilAsync("crux exec ha-master -- redis-cli set fruit pear && crux exec ha-replica -- redis-cli get fruit | grep pear");
-        foreach (var name in (await site.Flock.PsAsync("ha-sentinel")).Select(it => it.Name))
+        foreach (var index in Enumerable.Range(0, 3))
         {
-            await shell.UntilAsync($"crux exec {name} -- redis-cli -p 26379 sentinel master m | tr '\\n' ' ' | grep 'num-slaves 1 num-other-sentinels 2'");
+            await shell.UntilAsync($"crux exec ha-sentinel.{index} -- redis-cli -p 26379 sentinel master m | tr '\\n' ' ' | grep 'num-slaves 1 num-other-sentinels 2'");
         }
 
         await site.CutPowerAsync(site.Flock.Nodes.Single(node => node.Name == master.Node));
 
-        await shell.UntilAsync($"{ask} get-master-addr-by-name m | grep -x {replica.Address}");
+        await shell.RunAsync(
+            $"""
+            for try in $(seq 60); do {ask} get-master-addr-by-name m | grep -x {replica.Address} && exit; sleep 1; done
+            crux logs ha-sentinel; exit 1
+            """
+        );
         var client = $"crux exec {sentinel} -- redis-cli -h {replica.Address}";
         Assert.Equal("OK\npear\n", await shell.RunAsync($"{client} set other plum; {client} get fruit"));
     }

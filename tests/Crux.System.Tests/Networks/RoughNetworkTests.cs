@@ -106,13 +106,24 @@ public sealed class RoughNetworkTests
         await using var site = await NetworkSite.StartAsync(it =>
             it.Shell.RunAsync("echo nameserver 10.77.0.200 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf; ip neighbour add 10.77.0.200 lladdr 02:00:00:00:00:01 dev eth0")
         );
+        await site.Shell.RunAsync("sed -i 's/^  port talk.*/&\\n  ports all/' calls.khan");
         await site.ApplyAsync("calls.khan");
+        var held = site.Shell.Start($"{await DetachedPeerAsync(site)} hold {await ResolveAsync(site, "web")}");
+        await WhenPrintedAsync(held, "one");
 
         // The machine's name server never answers.
         await site.Shell.RunAsync($"{Peer} flood");
 
         await site.Shell.UntilAsync($"{Doctor} | grep 'too many name queries'");
         await site.Shell.RunAsync($"{Caller} dig +short web | grep ^10");
+
+        // Each namespace has that limit for itself, so the machine's own table stays as it is.
+        var far = (await site.FindAsync("web1"))[0].Address;
+        await site.Shell.RunAsync($"{Peer} scatter {far} $(($(cat /proc/sys/net/netfilter/nf_conntrack_max) + 50000))");
+
+        await site.Shell.UntilAsync($"{Doctor} | grep 'table of tracked connections was full.*nf_conntrack_max'");
+        await site.Shell.UntilAsync($"touch speak; {Peer} call web");
+        await WhenPrintedAsync(held, "still here");
     }
 
     private static Task<string> FilterAsync(OperatorShell shell, string rule) =>

@@ -115,4 +115,12 @@ def flood():
             sender.sendto(query, ("127.0.0.11", 53))
 
 
+def scatter(host, flows):
+    """Begins so many UDP flows, none of which is answered."""
+    senders = [socket.socket(type=socket.SOCK_DGRAM) for _ in range(int(flows) // 50000 + 1)]
+    for sender in senders:
+        for port in range(10000, 60000):
+            sender.sendto(b"", (host, port))
+
+
 globals()[sys.argv[1]](*sys.argv[2:])
