@@ -36,6 +36,10 @@ public sealed class JoinTests
     }
 
     [Fact]
+    public void A_name_that_stands_for_an_instance_itself_still_lets_it_reach_its_siblings() =>
+        Assert.StartsWith("db=db2 standby=db2 ", NamesOf("db2", text: List.Replace("db, standby", "db, standby\n  host \"db\"\n  host \"standby\"")));
+
+    [Fact]
     public void In_a_horde_the_names_lead_to_services_as_uses_would_write_them() =>
         Assert.Equal("web=web1", NamesOf("bank--job1", "bank"));
 
@@ -69,9 +73,9 @@ public sealed class JoinTests
         Assert.All(found, error => Assert.Contains("at most 1000 names", error.Message));
     }
 
-    private static string NamesOf(string name, string horde = "")
+    private static string NamesOf(string name, string horde = "", string text = List)
     {
-        var list = KhanList.Read(List, horde);
+        var list = KhanList.Read(text, horde);
         var names = list.Networks.NamesOf(list.Services.Single(service => service.Name == name));
         return string.Join(' ', names.Select(it => $"{it.Name}={it.Service}"));
     }
