@@ -14,6 +14,8 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         Shipped = "Shipped files",
         Limits = "Limits",
         Network = "Network",
+        Addresses = "Addresses",
+        Names = "Names",
         Restarts = "Restarts",
         Additions = "Additions";
 
@@ -44,10 +46,23 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         new(Limits, "cgroup memory.memsw.limit_in_bytes", @"\d+", "0|134217728|268435456", Service: "limited|weighted"),
         new(Limits, "cgroup (cpu.shares|memory.soft_limit_in_bytes)|oom score", @"\d+", @"\d+", Service: "weighted"),
         new(Limits, "limit realtime timeout", "1000000 1000000", "unlimited unlimited"),
-        new(Network, "call own-machine", "yes", "no"),
+        new(Network, "call own-machine|ping its gateway", "yes", "no"),
         new(Network, "interfaces", "lo", "eth0 lo", Service: "alone"),
         new(Network, "full name|in /etc/hosts HOST", ".*failure|", "HOST|ADDRESS", Service: "alone"),
         new(Network, "in /etc/resolv.conf", "nameserver 10.77.0.53 .*", "nameserver 127.0.0.11 .*", Service: "alone"),
+        new(Addresses, "netmask", "255.255.0.0", "255.255.255.255"),
+        new(Addresses, "interfaces", "eth0 eth1 lo", "eth0 lo", Service: "sick"),
+        new(Addresses, "broadcast|multicast", "answered", "timeout"),
+        new(Addresses, "(call|send to) a stranger by address", "timeout", "ECONNREFUSED"),
+        new(Addresses, "IPv6 addresses", "", "lo"),
+        new(Names, "resolve (server|alias|container|chosen|linked)", "SERVER", "OTHER", Service: "client"),
+        new(Names, "resolve pool", "REPLICA REPLICA", "OTHER"),
+        new(Names, "resolve tasks.pool", "unknown", "REPLICA REPLICA"),
+        new(Names, "call replica 0", "no", "yes"),
+        new(Names, "call replica 2", "yes", "no"),
+        new(Names, "name of a peer", "same-sick-1.same_default", "same-sick-0"),
+        new(Names, "lifetime of an answer", "600", "60"),
+        new(Names, "ask for (SRV|TXT) of server over (udp|tcp)", "code 3, (.*)", "code 0, $1"),
         new(Restarts, "run 3 finds /layer", "yes", "no", Service: "life"),
         new(Restarts, "after a crash", "ended", "restarted", Service: "unwatched"),
         new(Restarts, "runs", "2", "1", Service: "job"),
@@ -70,7 +85,7 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
     ];
 
     /// <summary>Whether some machines lack the cause, so that it need not appear.</summary>
-    public bool IsUpToMachine => Name == Filter || Key is "entry /dev/core" or "mount /sys/fs/cgroup";
+    public bool IsUpToMachine => Name == Filter || Key is "entry /dev/core" or "mount /sys/fs/cgroup" or "IPv6 addresses";
 
     public bool Explains(Difference it) =>
         Match(it.Service, Service).Success

@@ -9,7 +9,8 @@ internal sealed record Engine(
     string Logs,
     string Exec,
     string Restart,
-    string HasEnded
+    string HasEnded,
+    string IsUnhealthy
 )
 {
     public static Engine Docker(string folder, Func<string, Task<string>> run) =>
@@ -20,7 +21,8 @@ internal sealed record Engine(
             Logs: "docker-compose logs --no-log-prefix {0}",
             Exec: "docker-compose exec -T {0}",
             Restart: "docker-compose restart {0}",
-            HasEnded: "docker-compose ps --status exited --services | grep -x {0}"
+            HasEnded: "docker-compose ps --status exited --services | grep -x {0}",
+            IsUnhealthy: "docker-compose ps {0} | grep -w unhealthy"
         );
 
     public static Engine Crux(string folder, Func<string, Task<string>> run, string project) =>
@@ -31,7 +33,8 @@ internal sealed record Engine(
             Logs: $"crux logs --tail 5000 {project}-{{0}}",
             Exec: $"crux exec {project}-{{0}} --",
             Restart: $"crux restart {project}-{{0}} --wait",
-            HasEnded: $"crux ps {project}-{{0}} | grep -w failed"
+            HasEnded: $"crux ps {project}-{{0}} | grep -w failed",
+            IsUnhealthy: $"crux ps {project}-{{0}} | grep -w unhealthy"
         );
 
     public static string For(string command, string service) =>

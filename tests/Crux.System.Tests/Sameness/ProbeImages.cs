@@ -19,13 +19,15 @@ internal static class ProbeImages
 
     public static string Sources => Path.Combine(Programs.Root, "tests/Crux.System.Tests/Sameness");
 
-    /// <summary>Writes an OCI layout for each image into the lab's folder, which must have the program <c>calls</c>.</summary>
+    /// <summary>Writes an OCI layout for each image into the lab's folder, which must have <c>calls</c> and <c>peer</c>.</summary>
     public static void Build(LabDirectory lab)
     {
         string[][] layers =
         [
             [
                 $"bin/calls < {lab.In("calls")}",
+                $"bin/peer < {lab.In("peer")}",
+                $"bin/peers < {Sources}/peers.sh",
                 $"probe < {Sources}/probe.sh",
                 $"life < {Sources}/life.sh",
                 "etc/group = root:x:0:\napp:x:71:\nextra:x:72:\nsecond:x:73:app",

@@ -62,6 +62,7 @@ public sealed class SamenessTests
         await engines.Shell.RunAsync(
             $"""
             gcc -static -Os -s -o calls {sources}/calls.c
+            gcc -static -Os -s -o peer {sources}/peer.c -lresolv
             sh {sources}/project.sh $LAB/crux 10.77.0.1
             sh {sources}/project.sh $LAB/docker 10.77.0.2
             """
@@ -75,7 +76,7 @@ public sealed class SamenessTests
     {
         await engine.RunAsync(engine.Up);
         Dictionary<string, string> reports = [];
-        foreach (var service in services.Except([Life, Unwatched, Job]))
+        foreach (var service in services.Except([Life, Unwatched, Job, .. PeerStory.Services]))
         {
             var log = $"{service}.log";
             await engine.UntilAsync(
@@ -89,9 +90,11 @@ public sealed class SamenessTests
             $"{Engine.For(engine.Exec, "beside")} /bin/sh -c 'echo @ edits of the other service = $(grep -c edited /etc/hosts)'"
         );
         reports[Life] = await LiveAsync(engine);
+        // Not earlier, because an update waits until all are healthy.
+        var peers = PeerStory.ObserveAsync(engine);
         reports[Unwatched] = await CrashUnwatchedAsync(engine);
         reports[Job] = $"@ runs = {await engine.RunAsync($"{Engine.For(engine.Logs, Job)} | grep -cw ran")}";
-        return reports;
+        return reports.Concat(await peers).ToDictionary();
     }
 
     // Run 1 crashes, run 2 is restarted, run 3 is updated.

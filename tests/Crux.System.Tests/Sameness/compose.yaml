@@ -230,6 +230,43 @@ services:
     entrypoint: []
     command: [/bin/sh, -c, echo ran]
 
+  # These five call each other. None declares a port.
+  client:
+    <<: *probe
+    entrypoint: [/bin/peers, serve, client]
+    links: ["server:linked"]
+
+  # As the members of a cluster do, it and the next are healthy only once they have reached each other.
+  server:
+    <<: *probe
+    entrypoint: [/bin/peers, serve, server]
+    container_name: container
+    hostname: chosen
+    networks:
+      default: {aliases: [alias]}
+    healthcheck: {test: peer call sick 8000, interval: 1s, timeout: 1m, start_period: 10m}
+
+  sick:
+    <<: *probe
+    entrypoint: [/bin/peers, serve, sick]
+    networks: [default, back]
+    healthcheck:
+      test: test ! -e /sick && peer call server 8000
+      interval: 1s
+      timeout: 1m
+      retries: 1
+      start_period: 10m
+
+  pool:
+    <<: *probe
+    entrypoint: [/bin/peers, serve, pool]
+    deploy: {replicas: 2}
+
+  stranger:
+    <<: *probe
+    entrypoint: [/bin/peers, serve, stranger]
+    networks: [back]
+
   unused:
     <<: *probe
     profiles: [other]
@@ -237,6 +274,7 @@ services:
 
 networks:
   inner: {internal: true}
+  back: {}
 
 volumes: {open: {}, filled: {}, owned: {}, fresh: {}, blank: {}, lent: {}, mine: {}, named: {}, other: {}}
 
