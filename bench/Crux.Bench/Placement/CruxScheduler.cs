@@ -36,6 +36,14 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
         await CruxAsync(["apply", list], cancellationToken);
     }
 
+    /// <summary>Applies a list from the lab's folder, and waits until it serves.</summary>
+    public async Task ApplyAsync(string name, string text, CancellationToken cancellationToken)
+    {
+        var list = flock.Lab.Directory.In($"{name}.khan");
+        await File.WriteAllTextAsync(list, text, cancellationToken);
+        await CruxAsync(["apply", list, "--wait"], cancellationToken);
+    }
+
     public async Task<LabHost> FindFollowerAsync(CancellationToken cancellationToken)
     {
         var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);

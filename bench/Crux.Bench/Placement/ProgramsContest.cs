@@ -131,7 +131,7 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
     }
 
     /// <summary>Ports 9101 and 9102 on the first node's loopback then lead over TLS to 5201 and 5202 on the second's.</summary>
-    public static async Task StartProxiesAsync(LabFlock flock, CancellationToken cancellationToken)
+    private async Task StartProxiesAsync()
     {
         var far = flock.Nodes[1].Host.Address;
         await ShellAsync(
@@ -163,7 +163,7 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
 
     private async Task<Row[]> CompareProxiesAsync()
     {
-        await StartProxiesAsync(flock, cancellationToken);
+        await StartProxiesAsync();
         var bytes = await InTurnsAsync(9001, 9101, async port =>
             JsonElement
                 .Parse(await ExecAsync($"iperf3 --client 127.0.0.1 --port {port} --time {Seconds} --json"))

@@ -3,11 +3,13 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.Bench.Placement;
 
-/// <summary>Counts the requests through <c>uses</c> that fail while daemons restart and a plain HTTP server is rolled out.</summary>
+/// <summary>Counts the requests to a name that fail while daemons restart and a plain HTTP server is rolled out.</summary>
 internal static class RequestsUnderChange
 {
-    private const int Restarts = 20,
-        Rollouts = 20;
+    private const int Restarts = 4,
+        StandardRollouts = 100;
+
+    private static readonly int Rollouts = int.TryParse(Environment.GetEnvironmentVariable("CRUX_ROLLOUTS"), out var count) ? count : StandardRollouts;
 
     private const string Server = """
         import http.server, time
@@ -32,6 +34,9 @@ internal static class RequestsUnderChange
         for _ in range(8):
             threading.Thread(target=call).start()
         """;
+
+    /// <summary>Why the results of this run are not kept; null with the standard number.</summary>
+    public static string? NotKept => Rollouts == StandardRollouts ? null : "Not kept, because CRUX_ROLLOUTS sets another number.";
 
     public static async Task<Row> CountAsync(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
     {
@@ -61,7 +66,7 @@ internal static class RequestsUnderChange
             .ToList();
         var failed = lines.FindAll(line => line != "whole");
         var what =
-            $"failed requests of 200 ms through 'uses', in {Restarts} restarts of the daemons and {Rollouts} rollouts";
+            $"failed requests of 200 ms to a name on another node, in {Rollouts} rollouts and {Restarts} restarts of the daemons";
         var example = failed is [var first, ..] ? $": {first}" : "";
         return new(what, $"{failed.Count} of {lines.Count:N0}{example}", "0", failed.Count == 0 && lines.Count > 0);
 
@@ -91,8 +96,7 @@ internal static class RequestsUnderChange
                   uses web1 as web
                 }
                 """;
-            await File.WriteAllTextAsync(folder.In("load.khan"), list, cancellationToken);
-            await crux.CruxAsync(["apply", folder.In("load.khan"), "--wait"], cancellationToken);
+            await crux.ApplyAsync("load", list, cancellationToken);
         }
     }
 }
