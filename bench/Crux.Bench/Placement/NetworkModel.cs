@@ -37,9 +37,25 @@ internal sealed class NetworkModel
     {
         _members = [.. Enumerable.Range(0, nodes).Select(MemberOf)];
         var self = _members[0].Id;
-        _view = new() { Group = Group, Self = self, Members = [.. _members.OrderBy(member => member.Id)] };
+        _view = new()
+        {
+            Group = Group,
+            Self = self,
+            Members = [.. _members.OrderBy(member => member.Id)],
+        };
         var rules = new Rules { Set = ByteString.CopyFrom(RuleSet.Empty.Bytes.Span) };
-        _machine = new(self, new(new GatewayState { Node = self.ToString(), Group = Group, Rules = rules }), serial: 0)
+        _machine = new(
+            self,
+            new(
+                new GatewayState
+                {
+                    Node = self.ToString(),
+                    Group = Group,
+                    Rules = rules,
+                }
+            ),
+            serial: 0
+        )
         {
             Report = new() { Key = KeyOf(0), Port = LinkPort },
         };
@@ -47,15 +63,19 @@ internal sealed class NetworkModel
 
     public static Row[] Compare() =>
         [
-            Compare($"a node that calls a service on {Few} nodes", nodes => new NetworkModel(nodes).Measure(Client, hosts: Enumerable.Range(1, Few), callers: [])),
-            // Each node picks MaxNodes others, so on average it is picked by as many.
-            Compare(
-                "a node of a service that runs on every node and calls itself",
-                nodes => new NetworkModel(nodes).Measure(Service, hosts: Enumerable.Range(0, nodes), callers: Enumerable.Range(1, UsedServices.MaxNodes))
+            Compare($"a node that calls a service on {Few} nodes", nodes =>
+                new NetworkModel(nodes).Measure(Client, hosts: Enumerable.Range(1, Few), callers: [])
             ),
-            Compare(
-                $"one of the {Few} nodes of a service that all other nodes call",
-                nodes => new NetworkModel(nodes).Measure(Service, hosts: [], callers: Enumerable.Range(Few, nodes - Few))
+            // Each node picks MaxNodes others, so on average it is picked by as many.
+            Compare("a node of a service that runs on every node and calls itself", nodes =>
+                new NetworkModel(nodes).Measure(
+                    Service,
+                    hosts: Enumerable.Range(0, nodes),
+                    callers: Enumerable.Range(1, UsedServices.MaxNodes)
+                )
+            ),
+            Compare($"one of the {Few} nodes of a service that all other nodes call", nodes =>
+                new NetworkModel(nodes).Measure(Service, hosts: [], callers: Enumerable.Range(Few, nodes - Few))
             ),
         ];
 
@@ -63,7 +83,12 @@ internal sealed class NetworkModel
     {
         var small = measure(Small);
         var large = measure(Large);
-        double[] ratios = [(double)large.Links / small.Links, (double)large.Rules / small.Rules, (double)large.Bytes / small.Bytes];
+        double[] ratios =
+        [
+            (double)large.Links / small.Links,
+            (double)large.Rules / small.Rules,
+            (double)large.Bytes / small.Bytes,
+        ];
         return new(
             Invariant($"model: links, rules and bytes with {Large:N0} nodes against {Small}, on {what}"),
             Invariant($"{ratios.Max():0.00}x at most: {large.Links:N0} against {small.Links:N0} links, ")
@@ -91,7 +116,13 @@ internal sealed class NetworkModel
     private static uint AddressOf(int node) => BlockOf(node) + 2;
 
     private static LinkEnd EndOf(int node) =>
-        new() { Key = KeyOf(node), Port = LinkPort, Blocks = { BlockOf(node) }, PeerKey = KeyOf(0) };
+        new()
+        {
+            Key = KeyOf(node),
+            Port = LinkPort,
+            Blocks = { BlockOf(node) },
+            PeerKey = KeyOf(0),
+        };
 
     private static Target TargetOf(int node, string service) =>
         new()
@@ -105,7 +136,8 @@ internal sealed class NetworkModel
 
     // A line that opens or closes a block is no rule, and each comma adds an element to a set or a map.
     private static int CountRules(string script) =>
-        Regex.Count(script, @"^ *(?!table|delete|chain|set|type|\})\S", RegexOptions.Multiline) + Regex.Count(script, ", ");
+        Regex.Count(script, @"^ *(?!table|delete|chain|set|type|\})\S", RegexOptions.Multiline)
+        + Regex.Count(script, ", ");
 
     /// <param name="own">The service of the node's instance.</param>
     /// <param name="hosts">The nodes of the service that it uses, if it uses one.</param>
@@ -113,11 +145,23 @@ internal sealed class NetworkModel
     private Cost Measure(string own, IEnumerable<int> hosts, IEnumerable<int> callers)
     {
         var target = TargetOf(0, own);
-        var spec = new InstanceSpec { Id = target.Id, Instance = target.Instance, PrivateNetwork = true };
+        var spec = new InstanceSpec
+        {
+            Id = target.Id,
+            Instance = target.Instance,
+            PrivateNetwork = true,
+        };
         if (hosts.Select(OfferOf).ToList() is [_, ..] offers)
         {
             spec.Uses.Add(new UseSpec { Service = Service, Name = "web" });
-            var answer = new ReeveAnswer(Selector.Parse(Service), new([.. offers], []), 1, StewardPhase.Ready, IsComplete: true, "");
+            var answer = new ReeveAnswer(
+                Selector.Parse(Service),
+                new([.. offers], []),
+                1,
+                StewardPhase.Ready,
+                IsComplete: true,
+                ""
+            );
             _machine.Services = [UsedServices.Resolve(new() { Service = Service }, answer, _view)];
         }
         NamePlaces.Assign(spec, target.Address);
@@ -128,15 +172,28 @@ internal sealed class NetworkModel
         foreach (var node in callers)
             HearCaller(node);
         var plan = Step(instances);
-        if (plan.Peers.Count == 0 || plan.Services.Any(it => it.Choices.Count == 0) || (own == Service && plan.Admissions.Count == 0))
+        if (
+            plan.Peers.Count == 0
+            || plan.Services.Any(it => it.Choices.Count == 0)
+            || (own == Service && plan.Admissions.Count == 0)
+        )
             throw new InvalidOperationException("The modelled node lets no call through, so its cost means nothing.");
         var script = new RouterRules(plan, "tunnel").Script(new([], [], []));
-        return new(plan.Peers.Count, CountRules(script), _machine.ToStored().CalculateSize() + plan.CalculateSize() + script.Length);
+        return new(
+            plan.Peers.Count,
+            CountRules(script),
+            _machine.ToStored().CalculateSize() + plan.CalculateSize() + script.Length
+        );
     }
 
     private RouterPlan Step(List<LocalInstance> instances)
     {
-        var plan = new RouterPlan { Range = InstanceRange.Defaults[0].ToString(), Blocks = { BlockOf(0) }, LinkPort = LinkPort };
+        var plan = new RouterPlan
+        {
+            Range = InstanceRange.Defaults[0].ToString(),
+            Blocks = { BlockOf(0) },
+            LinkPort = LinkPort,
+        };
         _machine.Begin(plan, instances, NameGroup.ListOf(instances), _view, nowMs: 0);
         _machine.Finish();
         return plan;
@@ -157,7 +214,16 @@ internal sealed class NetworkModel
         var (peer, side) = _machine.Peers.Accept(_members[node], nowMs: 0);
         var caller = new Caller { Address = AddressOf(node), Name = $"{Client}_0" };
         peer.End = EndOf(node);
-        side.Hear(new() { End = peer.End, Sets = { new CallerSet { Services = { Service }, Callers = { caller } } } });
+        side.Hear(
+            new()
+            {
+                End = peer.End,
+                Sets =
+                {
+                    new CallerSet { Services = { Service }, Callers = { caller } },
+                },
+            }
+        );
     }
 
     private RankedOffer OfferOf(int node)

@@ -80,7 +80,12 @@ internal sealed class NetworkSpeeds(LabFlock flock, CruxScheduler crux, Cancella
         await File.WriteAllTextAsync(flock.Lab.Directory.In("page.conf"), Page, cancellationToken);
         await crux.ApplyAsync("speed", List, cancellationToken);
         await OnAsync(1, $"{Sink} --daemon; {PageServer} $PWD >/dev/null 2>&1 &");
-        List<Row> rows = [.. await CompareOnOneNodeAsync(), .. await CompareBetweenNodesAsync(), .. await ComparePublishedAsync()];
+        List<Row> rows =
+        [
+            .. await CompareOnOneNodeAsync(),
+            .. await CompareBetweenNodesAsync(),
+            .. await ComparePublishedAsync(),
+        ];
         await crux.CruxAsync(["delete", "speed", "--wait"], cancellationToken);
         return rows;
     }
@@ -98,11 +103,15 @@ internal sealed class NetworkSpeeds(LabFlock flock, CruxScheduler crux, Cancella
     {
         var bytes = await MediansAsync(async path =>
             MegabytesPerSecond(
-                await path.RunAsync($"sleep 0.2; iperf3 --client {path.Sink.Host} --port {path.Sink.Port} --time {Seconds} --json")
+                await path.RunAsync(
+                    $"sleep 0.2; iperf3 --client {path.Sink.Host} --port {path.Sink.Port} --time {Seconds} --json"
+                )
             )
         );
         var calls = await MediansAsync(async path =>
-            CallsPerSecond(await path.RunAsync($"ab -q -n {Connections} -c 4 http://{path.Page.Host}:{path.Page.Port}/"))
+            CallsPerSecond(
+                await path.RunAsync($"ab -q -n {Connections} -c 4 http://{path.Page.Host}:{path.Page.Port}/")
+            )
         );
         return (bytes, calls);
 
@@ -165,7 +174,10 @@ internal sealed class NetworkSpeeds(LabFlock flock, CruxScheduler crux, Cancella
         await OnAsync(0, $"ip link delete {DeviceOf(0)}");
         await OnAsync(1, $"ip link delete {DeviceOf(1)}");
         var kernelDevices = await OnAsync(0, $"{flock.Nodes[0].EnterRouter()} ip -o link show type wireguard");
-        var link = kernelDevices.Trim().Length > 0 ? "with the kernel's WireGuard" : "with wireguard-go, not the kernel's module";
+        var link =
+            kernelDevices.Trim().Length > 0
+                ? "with the kernel's WireGuard"
+                : "with wireguard-go, not the kernel's module";
         const string Peer = "plain wireguard-go",
             Gateway = "the gateway ('uses … as 127.0.0.1:PORT')";
         return
@@ -213,5 +225,9 @@ internal sealed class NetworkSpeeds(LabFlock flock, CruxScheduler crux, Cancella
         crux.CruxAsync(["exec", "source1", "--", "sh", "-c", script], cancellationToken);
 
     /// <summary>Where the clients run, and what they call.</summary>
-    private sealed record Path(Func<string, Task<string>> RunAsync, (string Host, int Port) Sink, (string Host, int Port) Page);
+    private sealed record Path(
+        Func<string, Task<string>> RunAsync,
+        (string Host, int Port) Sink,
+        (string Host, int Port) Page
+    );
 }

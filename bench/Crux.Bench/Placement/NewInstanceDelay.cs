@@ -77,7 +77,11 @@ internal sealed class NewInstanceDelay(LabFlock flock, CruxScheduler crux, Cance
         [.. client.Out.Split('\n').SkipLast(1).Select(line => double.Parse(line, CultureInfo.InvariantCulture))];
 
     private Task<TimeSpan> WhenSeenAsync(LabProcess client, int instances) =>
-        Eventually.HoldsAsync(LabFlock.Patience, () => TimesOf(client).Count >= instances ? null : client.Story, cancellationToken);
+        Eventually.HoldsAsync(
+            LabFlock.Patience,
+            () => TimesOf(client).Count >= instances ? null : client.Story,
+            cancellationToken
+        );
 
     private Task ApplyAsync(int count, string placement) =>
         crux.ApplyAsync(

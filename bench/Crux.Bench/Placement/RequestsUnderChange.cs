@@ -9,7 +9,12 @@ internal static class RequestsUnderChange
     private const int Restarts = 4,
         StandardRollouts = 100;
 
-    private static readonly int Rollouts = int.TryParse(Environment.GetEnvironmentVariable("CRUX_ROLLOUTS"), out var count) ? count : StandardRollouts;
+    private static readonly int Rollouts = int.TryParse(
+        Environment.GetEnvironmentVariable("CRUX_ROLLOUTS"),
+        out var count
+    )
+        ? count
+        : StandardRollouts;
 
     private const string Server = """
         import http.server, time
@@ -36,7 +41,8 @@ internal static class RequestsUnderChange
         """;
 
     /// <summary>Why the results of this run are not kept; null with the standard number.</summary>
-    public static string? NotKept => Rollouts == StandardRollouts ? null : "Not kept, because CRUX_ROLLOUTS sets another number.";
+    public static string? NotKept =>
+        Rollouts == StandardRollouts ? null : "Not kept, because CRUX_ROLLOUTS sets another number.";
 
     public static async Task<Row> CountAsync(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
     {

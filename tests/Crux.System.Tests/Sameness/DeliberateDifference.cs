@@ -85,7 +85,8 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
     ];
 
     /// <summary>Whether some machines lack the cause, so that it need not appear.</summary>
-    public bool IsUpToMachine => Name == Filter || Key is "entry /dev/core" or "mount /sys/fs/cgroup" or "IPv6 addresses";
+    public bool IsUpToMachine =>
+        Name == Filter || Key is "entry /dev/core" or "mount /sys/fs/cgroup" or "IPv6 addresses";
 
     public bool Explains(Difference it) =>
         Match(it.Service, Service).Success
