@@ -21,6 +21,14 @@ internal sealed class NameBook(InstanceSpec spec, GatewayFacts facts)
     /// <param name="name">In lower case.</param>
     public (uint[] Addresses, byte Ttl)? FindAddresses(string name)
     {
+        // Docker also answers NAME.PROJECT_NETWORK, and no other domain ends in a label with an underscore.
+        var dot = name.LastIndexOf('.');
+        var plain = dot > 0 && name.AsSpan(dot).Contains('_') ? name[..dot] : name;
+        return FindExactly(name) ?? (plain == name ? null : FindExactly(plain));
+    }
+
+    private (uint[] Addresses, byte Ttl)? FindExactly(string name)
+    {
         if (NetworkLayout.NamesOf(spec).FirstOrDefault(it => it.Use.Name == name) is ({ }, var address))
             return ([address], ServiceTtl);
         var all = name.StartsWith(AllPrefix, StringComparison.Ordinal) ? name[AllPrefix.Length..] : null;

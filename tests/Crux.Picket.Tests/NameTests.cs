@@ -84,11 +84,12 @@ public sealed class NameTests
 
         Assert.Equal("10.209.0.2", Ask(book, "DB1-1", Address));
         Assert.Equal("10.209.0.1 10.209.0.2", Ask(book, "tasks.db", Address));
+        Assert.Equal(Ask(book, "db", Address), Ask(book, "db.shop_default", Address));
         Assert.Equal("", Ask(book, "db", Address6));
         Assert.Equal("db1-0", Ask(book, "1.0.209.10.in-addr.arpa", Pointer));
         Assert.Equal("no such name", Ask(book, "9.9.209.10.in-addr.arpa", Pointer));
         Assert.Equal("no such name", Ask(BookOf(instances: 0), "tasks.db", Address));
-        Assert.All(["bank1-0", "tasks.bank1", "example.org", "1.0.0.10.in-addr.arpa"], name => Assert.Null(Ask(book, name, Address)));
+        Assert.All(["bank1-0", "tasks.bank1", "db.org", "1.0.0.10.in-addr.arpa"], name => Assert.Null(Ask(book, name, Address)));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ serve() {
 }
 
 calls() {
-    for name in server alias container chosen linked Server server. "$server"; do
+    for name in server server.same_default alias container chosen linked Server server. "$server"; do
         say "call $(echo "$name" | neutral)" peer call "$name" 8000
     done
     say 'call with 3 MB' peer call server 8000 3000000
@@ -43,7 +43,7 @@ calls() {
 }
 
 names() {
-    for name in server alias container chosen linked pool tasks.pool stranger missing missing.example; do
+    for name in server server.same_default alias container chosen linked pool tasks.pool stranger missing missing.example; do
         say "resolve $name" peer resolve $name
     done
     say "resolve a peer's host name" peer resolve "$sick_host"
