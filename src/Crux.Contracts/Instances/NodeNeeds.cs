@@ -9,13 +9,14 @@ public static class NodeNeeds
     /// <summary>A node has it while instances without an address run there, and a link that they will need is not proved.</summary>
     public const string UnprovedLinks = "links-unproved";
 
+    /// <summary>A node has it if both its daemon and its launcher are of this release.</summary>
+    public const string CurrentLauncher = "launcher-0.4";
+
     private const string InitAttribute = "container-init",
         ConsentPrefix = "consent ";
 
     /// <summary>Every node has it, because a leader of the release before places containers only there.</summary>
     private const string ImageSettings = "image-settings";
-
-    private const string CurrentLauncher = "launcher-0.4";
 
     /// <summary>For each need: the attributes of which a node must have one, and why a node without is left out.</summary>
     public static IEnumerable<(IEnumerable<string> Attributes, string Text)> Of(InstanceSpec spec)

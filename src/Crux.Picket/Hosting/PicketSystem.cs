@@ -81,7 +81,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IEnumerable<string> ContainerAttributes =>
-        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants).Concat(HasUnprovedLinks ? [NodeNeeds.UnprovedLinks] : []);
+        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants).Concat(!HasProvedLinks && _board.Current.Any(it => it.Status.LacksAddress) ? [NodeNeeds.UnprovedLinks] : []);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -97,7 +97,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     internal InstanceRange? NetworkRange { get; }
 
     /// <summary>See <see cref="NodeNeeds.UnprovedLinks"/>.</summary>
-    internal bool HasUnprovedLinks { get; set; }
+    internal bool HasProvedLinks { get; set; }
 
     /// <summary>Gives a private instance its address before it starts. The result is disposed when the start has ended.</summary>
     internal Func<InstanceSpec, CancellationToken, Task<AddressLease?>>? Addressing { get; set; }

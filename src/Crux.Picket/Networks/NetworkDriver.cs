@@ -17,6 +17,9 @@ internal sealed class NetworkDriver : IDisposable
 {
     private const uint Version = 1;
 
+    /// <summary>For so long after an upgrade a node may not know all its peers, so its links don't count as proved.</summary>
+    private const int FindPeersMs = 5_000;
+
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>So long a start waits for the routers. After that, its first calls may be refused.</summary>
@@ -34,6 +37,7 @@ internal sealed class NetworkDriver : IDisposable
     private readonly string _path;
     private StoredLinks _stored;
     private (RouterPlan? Plan, int Losses) _sent = (null, -1);
+    private long? _hasRouterSinceMs;
 
     public NetworkDriver(NodeContext node, BlockStore blocks, PicketSystem picket, GatewayDriver gateway, NetworkTroubles troubles)
     {
@@ -140,7 +144,8 @@ internal sealed class NetworkDriver : IDisposable
             {
                 Streams.Update(_node.View.Current, stopping);
                 _troubles.Update(_machine, _addresses.Blocks, _node.View.Current);
-                _picket.HasUnprovedLinks = _troubles.HasUnprovedLinks && _picket.Board.Current.Any(it => it.Status.LacksAddress);
+                _hasRouterSinceMs = HasRouter ? _hasRouterSinceMs ?? Libc.BootMs : null;
+                _picket.HasProvedLinks = Libc.BootMs - _hasRouterSinceMs > FindPeersMs && !_troubles.HasUnprovedLinks;
                 isDue |= _machine.Peers.IsDue(Libc.BootMs);
             }
             isDue |= await _wakeup.WaitAsync(isIdle ? Timeout.InfiniteTimeSpan : ReportPeriod, stopping);

@@ -49,6 +49,8 @@ internal static class Troubles
                 }
             );
         state.Troubles.AddRange(StrandedVolumes.Find(situation, horde));
+        if (horde.Length == 0 && AddressUpgrade.Find(snapshot) is { } upgrade)
+            state.Troubles.Add(upgrade);
     }
 
     private static bool IsTroubled(ServiceOutcome outcome, Situation situation) =>
