@@ -22,6 +22,9 @@ public interface INodeSystem
     /// <summary>What <c>crux status</c> should warn about now. Each sentence names the next command to run.</summary>
     IEnumerable<string> Warnings => [];
 
+    /// <summary>What it knows to be wrong between this node and another, for <c>crux doctor NODE</c>.</summary>
+    IEnumerable<Finding> ExaminePeer(NodeId peer) => [];
+
     /// <summary>The problems that only other nodes can tell of, within 2.5 seconds. Both <c>crux status</c> and <c>crux doctor</c> show them.</summary>
     Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<Finding>>([]);

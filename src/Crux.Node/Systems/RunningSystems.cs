@@ -35,6 +35,8 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
 
     public IEnumerable<string> Warnings => All.SelectMany(system => system.Warnings);
 
+    public IEnumerable<Finding> ExaminePeer(NodeId peer) => All.SelectMany(system => system.ExaminePeer(peer));
+
     /// <summary>One boot step for each entry.</summary>
     public static IEnumerable<Step> Steps(IReadOnlyList<SystemEntry> entries, Func<RunningSystems> systems) =>
         entries.Select(

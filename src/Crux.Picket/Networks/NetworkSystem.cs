@@ -33,6 +33,10 @@ public sealed class NetworkSystem : INodeSystem, IDisposable
         PicketFindings.Of(_troubles.All);
 
     /// <inheritdoc/>
+    public IEnumerable<Services.Operator.Finding> ExaminePeer(NodeId peer) =>
+        PicketFindings.List([("links", _troubles.OfPeer(peer))]);
+
+    /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services.AddSingleton(new NetworkPeersService(_node, _driver));
 
     /// <inheritdoc/>

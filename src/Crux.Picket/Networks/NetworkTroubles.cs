@@ -40,6 +40,7 @@ internal sealed class NetworkTroubles : IDisposable
     private readonly Dictionary<string, long> _droppedAtMs = [];
     private volatile List<(string Code, string? Text)> _found = [];
     private volatile LinkStatus[] _links = [];
+    private volatile Dictionary<NodeId, string> _ofPeers = [];
 
     public NetworkTroubles(PicketReporter reporter)
     {
@@ -69,6 +70,9 @@ internal sealed class NetworkTroubles : IDisposable
         }
     }
 
+    /// <summary>Why the link to a node does not work; null if it works, or there is none.</summary>
+    public string? OfPeer(NodeId node) => _ofPeers.GetValueOrDefault(node);
+
     public void CountDrops(string limit, ulong count)
     {
         _drops.Add((long)count, new KeyValuePair<string, object?>("crux.limit", limit));
@@ -91,10 +95,11 @@ internal sealed class NetworkTroubles : IDisposable
         HasUnprovedLinks = peers.Exists(peer => links.GetValueOrDefault(peer.End.Key) is not { Mtu: > 0 });
         var ofPeers = peers
             .Where(peer => peer is { Called.IsConnected: true } or { Calling.IsConnected: true })
-            .Select(peer => Describe(peer, view.Find(peer.Node)?.Name ?? peer.Node.Brief, machine, links.GetValueOrDefault(peer.End.Key)))
-            .OfType<string>()
+            .Select(peer => (peer.Node, Text: Describe(peer, view.Find(peer.Node)?.Name ?? peer.Node.Brief, machine, links.GetValueOrDefault(peer.End.Key))))
+            .Where(it => it.Text is not null)
             .ToList();
-        var found = ListOwn(machine, leased).Concat(ofPeers.Take(MaxNamed)).ToList();
+        _ofPeers = ofPeers.ToDictionary(it => it.Node, it => it.Text!);
+        var found = ListOwn(machine, leased).Concat(ofPeers.Take(MaxNamed).Select(it => it.Text!)).ToList();
         if (ofPeers.Count > MaxNamed)
             found.Add($"The links to {ofPeers.Count - MaxNamed} more nodes don't work. See 'crux doctor NODE' for each.");
         foreach (var text in found.Except(_found.Select(it => it.Text!)))

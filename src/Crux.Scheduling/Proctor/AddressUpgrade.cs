@@ -29,7 +29,7 @@ internal static class AddressUpgrade
         if (NamesOf(nodes.Where(node => !Has(node, NodeNeeds.CurrentLauncher))) is [_, ..] old)
             return Waiting($"the new daemon and launcher on {List(old)}", "Install the new package there.");
         if (NamesOf(nodes.Where(node => Has(node, NodeNeeds.UnprovedLinks))) is [var unproved, ..] all)
-            return Waiting($"the links of {List(all)} to answer", $"If this lasts, see 'crux doctor {unproved}'.");
+            return Waiting($"the links of {List(all)} to answer", $"If this lasts, run 'crux doctor' on {unproved}.");
         var others = services.Count > 1 ? ", and then the same for each of the others, in any order" : "";
         return new()
         {

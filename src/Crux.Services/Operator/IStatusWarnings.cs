@@ -11,4 +11,7 @@ public interface IStatusWarnings
 
     /// <summary>The findings of those parts for <c>crux doctor</c>.</summary>
     Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken);
+
+    /// <summary>What they know to be wrong between this node and another, for <c>crux doctor NODE</c>.</summary>
+    IEnumerable<Finding> ExaminePeer(NodeId peer) => [];
 }

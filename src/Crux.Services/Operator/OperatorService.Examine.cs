@@ -77,11 +77,13 @@ internal sealed partial class OperatorService
             finding = blocked;
         // Why nothing at all comes back, that finding knows better.
         var ofLine = isMember && line is not null && (line.Answered > 0 || !finding.IsTrouble) ? LossyLines.OfMember(line, view) : null;
+        var ofSystems = view.Members.Where(member => member.Address == address).SelectMany(member => systems?.ExaminePeer(member.Id) ?? []);
         var reply = Tell(
         [
             .. chronicle.Shared.Find().Where(shared => shared.Address == address).Select(shared => shared.Finding),
             .. ofLine is { IsTrouble: true } ? [ofLine, finding] : (Finding?[])[finding, ofLine],
             address == node.Address ? Slowness.Of(standing) : null,
+            .. ofSystems,
         ]);
         (reply.Udp, reply.Tcp) = (StandingShape.Word(probe.Udp), StandingShape.Word(probe.Tcp));
         return reply;
