@@ -25,7 +25,7 @@ public sealed class AddressUpgradeTests
         AssertSays("addresses-wait", "wait for the new daemon and launcher on n3. Install");
 
         _flock.Nodes[2].Attributes[NodeNeeds.CurrentLauncher] = "yes";
-        AssertSays("addresses-wait", "wait for the links of n2 to answer. If this lasts, see 'crux doctor n2'.");
+        AssertSays("addresses-wait", "wait for the links of n2 to answer. If this lasts, run 'crux doctor' on n2.");
 
         _flock.Nodes[1].Attributes.Remove(NodeNeeds.UnprovedLinks);
         AssertSays("addresses-ready", "of db1, web1 have no address");

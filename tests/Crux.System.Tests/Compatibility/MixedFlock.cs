@@ -42,6 +42,21 @@ internal sealed class MixedFlock(RunningFlock flock)
         await WhenSettledAsync();
     }
 
+    /// <summary>Replaces only the daemon, as an overlay does.</summary>
+    public async Task UpgradeDaemonAsync(FulcrumHost node)
+    {
+        await RestartAsync(node, Release.Today, LabSignal.Terminate);
+        await WhenSettledAsync();
+    }
+
+    /// <summary>Replaces only the launcher, as a new image under an overlay does.</summary>
+    public async Task UpgradeLauncherAsync(FulcrumHost node)
+    {
+        var daemon = node.Program == Release.Old.Fulcrum ? Release.Old : Release.Today;
+        await RestartAsync(node, daemon, LabSignal.Terminate, withLauncher: true);
+        await WhenSettledAsync();
+    }
+
     /// <summary>Restarts the leader's daemon until a node of the wanted release leads. No node changes its release.</summary>
     public async Task ElectAsync(Release wanted)
     {
@@ -79,18 +94,29 @@ internal sealed class MixedFlock(RunningFlock flock)
         await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
 
         if (withLauncher)
-        {
-            await Shell(Release.Old, node).RunAsync($"kill {Assert.Single(LaunchersOf(Release.Old, node))}");
-            await Eventually.HoldsAsync(
-                RunningFlock.Limit,
-                () => LaunchersOf(Release.Old, node) is [] ? null : "The launcher still runs.",
-                Cancel
-            );
-        }
+            await EndLauncherAsync(node, startsNew: release == Release.Old);
         // A leader that returned before the election could win it.
         await WhenElectedAsync([.. Nodes.Where(other => other != node)]);
         Start(node, release);
         await flock.Flock.WhenWholeAsync(Nodes, RunningFlock.Limit, Cancel);
+    }
+
+    /// <param name="startsNew">Whether to start today's. Otherwise the next daemon starts its own.</param>
+    private async Task EndLauncherAsync(FulcrumHost node, bool startsNew)
+    {
+        var pid = Assert.Single(LaunchersOf(Release.Old, node));
+        var command = await File.ReadAllTextAsync($"/proc/{pid}/cmdline", Cancel);
+        await Shell(Release.Old, node).RunAsync($"kill {pid}");
+        await Eventually.HoldsAsync(
+            RunningFlock.Limit,
+            () => LaunchersOf(Release.Old, node) is [] ? null : "The launcher still runs.",
+            Cancel
+        );
+        if (!startsNew)
+            return;
+        node.Host.Start($"launcher-{node.Name}", Release.Today.Fulcrum, command.Split('\0')[1..^1]);
+        // A daemon that finds no launcher starts its own.
+        await Shell(Release.Old, node).UntilAsync("ss -Hlx | grep 'launcher.*sock'");
     }
 
     /// <summary>Waits until the given nodes agree on an elected leader among them.</summary>

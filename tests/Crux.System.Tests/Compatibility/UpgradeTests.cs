@@ -31,6 +31,7 @@ public sealed class UpgradeTests
         await mixed.UpgradeAsync(lastOld);
         await state.AssertIntactAsync(today);
         Assert.Equal(flock.Nodes.Count, mixed.LaunchersOf(today).Count);
+        await mixed.Shell(today).UntilAsync("crux status 2>&1 | tr -s ' \\n' ' ' | grep 'crux restart blog-'");
         await CarryOnAsync(flock, mixed, programs, state, state.Project.ApplyAgainAsync);
     }
 
@@ -57,6 +58,7 @@ public sealed class UpgradeTests
         await mixed.WhenSettledAsync();
         Assert.Equal(flock.Nodes, flock.Overlaid());
         await state.AssertIntactAsync(today);
+        Assert.DoesNotContain("crux restart blog-", await mixed.Shell(today).RunAsync("crux status"));
         await CarryOnAsync(flock, mixed, programs, state, state.Project.AssertWaitsForLaunchersAsync);
         Assert.Equal(flock.Nodes.Count, launchers.Count);
         Assert.Equal(launchers, mixed.LaunchersOf(old));
