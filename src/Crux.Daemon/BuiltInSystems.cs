@@ -41,7 +41,12 @@ internal static class BuiltInSystems
         new("picket", node => new PicketSystem(node)),
         new("proxy", (node, earlier) => new ProxySystem(node, earlier.Get<PicketSystem>())),
         new("network", (node, earlier) =>
-            new NetworkSystem(node, earlier.Get<IGroupInfo>(), earlier.Get<PicketSystem>(), earlier.Get<ProxySystem>().Gateway)
+            new NetworkSystem(
+                node,
+                earlier.Get<IGroupInfo>(),
+                earlier.Get<PicketSystem>(),
+                earlier.Get<ProxySystem>().Gateway
+            )
         ),
         new("dns", node => new DnsSystem(node)),
         new("dean", (node, earlier) =>

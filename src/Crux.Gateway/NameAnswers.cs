@@ -48,7 +48,12 @@ internal static class NameAnswers
             return null;
         }
         // Any other type gets an empty answer, so that the client does not look further.
-        return Answer(query[..end], records.Count > 0 ? default : NoSuchName, type == recordType ? records : [], maxBytes);
+        return Answer(
+            query[..end],
+            records.Count > 0 ? default : NoSuchName,
+            type == recordType ? records : [],
+            maxBytes
+        );
     }
 
     /// <summary>The answer when no name server can be reached; null if the message is no query.</summary>
@@ -66,11 +71,27 @@ internal static class NameAnswers
     /// <param name="records">All of one length.</param>
     private static byte[] Answer(ReadOnlySpan<byte> question, byte code, List<byte[]> records, int maxBytes)
     {
-        var count = records is [var first, ..] ? Math.Clamp((maxBytes - question.Length) / first.Length, 0, records.Count) : 0;
+        var count = records is [var first, ..]
+            ? Math.Clamp((maxBytes - question.Length) / first.Length, 0, records.Count)
+            : 0;
         var flags = IsAnswer | (question[2] & WantsRecursion);
         flags |= code == ServerFailure ? 0 : IsAuthoritative;
         flags |= count < records.Count ? IsCut : 0;
-        byte[] header = [question[0], question[1], (byte)flags, (byte)(HasRecursion | code), 0, 1, (byte)(count >> 8), (byte)count, 0, 0, 0, 0];
+        byte[] header =
+        [
+            question[0],
+            question[1],
+            (byte)flags,
+            (byte)(HasRecursion | code),
+            0,
+            1,
+            (byte)(count >> 8),
+            (byte)count,
+            0,
+            0,
+            0,
+            0,
+        ];
         return [.. header, .. question[HeaderBytes..], .. records.Take(count).SelectMany(record => record)];
     }
 

@@ -34,17 +34,24 @@ internal sealed class NameBook(InstanceSpec spec, GatewayFacts facts)
         var all = name.StartsWith(AllPrefix, StringComparison.Ordinal) ? name[AllPrefix.Length..] : null;
         if (spec.Uses.FirstOrDefault(use => use.Name.Length > 0 && use.Name == all) is { } used)
             return ([.. InstancesOf(used.Service).Select(it => it.Address).Distinct()], InstanceTtl);
-        return Instances.FirstOrDefault(it => it.Name == name) is { } instance ? ([instance.Address], InstanceTtl) : null;
+        return Instances.FirstOrDefault(it => it.Name == name) is { } instance
+            ? ([instance.Address], InstanceTtl)
+            : null;
     }
 
     /// <summary>The answer to a reverse look-up; null if other name servers should be asked, and empty if the address has no name.</summary>
     public string? FindName(string reverse)
     {
         var text = reverse.EndsWith(ReverseSuffix, StringComparison.Ordinal) ? reverse[..^ReverseSuffix.Length] : "";
-        if (text.Split('.') is not [var d, var c, var b, var a] || !IPAddress.TryParse($"{a}.{b}.{c}.{d}", out var parsed))
+        if (
+            text.Split('.') is not [var d, var c, var b, var a]
+            || !IPAddress.TryParse($"{a}.{b}.{c}.{d}", out var parsed)
+        )
             return null;
         var address = Ipv4.Of(parsed);
-        var isOurs = InstanceRange.TryParse(facts.State.Instances?.Range ?? "", out var range) is null && range.Contains(address);
+        var isOurs =
+            InstanceRange.TryParse(facts.State.Instances?.Range ?? "", out var range) is null
+            && range.Contains(address);
         return Instances.FirstOrDefault(it => it.Address == address)?.Name
             ?? NamePlaces.Of(spec).FirstOrDefault(it => it.Address == address).Use?.Name
             ?? (isOurs ? "" : null);

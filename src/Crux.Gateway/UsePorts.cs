@@ -8,7 +8,13 @@ namespace Crux.Gateway;
 
 /// <summary>Takes the connections that this node's instances make through <c>uses</c>, and finds out who calls what.</summary>
 /// <remarks>Thread-safe.</remarks>
-public sealed class UsePorts(NodeLink node, LauncherWatch launcher, Dialer dialer, Resolver resolver, CancellationToken stopping)
+public sealed class UsePorts(
+    NodeLink node,
+    LauncherWatch launcher,
+    Dialer dialer,
+    Resolver resolver,
+    CancellationToken stopping
+)
 {
     /// <summary>A further connection to one port, or from one private network, is reset.</summary>
     public const int MaxConnections = 4_096;

@@ -55,8 +55,7 @@ public static unsafe class NetworkNamespace
         });
 
     /// <inheritdoc cref="Enter{T}"/>
-    public static void Enter(SafeFileHandle network, Action work) =>
-        Enter(network, () =>
+    public static void Enter(SafeFileHandle network, Action work) => Enter(network, () =>
         {
             work();
             return 0;

@@ -27,7 +27,11 @@ public sealed record TcpSocket(NetAddress Local, NetAddress Remote, TcpState Sta
         var sockets = new List<TcpSocket>();
         foreach (var family in (byte[])[Internet, Internet6])
         {
-            var request = new NetlinkMessage(ByFamily, NetlinkMessage.Dump, RequestOf(family, wanted, new byte[IdBytes]));
+            var request = new NetlinkMessage(
+                ByFamily,
+                NetlinkMessage.Dump,
+                RequestOf(family, wanted, new byte[IdBytes])
+            );
             // A kernel without IPv6 refuses the second.
             kernel.TryAsk(request, reply => sockets.Add(Read(reply)));
         }

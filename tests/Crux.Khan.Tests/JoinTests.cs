@@ -37,7 +37,10 @@ public sealed class JoinTests
 
     [Fact]
     public void A_name_that_stands_for_an_instance_itself_still_lets_it_reach_its_siblings() =>
-        Assert.StartsWith("db=db2 standby=db2 ", NamesOf("db2", text: List.Replace("db, standby", "db, standby\n  host \"db\"\n  host \"standby\"")));
+        Assert.StartsWith(
+            "db=db2 standby=db2 ",
+            NamesOf("db2", text: List.Replace("db, standby", "db, standby\n  host \"db\"\n  host \"standby\""))
+        );
 
     [Fact]
     public void In_a_horde_the_names_lead_to_services_as_uses_would_write_them() =>

@@ -30,7 +30,11 @@ public sealed class FlowTests
     [InlineData(ProtocolType.Tcp, false, true)]
     [InlineData(ProtocolType.Udp, true, true)]
     [InlineData(ProtocolType.Icmp, true, true)]
-    public void Only_an_answered_TCP_connection_stays_with_a_stopping_instance(ProtocolType protocol, bool isAnswered, bool moves)
+    public void Only_an_answered_TCP_connection_stays_with_a_stopping_instance(
+        ProtocolType protocol,
+        bool isAnswered,
+        bool moves
+    )
     {
         var flow = FlowTo(_old) with { Protocol = protocol, IsAnswered = isAnswered };
 
@@ -59,7 +63,13 @@ public sealed class FlowTests
     {
         var spec = new InstanceSpec { Id = _old.Id };
         var listener = new TcpSocket(NetAddress.V4(0, 80), default, TcpState.Listening, default, []);
-        var call = new TcpSocket(NetAddress.V4(_old.Address, 80), NetAddress.V4(_caller.Address, 40_000), TcpState.Established, TimeSpan.FromMinutes(1), []);
+        var call = new TcpSocket(
+            NetAddress.V4(_old.Address, 80),
+            NetAddress.V4(_caller.Address, 40_000),
+            TcpState.Established,
+            TimeSpan.FromMinutes(1),
+            []
+        );
 
         Assert.True(Rules.HasCalls(spec, [listener, call]));
         Assert.False(Rules.HasCalls(spec, [listener, call with { Local = call.Local.WithPort(40_001) }]));

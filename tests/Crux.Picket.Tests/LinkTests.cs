@@ -162,7 +162,10 @@ public sealed class LinkTests
     [InlineData("Stopping", "0")]
     public void New_connections_go_to_the_best_instances_and_a_canary_gets_its_share(string states, string weights)
     {
-        var targets = states.Split(' ').Select((state, index) => One.Start("db1_0", index + 2, Enum.Parse<Readiness>(state))).ToList();
+        var targets = states
+            .Split(' ')
+            .Select((state, index) => One.Start("db1_0", index + 2, Enum.Parse<Readiness>(state)))
+            .ToList();
         targets.ForEach(target => target.Share = target.Readiness == Readiness.Trial ? 0.1 : 0);
 
         One.Step(_flock);

@@ -50,12 +50,17 @@ public sealed class NameTests
             var names = Change([.. Enumerable.Range(0, 990).Select(number => $"{prefix}{number}"), "cache"]);
             Assert.Equal(first["cache"], names["cache"]);
             Assert.Equal(991, names.Values.Distinct().Count());
-            Assert.All(names.Values, it => Assert.True((hasAddress ? InstanceRange.Names : ProxiedNames.Names).Contains(it)));
+            Assert.All(names.Values, it =>
+                Assert.True((hasAddress ? InstanceRange.Names : ProxiedNames.Names).Contains(it))
+            );
         }
 
         Dictionary<string, uint> Change(params string[] names)
         {
-            var next = new InstanceSpec { Uses = { names.Select(name => new UseSpec { Service = $"{name}1", Name = name }) } };
+            var next = new InstanceSpec
+            {
+                Uses = { names.Select(name => new UseSpec { Service = $"{name}1", Name = name }) },
+            };
             NamePlaces.Replace(spec, next, known);
             return NamesOf(spec);
         }
@@ -89,7 +94,9 @@ public sealed class NameTests
         Assert.Equal("db1-0", Ask(book, "1.0.209.10.in-addr.arpa", Pointer));
         Assert.Equal("no such name", Ask(book, "9.9.209.10.in-addr.arpa", Pointer));
         Assert.Equal("no such name", Ask(BookOf(instances: 0), "tasks.db", Address));
-        Assert.All(["bank1-0", "tasks.bank1", "db.org", "1.0.0.10.in-addr.arpa"], name => Assert.Null(Ask(book, name, Address)));
+        Assert.All(["bank1-0", "tasks.bank1", "db.org", "1.0.0.10.in-addr.arpa"], name =>
+            Assert.Null(Ask(book, name, Address))
+        );
     }
 
     [Fact]
@@ -111,7 +118,13 @@ public sealed class NameTests
     {
         var random = new Random(104);
         var book = BookOf(instances: 1);
-        byte[][] queries = [Query("Db", Address), Query("db", Address6), Query("tasks.db", Address), Query("1.0.209.10.in-addr.arpa", Pointer)];
+        byte[][] queries =
+        [
+            Query("Db", Address),
+            Query("db", Address6),
+            Query("tasks.db", Address),
+            Query("1.0.209.10.in-addr.arpa", Pointer),
+        ];
         var outcomes = new HashSet<int>();
         for (var round = 0; round < 100_000; round++)
         {
@@ -125,7 +138,13 @@ public sealed class NameTests
 
             outcomes.Add(answer is null ? -1 : (10 * (answer[3] & 15)) + answer[7]);
             var question = failure?[NameAnswers.HeaderBytes..];
-            var isRight = answer is null || (query.AsSpan(12).StartsWith(question) && answer.AsSpan(12).StartsWith(question) && answer[1] == query[1]);
+            var isRight =
+                answer is null
+                || (
+                    query.AsSpan(12).StartsWith(question)
+                    && answer.AsSpan(12).StartsWith(question)
+                    && answer[1] == query[1]
+                );
             Assert.True(isRight, Convert.ToHexString(query));
         }
         Assert.Equal([-1, 0, 1, 20, 30], outcomes.Order());
@@ -133,7 +152,11 @@ public sealed class NameTests
 
     private static InstanceSpec Caller(string instance, params (string Service, string Name)[] uses)
     {
-        var spec = new InstanceSpec { Instance = instance, Uses = { uses.Select(it => new UseSpec { Service = it.Service, Name = it.Name }) } };
+        var spec = new InstanceSpec
+        {
+            Instance = instance,
+            Uses = { uses.Select(it => new UseSpec { Service = it.Service, Name = it.Name }) },
+        };
         NamePlaces.Assign(spec, Own);
         return spec;
     }
@@ -143,14 +166,27 @@ public sealed class NameTests
 
     private static NameBook BookOf(int instances)
     {
-        var known = new KnownInstances { Range = "10.208.0.0/12", Services = { Of("db1", "10.209.0.1", instances), Of("bank1", "10.210.0.1", 1) } };
+        var known = new KnownInstances
+        {
+            Range = "10.208.0.0/12",
+            Services = { Of("db1", "10.209.0.1", instances), Of("bank1", "10.210.0.1", 1) },
+        };
         return new(Caller("web1_0", ("db1", "db")), new(new() { Instances = known }));
 
         static ServiceInstances Of(string service, string first, int count) =>
             new()
             {
                 Service = service,
-                Instances = { Enumerable.Range(0, count).Select(it => new NamedInstance { Name = $"{service}-{it}", Address = Ipv4.Parse(first) + (uint)it }) },
+                Instances =
+                {
+                    Enumerable
+                        .Range(0, count)
+                        .Select(it => new NamedInstance
+                        {
+                            Name = $"{service}-{it}",
+                            Address = Ipv4.Parse(first) + (uint)it,
+                        }),
+                },
             };
     }
 
@@ -169,7 +205,10 @@ public sealed class NameTests
             null => null,
             [_, _, _, var code, ..] when (code & 15) == 3 => "no such name",
             var answer when type == Pointer => Encoding.ASCII.GetString(answer[(query.Length + 13)..^1]),
-            var answer => string.Join(' ', answer[query.Length..].Chunk(16).Select(record => new IPAddress(record[12..]))),
+            var answer => string.Join(
+                ' ',
+                answer[query.Length..].Chunk(16).Select(record => new IPAddress(record[12..]))
+            ),
         };
     }
 }

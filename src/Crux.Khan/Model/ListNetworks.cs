@@ -40,7 +40,11 @@ public sealed class ListNetworks(IReadOnlyList<NetworkMember> members)
         var taken = network.Hosts.Select(host => host.Name).Append(network.HostName).ToHashSet();
         taken.UnionWith(service.Program.Container.Names.OfNode);
         // Its own names for itself still lead to its service, or its instances could not reach each other.
-        var own = network.Hosts.Where(host => host.Address.Length == 0).Select(host => host.Name).Append(network.HostName).ToHashSet();
+        var own = network
+            .Hosts.Where(host => host.Address.Length == 0)
+            .Select(host => host.Name)
+            .Append(network.HostName)
+            .ToHashSet();
         foreach (var use in network.Names)
         {
             taken.Add(use.Name);

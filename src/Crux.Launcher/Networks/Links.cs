@@ -84,7 +84,11 @@ public sealed class Links : IDisposable
         return error == 0;
 
         void AddPeer() =>
-            request.Nest(Peer, () => Describe(inner, InnerMac).Add(Namespace, network.Number()), new byte[LinkHeadBytes]);
+            request.Nest(
+                Peer,
+                () => Describe(inner, InnerMac).Add(Namespace, network.Number()),
+                new byte[LinkHeadBytes]
+            );
 
         NetlinkMessage Describe(string name, byte[] mac) =>
             request.Add(Name, name).Add(Mac, mac).Add(SendQueues, 1).Add(ReceiveQueues, 1);
@@ -128,7 +132,11 @@ public sealed class Links : IDisposable
     {
         foreach (var range in ranges)
             Route(range, IndexOf(name), Ipv4.Parse(NetworkLayout.NextHop), mtu, UdpTable);
-        var rule = new NetlinkMessage(NewRule, NetlinkMessage.Create, [Internet, 0, 0, 0, UdpTable, 0, 0, ToTable, 0, 0, 0, 0]);
+        var rule = new NetlinkMessage(
+            NewRule,
+            NetlinkMessage.Create,
+            [Internet, 0, 0, 0, UdpTable, 0, 0, ToTable, 0, 0, 0, 0]
+        );
         // It may exist. Without it, the first large datagram to a peer is answered with the path's MTU.
         _kernel.TryAsk(rule.Add(RuleProtocol, [Udp]));
     }
@@ -139,8 +147,11 @@ public sealed class Links : IDisposable
     /// <summary>It does nothing if there is no such route.</summary>
     public void Unroute(InstanceRange range) =>
         _kernel.TryAsk(
-            new NetlinkMessage(DeleteRoute, 0, [Internet, (byte)range.PrefixLength, 0, 0, MainTable, 0, AnyScope, 0, 0, 0, 0, 0])
-                .Add(Destination, BytesOf(range.First))
+            new NetlinkMessage(
+                DeleteRoute,
+                0,
+                [Internet, (byte)range.PrefixLength, 0, 0, MainTable, 0, AnyScope, 0, 0, 0, 0, 0]
+            ).Add(Destination, BytesOf(range.First))
         );
 
     /// <param name="isHidden">Whether it must never become the source of a call.</param>

@@ -52,7 +52,8 @@ public static class NetworkLayout
     public static bool ReachesLinkLocal(InstanceSpec spec) => !spec.Confined || spec.LinkLocal;
 
     /// <summary>The host name of a container.</summary>
-    public static string HostNameOf(InstanceSpec spec) => spec.HostName.Length > 0 ? spec.HostName : InstanceNameOf(spec);
+    public static string HostNameOf(InstanceSpec spec) =>
+        spec.HostName.Length > 0 ? spec.HostName : InstanceNameOf(spec);
 
     /// <summary>The name by which its callers know this one instance, such as <c>shop-app-0</c>.</summary>
     public static string InstanceNameOf(InstanceSpec spec)

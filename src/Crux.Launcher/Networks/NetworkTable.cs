@@ -291,7 +291,10 @@ public sealed class NetworkTable
     {
         try
         {
-            return addresses.Where(address => _router.TryAttach(address, handle)).Select(Ipv4.ToAddress).FirstOrDefault()
+            return addresses
+                .Where(address => _router.TryAttach(address, handle))
+                .Select(Ipv4.ToAddress)
+                .FirstOrDefault()
                 ?? throw new InstanceRefusedException("Its address is in use on this node.");
         }
         catch

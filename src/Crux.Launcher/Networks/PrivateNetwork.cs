@@ -70,8 +70,7 @@ public sealed class PrivateNetwork : IDisposable
                 .Select(it => (PortMap.Published(Owner, _owner.Ports, it.Port), it.Line));
 
     /// <summary>Sets up a new namespace: its settings, its rules and the gateway's sockets.</summary>
-    public void Prepare() =>
-        _gatewaySockets = NetworkNamespace.Enter(Handle, () =>
+    public void Prepare() => _gatewaySockets = NetworkNamespace.Enter(Handle, () =>
         {
             Cgroup.TryWrite("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
             Cgroup.TryWrite("/proc/sys/net/ipv4/ping_group_range", $"0 {int.MaxValue}");
@@ -84,8 +83,7 @@ public sealed class PrivateNetwork : IDisposable
     public void Reconnect() => NetworkNamespace.Enter(Handle, ConnectHere);
 
     /// <summary>Removes its link, wherever that leads.</summary>
-    public void Disconnect() =>
-        NetworkNamespace.Enter(Handle, () =>
+    public void Disconnect() => NetworkNamespace.Enter(Handle, () =>
         {
             using var inside = new Links();
             inside.Delete(NetworkLayout.Interface);
@@ -95,7 +93,9 @@ public sealed class PrivateNetwork : IDisposable
     public Netlink? TryOpenDiagnostics()
     {
         lock (_gate)
-            return Handle.IsClosed ? null : NetworkNamespace.Enter(Handle, () => new Netlink(Netlink.SocketDiagnostics));
+            return Handle.IsClosed
+                ? null
+                : NetworkNamespace.Enter(Handle, () => new Netlink(Netlink.SocketDiagnostics));
     }
 
     /// <summary>Binds the published ports. Another program that wants one then gets an error, instead of a port that nothing reaches.</summary>

@@ -29,7 +29,9 @@ internal static class FlowSweep
         // A caller that has had no answer repeats its first packet, which then goes to another instance or is refused.
         var ends = byVerdict[false]
             .Where(flow => flow is { Protocol: ProtocolType.Tcp, IsAnswered: true })
-            .SelectMany(flow => new[] { (Local: flow.Source, Remote: flow.Destination), (Local: flow.Target, Remote: flow.SeenSource) })
+            .SelectMany(flow =>
+                new[] { (Local: flow.Source, Remote: flow.Destination), (Local: flow.Target, Remote: flow.SeenSource) }
+            )
             .ToLookup(end => end.Local.V4Bits);
         foreach (var network in networks.Where(network => ends.Contains(Ipv4.Of(network.Address))))
             Abort(network, [.. ends[Ipv4.Of(network.Address)]]);

@@ -51,7 +51,8 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
             _plan = plan;
             _problem = "";
         }
-        catch (Exception problem) when (problem is IOException or SocketException or ArgumentException or FormatException)
+        catch (Exception problem)
+            when (problem is IOException or SocketException or ArgumentException or FormatException)
         {
             _problem = problem.Message;
             _retryAtMs = Libc.BootMs + RetryMs;
@@ -130,9 +131,8 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
     {
         inRouter.Assign("lo", own, isHidden: true);
         _echo?.Dispose();
-        _echo = NetworkNamespace.Enter(
-            router,
-            () => new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Icmp)
+        _echo = NetworkNamespace.Enter(router, () =>
+            new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Icmp)
         );
         _echo.Blocking = false;
         RawSockets.ForceBuffers(_echo, EchoBufferBytes);

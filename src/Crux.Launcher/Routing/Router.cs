@@ -157,7 +157,14 @@ internal sealed class Router : IDisposable
             // A lower count has begun anew.
             var count = total >= before ? total - before : total;
             if (count > 0)
-                report.Seen.Add(new SeenCalls { Caller = (uint)(pair >> 32), Target = (uint)pair, Count = count });
+                report.Seen.Add(
+                    new SeenCalls
+                    {
+                        Caller = (uint)(pair >> 32),
+                        Target = (uint)pair,
+                        Count = count,
+                    }
+                );
         }
         _seen = seen;
         AddDrops(report, RouterLimits.Tracking, TrackedFlow.CountDrops(_netfilter));

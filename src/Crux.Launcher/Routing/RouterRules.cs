@@ -44,12 +44,16 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
     {
         _parts.Clear();
         AddSetsAndChains();
-        var callers = plan.Callers.SelectMany((group, index) => group.Addresses.Select(address => (address, index))).ToList();
+        var callers = plan
+            .Callers.SelectMany((group, index) => group.Addresses.Select(address => (address, index)))
+            .ToList();
         // The node's text never gets into a rule.
         InstanceRange[] closed = InstanceRange.TryParse(plan.Range, out var range) is null ? [range] : [];
         var admitted = plan.Admissions.Select(it => it.Address).Distinct();
         var returning = callers.Select(it => $"{Ipv4.Format(it.address)} . {Ipv4.Format(it.address)}");
-        var published = outside.Published.Select(it => $"{Ipv4.Format(it.Address)} . {it.Port.Protocol} . {it.Port.Inside}");
+        var published = outside.Published.Select(it =>
+            $"{Ipv4.Format(it.Address)} . {it.Port.Protocol} . {it.Port.Inside}"
+        );
         return $$"""
             table ip router
             delete table ip router
@@ -61,7 +65,10 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
               {{_parts}}
               chain names {
                 type nat hook prerouting priority -100
-                {{Rule($"iifgroup {Instances} ip saddr vmap", callers.Select(it => Jump(it.address, $"goto names_{it.index}")))}}
+                {{Rule(
+                $"iifgroup {Instances} ip saddr vmap",
+                callers.Select(it => Jump(it.address, $"goto names_{it.index}"))
+            )}}
               }
               chain returning {
                 type nat hook postrouting priority 100

@@ -57,9 +57,9 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
             if (
                 Placeholder.Is(point.InstanceId)
                 || last
-                is null
-                    or { RegistersItself: true }
-                    or { Status.Phase: InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.Exited }
+                    is null
+                        or { RegistersItself: true }
+                        or { Status.Phase: InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.Exited }
             )
             {
                 await heartbeater.GoodbyeAsync(process, stopping);
@@ -93,7 +93,8 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
 
     private static List<KeyValuePair<string, string>> LabelsOf(InstanceView view, bool isPublished)
     {
-        List<KeyValuePair<string, string>> labels = view.Spec.PrivateNetwork && !isPublished ? [Offers.Unpublished] : [];
+        List<KeyValuePair<string, string>> labels =
+            view.Spec.PrivateNetwork && !isPublished ? [Offers.Unpublished] : [];
         if (view.State.Network is { } network)
             labels.Add(new(Offers.AddressLabel, network.InFlock ? network.Address : ""));
         return labels;
@@ -105,7 +106,9 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
         var port = PortMap.Listed(spec, state.Ports);
         return new BeatPoint
         {
-            InstanceId = IsStarting(instance) ? Placeholder.Prefix + RegistryId.Of(state.User, run: 0) : RegistryId.EntryOf(state),
+            InstanceId = IsStarting(instance)
+                ? Placeholder.Prefix + RegistryId.Of(state.User, run: 0)
+                : RegistryId.EntryOf(state),
             Instance = spec.Instance,
             Address = heartbeater.Self.Address.WithPort((ushort)(port ?? NoPort)).ToString(),
             Labels = LabelsOf(instance.View, isPublished: port is not null),

@@ -81,7 +81,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IEnumerable<string> ContainerAttributes =>
-        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants).Concat(!HasProvedLinks && _board.Current.Any(it => it.Status.LacksAddress) ? [NodeNeeds.UnprovedLinks] : []);
+        NodeNeeds
+            .Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants)
+            .Concat(
+                !HasProvedLinks && _board.Current.Any(it => it.Status.LacksAddress) ? [NodeNeeds.UnprovedLinks] : []
+            );
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -321,7 +325,15 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         CancellationToken cancellationToken,
         long sinceUnixMs = 0,
         long? from = null
-    ) => new LogReader(_launcher, _context.Clock.Time).ReadAsync(id, tailLines, follow, sinceUnixMs, from, cancellationToken);
+    ) =>
+        new LogReader(_launcher, _context.Clock.Time).ReadAsync(
+            id,
+            tailLines,
+            follow,
+            sinceUnixMs,
+            from,
+            cancellationToken
+        );
 
     /// <inheritdoc/>
     public void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages) => _stages.Apply(stages);

@@ -45,7 +45,10 @@ internal sealed class AddressDriver(PicketSystem picket, BlockStore store, Actio
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new InstanceRefusedException($"Can't record this node's block of addresses: {problem.Message}", problem);
+            throw new InstanceRefusedException(
+                $"Can't record this node's block of addresses: {problem.Message}",
+                problem
+            );
         }
         finally
         {
@@ -86,7 +89,10 @@ internal sealed class AddressDriver(PicketSystem picket, BlockStore store, Actio
     {
         var routes = InstanceRange.ReadRoutes();
         return setting
-            ?? InstanceRange.Defaults.FirstOrDefault(range => range.FindConflict(routes) is null, InstanceRange.Defaults[0]);
+            ?? InstanceRange.Defaults.FirstOrDefault(
+                range => range.FindConflict(routes) is null,
+                InstanceRange.Defaults[0]
+            );
     }
 
     private void Release(AddressLease lease)
@@ -102,7 +108,9 @@ internal sealed class AddressDriver(PicketSystem picket, BlockStore store, Actio
             .Select(lease => lease.Spec)
             .Concat(
                 picket
-                    .Last.Instances.Where(view => view.State is { Phase: not InstancePhase.Stopped } or { Interrupted: true })
+                    .Last.Instances.Where(view =>
+                        view.State is { Phase: not InstancePhase.Stopped } or { Interrupted: true }
+                    )
                     .Select(view => view.Spec)
             )
             .Where(spec => spec.Address.Length > 0)

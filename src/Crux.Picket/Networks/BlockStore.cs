@@ -114,7 +114,9 @@ internal sealed class BlockStore(NodeContext node, IGroupInfo info)
 
     private bool IsAbandoned(InfoEntry lease) =>
         node.View.Current is { IsSettled: true, IsPartial: false } view
-        && (!NodeId.TryParse(HolderOf(lease) ?? "", out var holder) || holder == view.Self || view.Find(holder) is null);
+        && (
+            !NodeId.TryParse(HolderOf(lease) ?? "", out var holder) || holder == view.Self || view.Find(holder) is null
+        );
 
     /// <param name="revision">That of the lease to replace; 0 for none.</param>
     private async Task<bool> TryClaimAsync(uint block, long revision, CancellationToken cancellationToken)

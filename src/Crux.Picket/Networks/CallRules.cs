@@ -39,6 +39,7 @@ internal sealed class CallRules(GatewayState first)
             return isAllowed;
         if (_verdicts.Count >= MaxVerdicts)
             _verdicts.Clear();
-        return _verdicts[key] = ConnectionRules.IsCallerName(caller.Name) && Judge(from, caller, target).Problem.Length == 0;
+        return _verdicts[key] =
+            ConnectionRules.IsCallerName(caller.Name) && Judge(from, caller, target).Problem.Length == 0;
     }
 }

@@ -14,7 +14,10 @@ internal sealed class LinkStreams(NodeContext node, PeerTable table, Action<Acti
         LongestPause = TimeSpan.FromSeconds(2),
         GoodbyeLimit = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<LinkSide<TargetState, CallerState>, (Member Member, CancellationTokenSource End)> _calls = [];
+    private readonly Dictionary<
+        LinkSide<TargetState, CallerState>,
+        (Member Member, CancellationTokenSource End)
+    > _calls = [];
     private readonly Dictionary<Peer, Task> _probes = [];
 
     /// <summary>Opens and ends streams to match the table. Call it under the table's lock.</summary>
@@ -26,7 +29,10 @@ internal sealed class LinkStreams(NodeContext node, PeerTable table, Action<Acti
             var peer = wanted.GetValueOrDefault(side);
             var member = peer is null ? null : view.Find(peer.Node) ?? call.Member;
             // A machine that has restarted or moved would leave the old stream silent for a minute.
-            if (member is not null && (member.Address, member.Incarnation) == (call.Member.Address, call.Member.Incarnation))
+            if (
+                member is not null
+                && (member.Address, member.Incarnation) == (call.Member.Address, call.Member.Incarnation)
+            )
                 continue;
             _calls.Remove(side);
             call.End.CancelAfter(member is null ? GoodbyeLimit : TimeSpan.Zero);
@@ -111,7 +117,12 @@ internal sealed class LinkStreams(NodeContext node, PeerTable table, Action<Acti
         });
     }
 
-    private async Task CallAsync(Peer peer, LinkSide<TargetState, CallerState> side, Member member, CancellationToken end)
+    private async Task CallAsync(
+        Peer peer,
+        LinkSide<TargetState, CallerState> side,
+        Member member,
+        CancellationToken end
+    )
     {
         for (var pause = FirstPause; peer.Called == side; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
@@ -134,7 +145,12 @@ internal sealed class LinkStreams(NodeContext node, PeerTable table, Action<Acti
         }
     }
 
-    private async Task TalkAsync(Peer peer, LinkSide<TargetState, CallerState> side, Member member, CancellationToken end)
+    private async Task TalkAsync(
+        Peer peer,
+        LinkSide<TargetState, CallerState> side,
+        Member member,
+        CancellationToken end
+    )
     {
         using var call = new NetworkPeers.NetworkPeersClient(node.Peers.Connect(member)).Link(cancellationToken: end);
         await Plumbing.Loops.UntilFirstEndsAsync(end, ReadAsync, WriteAsync);

@@ -25,7 +25,10 @@ internal sealed record LocalInstance(InstanceSpec Spec, Target Target)
             .Where(it => it.View.Spec.PrivateNetwork && it.Status.Phase != InstancePhase.Stopped)
             .Select(it => Of(it.View, it.Status.Phase, staged.GetValueOrDefault(it.Status.Id)));
         var unknown = starting.Select(spec => Of(new() { Spec = spec, State = new() }, InstancePhase.Starting, null));
-        return [.. known.Concat(unknown).DistinctBy(it => it.Spec.Id).OrderBy(it => it.Spec.Id, StringComparer.Ordinal)];
+        return
+        [
+            .. known.Concat(unknown).DistinctBy(it => it.Spec.Id).OrderBy(it => it.Spec.Id, StringComparer.Ordinal),
+        ];
     }
 
     private static LocalInstance Of(InstanceView view, InstancePhase phase, Staging? staging)

@@ -29,5 +29,11 @@ internal sealed class NameGroup(string horde, List<(string Service, uint Address
     }
 
     private static List<(string Service, uint Address)> NamesOf(InstanceSpec spec) =>
-        [.. NamePlaces.Of(spec).DistinctBy(it => it.Address).OrderBy(it => it.Address).Select(it => (it.Use.Service, it.Address))];
+        [
+            .. NamePlaces
+                .Of(spec)
+                .DistinctBy(it => it.Address)
+                .OrderBy(it => it.Address)
+                .Select(it => (it.Use.Service, it.Address)),
+        ];
 }

@@ -39,7 +39,13 @@ internal sealed class NetworkDriver : IDisposable
     private (RouterPlan? Plan, int Losses) _sent = (null, -1);
     private long? _hasRouterSinceMs;
 
-    public NetworkDriver(NodeContext node, BlockStore blocks, PicketSystem picket, GatewayDriver gateway, NetworkTroubles troubles)
+    public NetworkDriver(
+        NodeContext node,
+        BlockStore blocks,
+        PicketSystem picket,
+        GatewayDriver gateway,
+        NetworkTroubles troubles
+    )
     {
         _node = node;
         _picket = picket;
@@ -185,7 +191,12 @@ internal sealed class NetworkDriver : IDisposable
         var services = await ResolveAsync(groups, watches, stopping);
         // The port after the flock's. Nodes on loopback share a machine, and a device listens on all its addresses.
         var port = _node.Facts.Address.IsLoopback ? 0 : unchecked((ushort)(_node.Facts.Address.Port + 1));
-        var plan = new RouterPlan { Range = _addresses.Range.ToString(), Blocks = { _addresses.Blocks }, LinkPort = (uint)port };
+        var plan = new RouterPlan
+        {
+            Range = _addresses.Range.ToString(),
+            Blocks = { _addresses.Blocks },
+            LinkPort = (uint)port,
+        };
         StoredLinks stored;
         lock (_gate)
         {
@@ -199,7 +210,12 @@ internal sealed class NetworkDriver : IDisposable
         Store(isInUse ? stored : new());
         if (plan is { HasLinkPort: true, Blocks.Count: 0 })
             _addresses.WantBlock();
-        if (HasRouter && (isInUse || _picket.Last.Router != 0) && !plan.Equals(_sent.Plan) && await AskAsync(plan, stopping))
+        if (
+            HasRouter
+            && (isInUse || _picket.Last.Router != 0)
+            && !plan.Equals(_sent.Plan)
+            && await AskAsync(plan, stopping)
+        )
             _wakeup.Set();
         _sent.Plan = HasRouter ? plan : null;
         _troubles.Refusal = null;
@@ -228,7 +244,11 @@ internal sealed class NetworkDriver : IDisposable
         _stored = stored;
     }
 
-    private async Task<UsedService[]> ResolveAsync(List<NameGroup> groups, ServiceWatches watches, CancellationToken stopping)
+    private async Task<UsedService[]> ResolveAsync(
+        List<NameGroup> groups,
+        ServiceWatches watches,
+        CancellationToken stopping
+    )
     {
         var known = _machine.Services.ToDictionary(service => (service.Horde, service.Service));
         var used = groups
@@ -243,7 +263,11 @@ internal sealed class NetworkDriver : IDisposable
             {
                 try
                 {
-                    return UsedServices.Resolve(it.Service, await it.Query.FindAsync(_node.Reeve, stopping), _node.View.Current);
+                    return UsedServices.Resolve(
+                        it.Service,
+                        await it.Query.FindAsync(_node.Reeve, stopping),
+                        _node.View.Current
+                    );
                 }
                 catch (InvalidOperationException)
                 {

@@ -40,7 +40,11 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
     )
     {
         serial++;
-        var nodes = Services.SelectMany(service => service.Nodes).Distinct().Select(text => NodeId.TryParse(text, out var node) ? node : default).ToHashSet();
+        var nodes = Services
+            .SelectMany(service => service.Nodes)
+            .Distinct()
+            .Select(text => NodeId.TryParse(text, out var node) ? node : default)
+            .ToHashSet();
         Peers.Update(view, nodes, Services.Select(service => service.FullName).ToHashSet(), nowMs);
         // The device stays with the instances, so that its key does not change whenever the last peer goes.
         if (Peers.All.Count == 0 && (instances.Count == 0 || Report.Key.IsEmpty))
@@ -67,13 +71,16 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
                 Port = Report.Port,
                 Blocks = { planner.Plan.Blocks },
                 Problem = Report.Problem,
-                PeerKey = planner.IsLinked(peer) && Report.Problem.Length == 0 ? end.Key : Google.Protobuf.ByteString.Empty,
+                PeerKey =
+                    planner.IsLinked(peer) && Report.Problem.Length == 0 ? end.Key : Google.Protobuf.ByteString.Empty,
             };
             if (peer.Called is { } called)
             {
                 var last = called.Outbox.Current;
                 var isSame = last.End is not null && last.Sets.SequenceEqual(planner.Callers);
-                called.Send(new() { End = Stamp(own, isSame ? last.End : null, targets?.End), Sets = { planner.Callers } });
+                called.Send(
+                    new() { End = Stamp(own, isSame ? last.End : null, targets?.End), Sets = { planner.Callers } }
+                );
             }
             if (peer.Calling is { IsConnected: true } calling && callers is not null)
             {

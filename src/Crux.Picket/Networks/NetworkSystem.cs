@@ -37,7 +37,8 @@ public sealed class NetworkSystem : INodeSystem, IDisposable
         PicketFindings.List([("links", _troubles.OfPeer(peer))]);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(new NetworkPeersService(_node, _driver));
+    public void AddServices(IServiceCollection services) =>
+        services.AddSingleton(new NetworkPeersService(_node, _driver));
 
     /// <inheritdoc/>
     public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<NetworkPeersService>();

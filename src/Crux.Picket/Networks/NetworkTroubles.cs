@@ -30,7 +30,8 @@ internal sealed class NetworkTroubles : IDisposable
             "An instance had too many name queries open, so some failed. Check that this machine's name servers answer.",
         [Acceptor.ConnectionLimit] =
             "The gateway had too many connections open, so some were reset. Spread the callers over more nodes.",
-        [SelectorLimit] = "The instances of this node use more services than it can follow, so some names fail. Spread them over more nodes.",
+        [SelectorLimit] =
+            "The instances of this node use more services than it can follow, so some names fail. Spread them over more nodes.",
     };
 
     private readonly Lock _gate = new();
@@ -45,8 +46,17 @@ internal sealed class NetworkTroubles : IDisposable
     public NetworkTroubles(PicketReporter reporter)
     {
         _reporter = reporter;
-        _drops = _meter.CreateCounter<long>("crux.network.drops", "{drop}", "Packets, connections and name queries that a limit has dropped.");
-        _meter.CreateObservableGauge("crux.network.links", () => _links.Length, "{link}", "Encrypted links to other nodes.");
+        _drops = _meter.CreateCounter<long>(
+            "crux.network.drops",
+            "{drop}",
+            "Packets, connections and name queries that a limit has dropped."
+        );
+        _meter.CreateObservableGauge(
+            "crux.network.links",
+            () => _links.Length,
+            "{link}",
+            "Encrypted links to other nodes."
+        );
         _meter.CreateObservableGauge(
             "crux.network.links.silent",
             () => _links.Count(link => link.SilentMs > SilenceMs),
@@ -66,7 +76,11 @@ internal sealed class NetworkTroubles : IDisposable
         get
         {
             lock (_gate)
-                return [.. _found, .. _droppedAtMs.Where(it => IsRecent(it.Value)).Select(it => ("network-limit", Limits[it.Key]))];
+                return
+                [
+                    .. _found,
+                    .. _droppedAtMs.Where(it => IsRecent(it.Value)).Select(it => ("network-limit", Limits[it.Key])),
+                ];
         }
     }
 
@@ -95,13 +109,25 @@ internal sealed class NetworkTroubles : IDisposable
         HasUnprovedLinks = peers.Exists(peer => links.GetValueOrDefault(peer.End.Key) is not { Mtu: > 0 });
         var ofPeers = peers
             .Where(peer => peer is { Called.IsConnected: true } or { Calling.IsConnected: true })
-            .Select(peer => (peer.Node, Text: Describe(peer, view.Find(peer.Node)?.Name ?? peer.Node.Brief, machine, links.GetValueOrDefault(peer.End.Key))))
+            .Select(peer =>
+                (
+                    peer.Node,
+                    Text: Describe(
+                        peer,
+                        view.Find(peer.Node)?.Name ?? peer.Node.Brief,
+                        machine,
+                        links.GetValueOrDefault(peer.End.Key)
+                    )
+                )
+            )
             .Where(it => it.Text is not null)
             .ToList();
         _ofPeers = ofPeers.ToDictionary(it => it.Node, it => it.Text!);
         var found = ListOwn(machine, leased).Concat(ofPeers.Take(MaxNamed).Select(it => it.Text!)).ToList();
         if (ofPeers.Count > MaxNamed)
-            found.Add($"The links to {ofPeers.Count - MaxNamed} more nodes don't work. See 'crux doctor NODE' for each.");
+            found.Add(
+                $"The links to {ofPeers.Count - MaxNamed} more nodes don't work. See 'crux doctor NODE' for each."
+            );
         foreach (var text in found.Except(_found.Select(it => it.Text!)))
             _reporter.NetworkTrouble(text);
         _found = [.. found.Select(text => ("links", (string?)text))];
@@ -119,7 +145,10 @@ internal sealed class NetworkTroubles : IDisposable
             return $"{effect}, because {name} has no links. {OneLine(peer.End.Problem)}";
         if (machine.Planner?.Clashing.Contains(peer) is true)
             return $"{effect}, because another node has some of its addresses too. See 'crux doctor {name}'.";
-        var ports = peer.End.Port == machine.Report.Port ? $"port {peer.End.Port}" : $"ports {machine.Report.Port} here and {peer.End.Port} there";
+        var ports =
+            peer.End.Port == machine.Report.Port
+                ? $"port {peer.End.Port}"
+                : $"ports {machine.Report.Port} here and {peer.End.Port} there";
         return link?.SilentMs > SilenceMs
             ? $"{effect}, because their link gets no answer. Allow UDP {ports} between the nodes, in every firewall on the way."
             : null;

@@ -11,7 +11,9 @@ internal sealed class Planner
     private readonly NodeId _self;
     private readonly CallRules _rules;
     private readonly List<Target> _targets;
-    private readonly SortedSet<Peer> _linked = new(Comparer<Peer>.Create((one, other) => one.Node.CompareTo(other.Node)));
+    private readonly SortedSet<Peer> _linked = new(
+        Comparer<Peer>.Create((one, other) => one.Node.CompareTo(other.Node))
+    );
     private readonly List<(Peer? Peer, HashSet<string> Services, List<Caller> Callers)> _callers = [];
 
     /// <param name="plan">Has the range, the blocks and the port. It gets the rest.</param>
@@ -126,13 +128,35 @@ internal sealed class Planner
         }
         foreach (var group in facts.Groups)
         {
-            var names = group.Names.Select(it => new ServiceName { Address = it.Address, Service = places[(group.Horde, it.Service)] }).ToList();
-            var members = group.Members.Select(it => (it.Target, it.Spec.Confined)).Where(it => it.Target.Address != 0).ToList();
+            var names = group
+                .Names.Select(it => new ServiceName
+                {
+                    Address = it.Address,
+                    Service = places[(group.Horde, it.Service)],
+                })
+                .ToList();
+            var members = group
+                .Members.Select(it => (it.Target, it.Spec.Confined))
+                .Where(it => it.Target.Address != 0)
+                .ToList();
             if (members.Count > 0)
-                Plan.Callers.Add(new CallerGroup { Addresses = { members.Select(it => it.Target.Address) }, Names = { names } });
-            var callers = members.Select(it => new Caller { Address = it.Target.Address, Name = it.Target.Instance, Confined = it.Confined });
+                Plan.Callers.Add(
+                    new CallerGroup { Addresses = { members.Select(it => it.Target.Address) }, Names = { names } }
+                );
+            var callers = members.Select(it => new Caller
+            {
+                Address = it.Target.Address,
+                Name = it.Target.Instance,
+                Confined = it.Confined,
+            });
             if (names.Count > 0)
-                Callers.Add(new() { Services = { names.Select(it => facts.Services[it.Service].FullName) }, Callers = { callers } });
+                Callers.Add(
+                    new()
+                    {
+                        Services = { names.Select(it => facts.Services[it.Service].FullName) },
+                        Callers = { callers },
+                    }
+                );
         }
     }
 
@@ -148,7 +172,14 @@ internal sealed class Planner
             }
         );
         var named = ordered.Select(it => new NamedInstance { Name = it.Target.HostName, Address = it.Target.Address });
-        Instances.Services.Add(new ServiceInstances { Horde = service.Horde, Service = service.Service, Instances = { named } });
+        Instances.Services.Add(
+            new ServiceInstances
+            {
+                Horde = service.Horde,
+                Service = service.Service,
+                Instances = { named },
+            }
+        );
     }
 
     private void AddCallers()
@@ -180,7 +211,15 @@ internal sealed class Planner
                 continue;
             if (sets.TryAdd(admitted, sets.Count))
                 Plan.Sets.Add(admitted);
-            Plan.Admissions.Add(new Admission { Id = target.Id, Address = target.Address, Callers = sets[admitted], Ports = target.Ports });
+            Plan.Admissions.Add(
+                new Admission
+                {
+                    Id = target.Id,
+                    Address = target.Address,
+                    Callers = sets[admitted],
+                    Ports = target.Ports,
+                }
+            );
         }
     }
 }

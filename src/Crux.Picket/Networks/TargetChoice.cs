@@ -28,7 +28,11 @@ internal static class TargetChoice
             && it.Target is { Readiness: Readiness.Trial, Share: > 0 and <= 1 }
         );
         var part = trials.Count == 0 ? 0 : (1 - trials.Sum(it => it.Target.Share)) / best.Count;
-        return [.. best.Select(it => ChoiceOf(it.Target, part)), .. trials.Select(it => ChoiceOf(it.Target, it.Target.Share))];
+        return
+        [
+            .. best.Select(it => ChoiceOf(it.Target, part)),
+            .. trials.Select(it => ChoiceOf(it.Target, it.Target.Share)),
+        ];
     }
 
     private static (bool, bool, Readiness) RankOf((Target Target, bool IsAway) it) =>

@@ -61,7 +61,11 @@ internal sealed class LinkedNode
     }
 
     public void ChangeKey() =>
-        Machine.Report = new() { Key = ByteString.CopyFrom([.. Guid.NewGuid().ToByteArray(), .. new byte[16]]), Port = 23124 };
+        Machine.Report = new()
+        {
+            Key = ByteString.CopyFrom([.. Guid.NewGuid().ToByteArray(), .. new byte[16]]),
+            Port = 23124,
+        };
 
     /// <summary>Its daemon starts again, from what it has stored.</summary>
     public void Restart()
@@ -81,7 +85,10 @@ internal sealed class LinkedNode
         var instances = Instances.ConvertAll(it => it with { Target = it.Target.Clone() });
         var groups = NameGroup.ListOf(instances);
         if (hasRegistry)
-            Machine.Services = [.. groups.SelectMany(group => group.Names).Select(name => name.Service).Distinct().Select(Find)];
+            Machine.Services =
+            [
+                .. groups.SelectMany(group => group.Names).Select(name => name.Service).Distinct().Select(Find),
+            ];
         var view = new GroupSnapshot
         {
             Group = "lab",
@@ -98,7 +105,12 @@ internal sealed class LinkedNode
             {
                 Service = service,
                 FullName = service,
-                Nodes = { flock.Where(node => node != this && node.Registers(service)).Select(node => node.Member.Id.ToString()) },
+                Nodes =
+                {
+                    flock
+                        .Where(node => node != this && node.Registers(service))
+                        .Select(node => node.Member.Id.ToString()),
+                },
             };
     }
 
@@ -118,7 +130,10 @@ internal sealed class LinkedNode
     /// <summary>Delivers what this node has to say as a target.</summary>
     public void Answer(LinkedNode caller)
     {
-        if (PeerOf(caller)?.Calling?.Outbox.Current is not { End: not null } state || caller.PeerOf(this) is not { Called: { } side } peer)
+        if (
+            PeerOf(caller)?.Calling?.Outbox.Current is not { End: not null } state
+            || caller.PeerOf(this) is not { Called: { } side } peer
+        )
             return;
         side.Hear(state);
         peer.End = state.End;
@@ -127,7 +142,9 @@ internal sealed class LinkedNode
     public override string ToString() => $"node{_number}";
 
     private bool Registers(string service) =>
-        Instances.Exists(it => it.Target.Readiness != Readiness.Stopping && Planner.IsAmong(it.Target, new HashSet<string> { service }));
+        Instances.Exists(it =>
+            it.Target.Readiness != Readiness.Stopping && Planner.IsAmong(it.Target, new HashSet<string> { service })
+        );
 
     private NetworkMachine NewMachine(long serial) =>
         new(Member.Id, new(new() { Node = Member.Id.ToString(), Group = "lab" }), serial);

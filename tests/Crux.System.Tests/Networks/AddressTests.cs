@@ -83,8 +83,15 @@ public sealed class AddressTests
     private static async Task StayOutAsync(NetworkSite site)
     {
         var stranger = (await site.FindAsync("stranger1"))[0].Address;
-        foreach (var address in (await site.FindAsync("web1")).Select(it => it.Address).Append(await ResolveAsync(site, "web")))
-            Assert.Contains("refused", await site.Shell.RunAsync($"crux exec stranger1 -- busybox nc {address} 8000", 1));
+        foreach (
+            var address in (await site.FindAsync("web1"))
+                .Select(it => it.Address)
+                .Append(await ResolveAsync(site, "web"))
+        )
+            Assert.Contains(
+                "refused",
+                await site.Shell.RunAsync($"crux exec stranger1 -- busybox nc {address} 8000", 1)
+            );
         Assert.Contains("refused", await site.Shell.RunAsync($"{Caller} busybox nc web 5999", 1));
         await site.Shell.RunAsync($"{Caller} ping -c 1 -W 1 {stranger}", 1);
     }

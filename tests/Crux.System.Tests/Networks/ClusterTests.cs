@@ -11,13 +11,22 @@ public sealed class ClusterTests
     public async Task Three_etcd_form_a_cluster_before_any_is_healthy_and_stay_on_different_nodes()
     {
         await using var site = await NetworkSite.StartAsync();
-        string[] files = [.. DebianImages.WithLibraries("/usr/bin/etcd", "/usr/bin/etcdctl"), "etc/nsswitch.conf = hosts: files dns"];
-        await site.PushAsync("etcd:3.4", folder => _ = new TestImage(folder, """{"Env":["PATH=/usr/bin:/bin"]}""", [files]));
+        string[] files =
+        [
+            .. DebianImages.WithLibraries("/usr/bin/etcd", "/usr/bin/etcdctl"),
+            "etc/nsswitch.conf = hosts: files dns",
+        ];
+        await site.PushAsync("etcd:3.4", folder =>
+            _ = new TestImage(folder, """{"Env":["PATH=/usr/bin:/bin"]}""", [files])
+        );
 
         await site.ApplyAsync("etcd.yaml");
 
         await site.Shell.RunAsync("crux exec etcd-etcd1 -- etcdctl put fruit pear");
-        Assert.Equal("pear\n", await site.Shell.RunAsync("crux exec etcd-etcd3 -- etcdctl get fruit --print-value-only"));
+        Assert.Equal(
+            "pear\n",
+            await site.Shell.RunAsync("crux exec etcd-etcd3 -- etcdctl get fruit --print-value-only")
+        );
 
         await site.Shell.RunAsync(
             """
@@ -40,12 +49,17 @@ public sealed class ClusterTests
         var replica = (await site.FindAsync("ha-replica"))[0];
         Assert.NotEqual(master.Node, replica.Node);
         var shell = site.Shells[site.Flock.Nodes.Index().Single(it => it.Item.Name == replica.Node).Index];
-        var sentinel = $"ha-sentinel.{(await site.Flock.PsAsync("ha-sentinel")).First(it => it.Node == replica.Node).Index}";
+        var sentinel =
+            $"ha-sentinel.{(await site.Flock.PsAsync("ha-sentinel")).First(it => it.Node == replica.Node).Index}";
         var ask = $"crux exec {sentinel} -- redis-cli -p 26379 sentinel";
-        await shell.UntilAsync("crux exec ha-master -- redis-cli set fruit pear && crux exec ha-replica -- redis-cli get fruit | grep pear");
+        await shell.UntilAsync(
+            "crux exec ha-master -- redis-cli set fruit pear && crux exec ha-replica -- redis-cli get fruit | grep pear"
+        );
         foreach (var index in Enumerable.Range(0, 3))
         {
-            await shell.UntilAsync($"crux exec ha-sentinel.{index} -- redis-cli -p 26379 sentinel master m | tr '\\n' ' ' | grep 'num-slaves 1 num-other-sentinels 2'");
+            await shell.UntilAsync(
+                $"crux exec ha-sentinel.{index} -- redis-cli -p 26379 sentinel master m | tr '\\n' ' ' | grep 'num-slaves 1 num-other-sentinels 2'"
+            );
         }
 
         await site.CutPowerAsync(site.Flock.Nodes.Single(node => node.Name == master.Node));

@@ -72,7 +72,9 @@ internal sealed class NetworkSite : IAsyncDisposable
         return
         [
             .. instances
-                .Where(it => it.TryGetProperty("privateAddress", out var address) && address.ValueKind == JsonValueKind.String)
+                .Where(it =>
+                    it.TryGetProperty("privateAddress", out var address) && address.ValueKind == JsonValueKind.String
+                )
                 .OrderBy(it => it.GetProperty("index").GetInt32())
                 .Select(it => (it.GetProperty("node").GetString()!, it.GetProperty("privateAddress").GetString()!)),
         ];

@@ -33,7 +33,9 @@ public sealed class RoughNetworkTests
     [Fact]
     public async Task A_node_avoids_a_range_that_its_site_uses_and_may_change_its_address()
     {
-        await using var site = await NetworkSite.StartAsync(it => it.Shells[1].RunAsync("ip route add 10.208.0.0/12 dev eth0"));
+        await using var site = await NetworkSite.StartAsync(it =>
+            it.Shells[1].RunAsync("ip route add 10.208.0.0/12 dev eth0")
+        );
         await site.ApplyAsync("calls.khan");
         Assert.StartsWith("172.", (await site.FindAsync("web1")).Single(it => it.Node == "node2").Address);
         await site.Shell.UntilAsync(Both);
@@ -96,7 +98,8 @@ public sealed class RoughNetworkTests
         await site.Flock.PowerOffAsync(site.Flock.Nodes);
         RunningFlock.Start(site.Flock.Nodes[0]);
         RunningFlock.Start(site.Flock.Nodes[1]);
-        var inside = $"nsenter --net -t $(pgrep -xf '/bin/sleep 7300' | while read pid; do grep -qF {caller} /proc/$pid/net/fib_trie && echo $pid; done)";
+        var inside =
+            $"nsenter --net -t $(pgrep -xf '/bin/sleep 7300' | while read pid; do grep -qF {caller} /proc/$pid/net/fib_trie && echo $pid; done)";
         await site.Shell.UntilAsync($"{inside} python3 peer.py call {name} 2>/dev/null | grep -x 'one {far} {caller}'");
     }
 
@@ -104,7 +107,9 @@ public sealed class RoughNetworkTests
     public async Task What_a_limit_drops_is_counted_and_named()
     {
         await using var site = await NetworkSite.StartAsync(it =>
-            it.Shell.RunAsync("echo nameserver 10.77.0.200 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf; ip neighbour add 10.77.0.200 lladdr 02:00:00:00:00:01 dev eth0")
+            it.Shell.RunAsync(
+                "echo nameserver 10.77.0.200 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf; ip neighbour add 10.77.0.200 lladdr 02:00:00:00:00:01 dev eth0"
+            )
         );
         await site.Shell.RunAsync("sed -i 's/^  port talk.*/&\\n  ports all/' calls.khan");
         await site.ApplyAsync("calls.khan");
