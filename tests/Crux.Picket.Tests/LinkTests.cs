@@ -125,6 +125,32 @@ public sealed class LinkTests
     }
 
     [Fact]
+    public void A_silent_link_comes_last_and_a_dead_machine_is_cut_off_until_it_answers_again()
+    {
+        var far = Two.Start("db1_0", place: 1);
+        var near = Three.Start("db1_0", place: 1);
+        Settle();
+        var healthy = One.Machine.Report;
+        var silence = new Launcher.Protocol.LinkStatus { Key = Two.Machine.Report.Key, SilentMs = 3_000 };
+
+        Assert.True(One.Machine.Hear(new(healthy) { Links = { silence } }));
+        One.Step(_flock);
+        Assert.Equal([near.Address], One.Choices);
+
+        One.Step([One], shutOut: Three.Member.Id);
+        Assert.Empty(One.Choices);
+        One.PeerOf(Two)!.IsDead = true;
+        One.Step([One]);
+        Assert.Empty(One.Plan.Services[0].Instances);
+
+        // The flock has not taken it back yet.
+        One.PeerOf(Two)!.IsDead = false;
+        One.Machine.Hear(healthy);
+        One.Step([One]);
+        Assert.Equal([far.Address], One.Choices);
+    }
+
+    [Fact]
     public void A_new_key_is_not_used_before_the_peer_has_it()
     {
         var db = Two.Start("db1_0", place: 1);

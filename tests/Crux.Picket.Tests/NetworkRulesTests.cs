@@ -161,7 +161,7 @@ public sealed class NetworkRulesTests
         Assert.Contains("such as", InstanceRange.TryParse(text, out _));
 
     [Fact]
-    public void Dropped_connections_are_a_warning_until_one_passes()
+    public void Dropped_connections_are_a_warning_until_one_passes_or_the_chain_goes()
     {
         var watch = new DropWatch();
         bool Sees(int offered, int passed, long nowMs)
@@ -178,6 +178,14 @@ public sealed class NetworkRulesTests
             [Sees(5, 5, 0), Sees(6, 5, 1), Sees(9, 5, 2), Sees(9, 5, 3), Sees(10, 6, 4)]
         );
         Assert.Equal([true, false], [Sees(20, 6, 5), Sees(20, 6, 700_000)]);
+
+        Assert.True(Sees(30, 6, 700_001));
+        Assert.Contains(
+            "the chain FORWARD",
+            watch.Warning("table ip filter {\nchain FORWARD {\ntype filter hook forward priority 0; policy drop;")
+        );
+        Assert.Null(watch.Warning(""));
+        Assert.False(Sees(30, 6, 700_002));
     }
 
     [Fact]

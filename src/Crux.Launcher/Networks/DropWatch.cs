@@ -18,6 +18,7 @@ internal sealed partial class DropWatch
     private readonly Dictionary<string, long> _counts = [],
         _notPassed = [],
         _droppedAtMs = [];
+    private string? _namedChain;
 
     /// <summary>Whether <see cref="Warning"/> has something to say.</summary>
     public bool SeesDrops => _droppedAtMs.Count > 0;
@@ -50,6 +51,7 @@ internal sealed partial class DropWatch
             if (passed > 0 || nowMs - _droppedAtMs.GetValueOrDefault(name) > RememberMs)
                 _droppedAtMs.Remove(name);
         }
+        _namedChain = SeesDrops ? _namedChain : null;
 
         long Growth(string counter)
         {
@@ -58,14 +60,23 @@ internal sealed partial class DropWatch
         }
     }
 
+    /// <summary>Null if the chain that the last warning has named is gone. The drops are then forgotten.</summary>
     /// <param name="chains">The output of <c>nft list chains</c>.</param>
-    public string Warning(string chains)
+    public string? Warning(string chains)
     {
+        var named = _namedChain;
+        _namedChain = DroppingChain(chains);
+        if (named is not null && _namedChain is null)
+        {
+            _droppedAtMs.Clear();
+            _notPassed.Clear();
+            return null;
+        }
         var what = string.Join(
             " and ",
             Directions.Where(it => _droppedAtMs.ContainsKey(it.Name)).Select(it => it.Words)
         );
-        var cause = DroppingChain(chains) is { } chain
+        var cause = _namedChain is { } chain
             ? $": {chain} drops forwarded packets by default"
             : " when it forwards them";
         return $"This machine's firewall drops {what}{cause}. Crux changes no rule but its own. "

@@ -16,7 +16,7 @@ internal sealed class PathProbe(long startMs)
 
     /// <summary>Between two rounds: after an unanswered one, and after an answered one.</summary>
     private const int RetryMs = 1_000,
-        PeriodMs = 10_000;
+        PeriodMs = 3_000;
 
     private static readonly int[] Sizes = [LargestMtu, 1_380, 1_320, SafeMtu, 1_200, 1_000, 576];
 

@@ -108,13 +108,9 @@ internal sealed class LinkStreams(NodeContext node, PeerTable table, Action<Acti
 
     private async Task ProbeAsync(Peer peer, CancellationToken stopping)
     {
-        if (await MachineProbe.AnswersAsync(peer.Address, stopping))
-            return;
-        change(() =>
-        {
-            if (peer.IsMissing)
-                table.Forget(peer);
-        });
+        var isDead = !await MachineProbe.AnswersAsync(peer.Address, stopping);
+        if (isDead != peer.IsDead)
+            change(() => peer.IsDead = isDead && peer.IsMissing);
     }
 
     private async Task CallAsync(

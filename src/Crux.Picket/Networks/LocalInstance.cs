@@ -2,6 +2,7 @@ using Crux.Contracts.Instances;
 using Crux.Launcher.Networks;
 using Crux.Launcher.Protocol;
 using Crux.Machines.Registry;
+using Google.Protobuf.Collections;
 
 namespace Crux.Picket.Networks;
 
@@ -59,7 +60,7 @@ internal sealed record LocalInstance(InstanceSpec Spec, Target Target)
             _ => Readiness.Stopping,
         };
 
-    private static OpenedPorts PortsOf(InstanceSpec spec, IDictionary<string, int> assigned)
+    private static OpenedPorts PortsOf(InstanceSpec spec, MapField<string, int> assigned)
     {
         if (spec.AllPorts)
             return new() { All = true };

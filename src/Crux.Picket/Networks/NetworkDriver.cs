@@ -168,17 +168,15 @@ internal sealed class NetworkDriver : IDisposable
         return hasChanged || _sent.Plan is null;
     }
 
-    // Returns whether what peers must know of the device has changed.
+    // Returns whether a new plan is needed.
     private async Task<bool> AskAsync(RouterPlan? plan, CancellationToken stopping)
     {
-        var before = _machine.Report;
         var report = (await _picket.Link.AskAsync(new Request { Router = new() { Plan = plan } }, stopping)).Router;
-        _machine.Report = report;
         foreach (var verdict in report.Seen.Select(calls => _machine.Planner?.Judge(calls)).OfType<SeenConnections>())
             _gateway.Links.Count(verdict);
         foreach (var (limit, count) in report.Drops)
             _troubles.CountDrops(limit, count);
-        return (report.Key, report.Port, report.Problem) != (before.Key, before.Port, before.Problem);
+        return _machine.Hear(report);
     }
 
     // Returns false if the node has no private instances and no peers.

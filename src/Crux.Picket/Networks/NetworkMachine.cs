@@ -1,5 +1,6 @@
 using Crux.Launcher.Networks;
 using Crux.Launcher.Protocol;
+using Google.Protobuf;
 
 namespace Crux.Picket.Networks;
 
@@ -11,6 +12,9 @@ namespace Crux.Picket.Networks;
 /// <param name="serial">Above all that an earlier daemon has sent.</param>
 internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
 {
+    /// <summary>After so long without an answer to its probes, a link gets new connections only if no other instance serves.</summary>
+    private const int SilenceMs = 2_500;
+
     private Dictionary<string, long> _stoppingSince = [];
     private List<(Peer Peer, CallerState? Callers, TargetState? Targets, LinkEnd End)> _heard = [];
 
@@ -30,6 +34,15 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
     /// <summary>Of the step that is under way, or was last.</summary>
     public long Serial => serial;
 
+    /// <summary>Takes the launcher's answer. Returns whether it calls for another step.</summary>
+    public bool Hear(RouterReport report)
+    {
+        var before = Report;
+        Report = report;
+        return (report.Key, report.Port, report.Problem) != (before.Key, before.Port, before.Problem)
+            || !SilentKeys(report).SetEquals(SilentKeys(before));
+    }
+
     /// <param name="plan">Has the range, the node's leased blocks and the links' port. It gets the rest.</param>
     public void Begin(
         RouterPlan plan,
@@ -46,6 +59,9 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
             .Select(text => NodeId.TryParse(text, out var node) ? node : default)
             .ToHashSet();
         Peers.Update(view, nodes, Services.Select(service => service.FullName).ToHashSet(), nowMs);
+        var silent = SilentKeys(Report);
+        foreach (var peer in Peers.All)
+            peer.IsSilent = silent.Contains(peer.End.Key);
         // The device stays with the instances, so that its key does not change whenever the last peer goes.
         if (Peers.All.Count == 0 && (instances.Count == 0 || Report.Key.IsEmpty))
             plan.ClearLinkPort();
@@ -71,8 +87,7 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
                 Port = Report.Port,
                 Blocks = { planner.Plan.Blocks },
                 Problem = Report.Problem,
-                PeerKey =
-                    planner.IsLinked(peer) && Report.Problem.Length == 0 ? end.Key : Google.Protobuf.ByteString.Empty,
+                PeerKey = planner.IsLinked(peer) && Report.Problem.Length == 0 ? end.Key : ByteString.Empty,
             };
             if (peer.Called is { } called)
             {
@@ -113,6 +128,9 @@ internal sealed class NetworkMachine(NodeId self, CallRules rules, long serial)
             Rules = rules.State.Rules,
             PeerRules = rules.State.Peers,
         };
+
+    private static HashSet<ByteString> SilentKeys(RouterReport report) =>
+        [.. report.Links.Where(link => link.SilentMs > SilenceMs).Select(link => link.Key)];
 
     private bool IsMutual(Peer peer) => Planner!.Plan.Peers.Any(link => link.Key == peer.End.Key && link.IsMutual);
 

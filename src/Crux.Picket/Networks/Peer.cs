@@ -28,6 +28,13 @@ internal sealed class Peer(NodeId node, NetAddress address)
     /// <summary>Whether the flock has lost sight of it.</summary>
     public bool IsMissing { get; set; }
 
+    /// <summary>Whether it is missing and its machine does not answer. All connections with it end.</summary>
+    /// <remarks>It is still remembered. After a partition its instances then serve at once, long before the flock takes it back.</remarks>
+    public bool IsDead { get; set; }
+
+    /// <summary>Whether its link answers no probe.</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>Whether it has described a device that this node can link to.</summary>
     public bool HasDevice =>
         End is { Key.Length: KeyBytes, Port: > 0 and <= ushort.MaxValue, Blocks.Count: > 0 }

@@ -57,6 +57,7 @@ internal sealed class PeerTable
             var member = view.Find(peer.Node);
             peer.Address = member?.Address ?? peer.Address;
             peer.IsMissing = member is null ? !view.MayBeUnnamed(peer.Node) : member.Status == MemberStatus.Unreachable;
+            peer.IsDead &= peer.IsMissing;
             // The registry drops an instance when it begins to stop, but its connections need the link until it has exited.
             var hasTargets = peer.Called?.Heard?.Targets.Any(it => Planner.IsAmong(it, services)) is true;
             if (!(hasTargets || wanted.Contains(peer.Node)) || HasExpired(peer.Called?.LostMs, nowMs))
@@ -79,13 +80,11 @@ internal sealed class PeerTable
         peer.Calling = null;
     }
 
-    /// <summary>Its machine is dead. All connections with it end.</summary>
-    public void Forget(Peer peer)
+    private void Forget(Peer peer)
     {
         DropCalled(peer);
         DropCalling(peer);
-        if (_peers.GetValueOrDefault(peer.Node) == peer)
-            _peers.Remove(peer.Node);
+        _peers.Remove(peer.Node);
     }
 
     private static bool HasExpired(long? lostMs, long nowMs) => nowMs - lostMs >= GatewayFacts.MissingMs;

@@ -1,5 +1,4 @@
 using Crux.Gateway;
-using Crux.Launcher.Networks;
 using Crux.Launcher.Protocol;
 using Google.Protobuf;
 
@@ -111,10 +110,12 @@ internal sealed class Planner
         // So its instances keep their connections, and get no new ones until then.
         var remote =
             from peer in _linked
+            where !peer.IsDead
+            let takesCalls = peer.Knows(key) && peer is not { IsMissing: true, IsSilent: true }
             from target in peer.Called?.Heard?.Targets ?? []
             where IsUsable(target, peer)
-            let offered = peer.Knows(key) ? target : new Target(target) { Readiness = Readiness.Stopping }
-            select (Target: offered, IsAway: peer.IsMissing || !peer.Called!.IsConnected);
+            let offered = takesCalls ? target : new Target(target) { Readiness = Readiness.Stopping }
+            select (Target: offered, IsAway: peer.IsMissing || peer.IsSilent || !peer.Called!.IsConnected);
         var byName = _targets
             .Select(target => (Target: target, IsAway: false))
             .Concat(remote)
@@ -186,7 +187,7 @@ internal sealed class Planner
     {
         foreach (var set in Callers)
             _callers.Add((null, [.. set.Services], [.. set.Callers]));
-        foreach (var peer in _linked)
+        foreach (var peer in _linked.Where(peer => !peer.IsDead))
         {
             foreach (var set in peer.Calling?.Heard?.Sets ?? [])
                 _callers.Add((peer, [.. set.Services], [.. set.Callers.Where(caller => peer.Has(caller.Address))]));

@@ -1,6 +1,5 @@
 using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;

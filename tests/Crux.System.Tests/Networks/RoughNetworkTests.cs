@@ -31,6 +31,29 @@ public sealed class RoughNetworkTests
     }
 
     [Fact]
+    public async Task Calls_avoid_a_link_that_falls_silent_and_return_after_a_partition_before_the_node_does()
+    {
+        await using var site = await NetworkSite.StartAsync();
+        await site.ApplyAsync("calls.khan");
+        var far = (await site.FindAsync("web1")).Single(it => it.Node == "node3").Address;
+        await site.Shell.UntilAsync(Both);
+
+        await FilterAsync(site.Shells[2], "udp dport 23124 drop");
+        await site.Shell.UntilAsync($"{Peer} call web 30 2>/dev/null");
+        await site.Shells[2].RunAsync("nft delete table inet site");
+        await site.Shell.UntilAsync(Both);
+
+        var held = site.Shell.Start($"{await DetachedPeerAsync(site)} hold {far}");
+        await WhenPrintedAsync(held, "one");
+        await site.Flock.Nodes[2].Host.SetLinkAsync(up: false, Cancel);
+        await WhenPrintedAsync(held, "reset");
+        await FilterAsync(site.Shells[2], "udp dport 23123 drop");
+        await site.Flock.Nodes[2].Host.SetLinkAsync(up: true, Cancel);
+        await site.Shell.UntilAsync($"{Peer} call {far} 2>/dev/null");
+        Assert.DoesNotContain("node3", await site.Shell.RunAsync("crux members | grep -w alive"));
+    }
+
+    [Fact]
     public async Task A_node_avoids_a_range_that_its_site_uses_and_may_change_its_address()
     {
         await using var site = await NetworkSite.StartAsync(it =>
