@@ -10,6 +10,7 @@ public sealed partial class DocumentTests
     {
         ["tests/Crux.Architecture.Tests/DocumentTests.cs"] = "this rule",
         ["tests/Crux.Picket.Tests/ContainerRestrictionTests.cs"] = "paths inside a container",
+        ["tests/Crux.System.Tests/Networks/Projects/sentinel.yaml"] = "a path inside a container",
         ["tests/freeze-release"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/0.3.0/described.txt"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/FrozenNode.cs"] = OwnMounts,

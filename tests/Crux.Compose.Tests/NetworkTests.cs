@@ -20,7 +20,7 @@ public sealed class NetworkTests
         Assert.InRange(large.Text.Length, 1, 11 * small.Text.Length);
         var list = KhanList.Read(large.Text);
         Assert.Equal(250, list.Services.Count);
-        Assert.All(list.Services, service => Assert.Equal(3 * 249, list.Networks.NamesOf(service).Count()));
+        Assert.All(list.Services, service => Assert.Equal(3 * 250, list.Networks.NamesOf(service).Count()));
 
         static string ProjectOf(int count) =>
             "services:\n"
@@ -59,11 +59,17 @@ public sealed class NetworkTests
         };
         var links = peers.Where(peer => peer.Name == "s0" && peer != member).Select(peer => (peer, name: member.Link));
         var others = from peer in peers where !peer.IsJob from name in peer.NamesFor(member) select (peer, name);
+        var own = member
+            .NamesFor(member)
+            .Except(["localhost", member.ExtraHost], StringComparer.OrdinalIgnoreCase)
+            .Where(_ => !member.IsJob)
+            .Select(name => (peer: member, name));
         return
         [
             .. links
-                .Concat(others)
                 .Where(it => taken.Add(it.name))
+                .Concat(own)
+                .Concat(others.Where(it => taken.Add(it.name)))
                 .Select(it => ($"shop-{it.peer.Name}", it.name.ToLowerInvariant())),
         ];
     }

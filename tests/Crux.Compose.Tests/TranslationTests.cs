@@ -243,9 +243,21 @@ public sealed class TranslationTests
         var networks = list.Services.ToDictionary(service => service.Name, service => service.Program.Network);
         var names = list.Services.ToDictionary(service => service.Name, list.Networks.NamesOf);
 
-        Assert.Equal([("shop-app", "upstream"), ("shop-app", "app")], names["shop-proxy"]);
-        Assert.Equal([("shop-proxy", "proxy"), ("shop-db-1", "db_1"), ("shop-db-1", "shop.db")], names["shop-app"]);
-        Assert.Equal([("shop-app", "app"), ("shop-app", "api")], names["shop-db-1"]);
+        Assert.Equal([("shop-app", "upstream"), ("shop-proxy", "proxy"), ("shop-app", "app")], names["shop-proxy"]);
+        Assert.Equal(
+            [
+                ("shop-app", "app"),
+                ("shop-app", "api"),
+                ("shop-proxy", "proxy"),
+                ("shop-db-1", "db_1"),
+                ("shop-db-1", "shop.db"),
+            ],
+            names["shop-app"]
+        );
+        Assert.Equal(
+            [("shop-db-1", "db_1"), ("shop-db-1", "shop.db"), ("shop-app", "app"), ("shop-app", "api")],
+            names["shop-db-1"]
+        );
         Assert.Equal(["shop-db-1"], networks.Where(it => it.Value.IsOutboundOff).Select(it => it.Key));
     }
 

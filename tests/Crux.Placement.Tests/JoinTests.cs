@@ -31,7 +31,7 @@ public sealed class JoinTests
             _flock.ReplaceProctor();
             _flock.Run(30);
 
-            Assert.Equal(members.Split(' ').Skip(1), NamesOf("a"));
+            Assert.Equal(members.Split(' '), NamesOf("a"));
         }
     }
 
@@ -72,7 +72,7 @@ public sealed class JoinTests
         _flock.RunUntil("reverted");
         _flock.Run(120);
 
-        Assert.Equal(["b"], NamesOf("web1"));
+        Assert.Equal(["web1", "b"], NamesOf("web1"));
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class JoinTests
 
         var share = new DeanShare(new StoredShare(), []).Take(offer, SimulatedFlock.Signatures)!;
 
-        Assert.Equal(isTaken, share.Stored.Assignments.Any(it => it.Spec.Uses.Count > 0));
+        Assert.Equal(isTaken, share.Stored.Assignments.Any(it => it.Spec.Uses.Any(use => use.Name == "db")));
     }
 
     private static SimulatedFlock PrivateFlock()

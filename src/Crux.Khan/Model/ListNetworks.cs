@@ -45,6 +45,7 @@ public sealed class ListNetworks(IReadOnlyList<NetworkMember> members)
             .Select(host => host.Name)
             .Append(network.HostName)
             .ToHashSet();
+        own.ExceptWith(network.Hosts.Where(host => host.Address.Length > 0).Select(host => host.Name));
         foreach (var use in network.Names)
         {
             taken.Add(use.Name);

@@ -23,6 +23,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         SeenSet = "seen";
 
     private readonly StringBuilder _parts = new();
+    private int _choices;
 
     /// <summary>A table that counts new flows by caller and target. It is never replaced, so the counts last.</summary>
     /// <remarks>A full set only stops the counting of further pairs.</remarks>
@@ -38,12 +39,17 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
 
             """;
 
-    /// <summary>A script that replaces the table in one transaction.</summary>
-    /// <remarks>It relies on the router's strict check of the reverse path, without which an instance could send from any address.</remarks>
+    /// <summary>A script that replaces the rules in one transaction.</summary>
+    /// <remarks>
+    /// The chains stay. While a table is replaced, both versions have their hooks, and a packet can pass each while it is empty.
+    /// Chains are numbered and there are no named sets, so what is left over is empty, and is used again.
+    /// The script relies on the router's strict check of the reverse path, without which an instance could send from any address.
+    /// </remarks>
     public string Script(OutsideAccess outside)
     {
         _parts.Clear();
-        AddSetsAndChains();
+        _choices = 0;
+        AddChains();
         var callers = plan
             .Callers.SelectMany((group, index) => group.Addresses.Select(address => (address, index)))
             .ToList();
@@ -56,7 +62,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         );
         return $$"""
             table ip router
-            delete table ip router
+            flush table ip router
             table ip router {
               chain refuse {
                 meta l4proto tcp reject with tcp reset
@@ -100,7 +106,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
                 ct mark set {{Mark}}
                 iifgroup {{Instances}} jump may_call
                 iifgroup {{Instances}} oifname "{{tunnel}}" accept
-                {{Rule("ip daddr vmap", admitted.Select(address => Jump(address, $"jump admit_{address:x8}")))}}
+                {{Rule("ip daddr vmap", admitted.Select((address, index) => Jump(address, $"jump admit_{index}")))}}
                 goto refuse
               }
               chain input {
@@ -123,14 +129,14 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
 
     private static IEnumerable<string> RulesOf(Admission admission)
     {
-        var callers = $"ip saddr @callers_{admission.Callers}";
+        var check = $"jump callers_{admission.Callers}";
         return admission.Ports.All
-            ? [$"{callers} accept"]
+            ? [check]
             :
             [
-                $"{callers} icmp type echo-request accept",
-                Rule($"{callers} tcp dport", admission.Ports.Tcp, "accept"),
-                Rule($"{callers} udp dport", admission.Ports.Udp, "accept"),
+                $"icmp type echo-request {check}",
+                Rule("tcp dport", admission.Ports.Tcp, check),
+                Rule("udp dport", admission.Ports.Udp, check),
             ];
     }
 
@@ -142,16 +148,13 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         yield return $"dnat to {address}";
     }
 
-    private void AddSetsAndChains()
+    private void AddChains()
     {
         foreach (var (index, set) in plan.Sets.Index())
-        {
-            var elements = Rule("elements =", set.Addresses.Select(Ipv4.Format));
-            _parts.AppendLine(CultureInfo.InvariantCulture, $"set callers_{index} {{\ntype ipv4_addr\n{elements}\n}}");
-        }
+            AddChain($"callers_{index}", [Rule("ip saddr", set.Addresses.Select(Ipv4.Format), "accept")]);
         // Sidecars share the address of their main instance.
-        foreach (var admissions in plan.Admissions.GroupBy(admission => admission.Address))
-            AddChain($"admit_{admissions.Key:x8}", admissions.SelectMany(RulesOf));
+        foreach (var (index, admissions) in plan.Admissions.GroupBy(admission => admission.Address).Index())
+            AddChain($"admit_{index}", admissions.SelectMany(RulesOf));
         foreach (var (index, service) in plan.Services.Index())
             AddService($"service_{index}", service);
         foreach (var (index, group) in plan.Callers.Index())
@@ -171,21 +174,22 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
             // The router itself refuses it.
             [] => [$"dnat to {NetworkLayout.Router}"],
             [var only] => RulesOf(only),
-            _ => [AddDraw(name, service.Choices)],
+            _ => [AddDraw(service.Choices)],
         };
         AddChain(name, service.Proxied ? rules.Prepend(toGateway) : rules);
     }
 
     // Returns the rule that draws one of the choices.
-    private string AddDraw(string name, IEnumerable<Choice> choices)
+    private string AddDraw(IEnumerable<Choice> choices)
     {
         var ranges = new List<string>();
         var total = 0L;
-        foreach (var (index, choice) in choices.Index())
+        foreach (var choice in choices)
         {
-            AddChain($"{name}_{index}", RulesOf(choice));
+            var name = $"choice_{_choices++}";
+            AddChain(name, RulesOf(choice));
             var last = total + choice.Weight - 1;
-            ranges.Add($"{(last > total ? $"{total}-{last}" : $"{total}")} : goto {name}_{index}");
+            ranges.Add($"{(last > total ? $"{total}-{last}" : $"{total}")} : goto {name}");
             total = last + 1;
         }
         return Rule($"numgen random mod {total} vmap", ranges);

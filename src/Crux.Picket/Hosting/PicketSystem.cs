@@ -14,7 +14,6 @@ using Crux.Node.Systems;
 using Crux.Picket.Checks;
 using Crux.Picket.Discovery;
 using Crux.Picket.Kernel;
-using Crux.Picket.Networks;
 using Crux.Picket.Tracking;
 using Crux.Services;
 

@@ -85,7 +85,7 @@ public sealed class ClusterTests
 
         await shell.UntilAsync("crux logs habits-migrate | grep -c waiting | grep -vx '[0-3]'");
         Assert.DoesNotContain("app:x", await shell.RunAsync("crux logs habits-migrate"));
-        await shell.RunAsync("crux exec habits-db -- busybox touch /tmp/go");
+        await shell.RunAsync("crux exec habits-db -- busybox touch /dev/shm/go");
         await shell.UntilAsync("crux logs habits-migrate | grep app:x");
 
         await shell.RunAsync("crux scale habits-app 3 --wait");

@@ -369,16 +369,16 @@ public sealed class PrivateNetworkTests
             "nft",
             """
             #!/bin/sh
-            [ "$1" = -f ] || exec /mnt/nft "$@"
+            [ "$1" = -f ] || exec /var/tmp/nft "$@"
             script=$(/bin/cat)
-            case $script in *tproxy*) /bin/rm /mnt/armed 2>/dev/null && kill -9 $PPID && exit 1 ;; esac
-            echo "$script" | /mnt/nft "$@"
+            case $script in *tproxy*) /bin/rm /var/tmp/armed 2>/dev/null && kill -9 $PPID && exit 1 ;; esac
+            echo "$script" | /var/tmp/nft "$@"
             """
         );
         await one.RunAsync(
-            "mount -t tmpfs tmpfs /mnt; cp /usr/sbin/nft /mnt; touch /mnt/armed; mount --bind nft /usr/sbin/nft"
+            "mount -t tmpfs tmpfs /var/tmp; cp /usr/sbin/nft /var/tmp; touch /var/tmp/armed; mount --bind nft /usr/sbin/nft"
         );
-        await one.RunAsync("crux restart web2 --wait; test ! -e /mnt/armed; umount /usr/sbin/nft");
+        await one.RunAsync("crux restart web2 --wait; test ! -e /var/tmp/armed; umount /usr/sbin/nft");
         await one.UntilAsync($"[ $({inRouter}) = {before.Trim()} ]");
 
         // The next launcher has adopted the networks.

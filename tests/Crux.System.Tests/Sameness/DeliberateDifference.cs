@@ -55,7 +55,13 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         new(Addresses, "broadcast|multicast", "answered", "timeout"),
         new(Addresses, "(call|send to) a stranger by address", "timeout", "ECONNREFUSED"),
         new(Addresses, "IPv6 addresses", "", "lo"),
-        new(Names, "resolve (server|alias|container|chosen|linked)", "SERVER", "OTHER", Service: "client"),
+        new(
+            Names,
+            "resolve (server(.same_default)?|alias|container|chosen|linked)",
+            "SERVER",
+            "OTHER",
+            Service: "client"
+        ),
         new(Names, "resolve pool", "REPLICA REPLICA", "OTHER"),
         new(Names, "resolve tasks.pool", "unknown", "REPLICA REPLICA"),
         new(Names, "call replica 0", "no", "yes"),

@@ -2,7 +2,7 @@ name: habits
 services:
   db:
     image: postgres:15
-    command: sh -c 'until [ -e /tmp/go ]; do sleep 0.2; done; exec httpd -f -p 5432 -h /etc'
+    command: sh -c 'until [ -e /dev/shm/go ]; do sleep 0.2; done; exec httpd -f -p 5432 -h /etc'
     stop_signal: SIGKILL
   migrate:
     image: postgres:15
@@ -10,7 +10,7 @@ services:
     stop_signal: SIGKILL
   app:
     image: nginx:1.22
-    command: sh -c 'hostname >/tmp/index.html; exec httpd -f -p 8000 -h /tmp'
+    command: sh -c 'hostname >/run/index.html; exec httpd -f -p 8000 -h /run'
     stop_signal: SIGKILL
   nginx:
     image: nginx:1.22

@@ -1,7 +1,7 @@
 using Crux.Contracts.Instances;
 using Crux.Launcher.Networks;
 
-namespace Crux.Picket.Networks;
+namespace Crux.Picket;
 
 /// <summary>An address for an instance that is about to start. It stands for the instance until it is disposed.</summary>
 /// <param name="spec">With the address, and the places of its names.</param>
@@ -11,7 +11,7 @@ internal sealed class AddressLease(InstanceSpec spec, InstanceRange range, Actio
 
     public InstanceRange Range => range;
 
-    /// <summary>That of the first <see cref="CallerState"/> that has the instance.</summary>
+    /// <summary>That of the first step of the network that has the instance.</summary>
     public long? Serial { get; set; }
 
     /// <summary>Set when the routers of this node and of the services that it uses know it.</summary>
