@@ -11,10 +11,10 @@ def serve(word):
     me = own_address()
 
     def talk(client, address):
-        with client, client.makefile("rwb", 0) as stream:
+        with client, client.makefile("rb") as lines:
             try:
-                stream.write(f"{word} {me} {address}\n".encode())
-                for line in stream:
+                client.sendall(f"{word} {me} {address}\n".encode())
+                for line in lines:
                     client.sendall(line)
             except OSError:
                 pass
