@@ -96,7 +96,8 @@ public sealed class CruxNodeOptions
     /// <summary>The loopback address and port on which the node answers DNS queries for the domain <c>crux</c>. Default: none.</summary>
     public string? Dns { get; set; }
 
-    /// <summary>The IPv4 range from which private networks get their addresses. The machine must not use it. Default: 10.208.0.0/12, or another if the machine uses that.</summary>
+    /// <summary>The IPv4 range from which private networks get their addresses. The machine must not use it.</summary>
+    /// <remarks>Default: 10.208.0.0/12, or another if the machine uses that.</remarks>
     public string? InstanceNetwork { get; set; }
 
     /// <summary>An etcd cluster that holds group info in place of the keepers. Default: none.</summary>

@@ -172,8 +172,9 @@ internal sealed class CallGate
         }
 
         var group = reply.Group;
+        var flock = reply.HasFlockUuid ? reply.FlockUuid : null;
         var told = new Told([.. _targets.Zip(reply.Targets, (target, rules) => new Target(
-            new TrustParty(target.Group.Length > 0 ? target.Group : group, target.Instance), RuleReader.Compile(rules)))], reply.HasFlockUuid ? reply.FlockUuid : null);
+            new TrustParty(target.Group.Length > 0 ? target.Group : group, target.Instance), RuleReader.Compile(rules)))], flock);
         _current = told;
         _isPending = false;
         Wake();

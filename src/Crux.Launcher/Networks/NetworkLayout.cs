@@ -24,7 +24,8 @@ public static class NetworkLayout
     /// <summary>The name server. Docker's has the same address, which some images rely on.</summary>
     public const string Resolver = "127.0.0.11";
 
-    /// <summary>The port that the gateway really has at <see cref="Resolver"/> and <see cref="Router"/>. No protocol uses it, so programs may listen on any other.</summary>
+    /// <summary>The port that the gateway really has at <see cref="Resolver"/> and <see cref="Router"/>.</summary>
+    /// <remarks>No protocol uses it, so programs may listen on any other.</remarks>
     public const int GatewayPort = 4;
 
     /// <summary>The names of an instance's <c>uses</c>, each with the address that it resolves to.</summary>
