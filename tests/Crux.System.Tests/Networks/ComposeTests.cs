@@ -222,6 +222,8 @@ public sealed class ComposeTests
         await load.WaitForExitAsync(RunningFlock.Limit, Cancel);
 
         var answers = load.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        if (answers.Contains("failed"))
+            Assert.Fail($"A request failed.\n{await shell.RunAsync("crux logs shop-proxy")}\n{shell.NodeLogs}");
         Assert.Equal(["1", "2"], answers.Distinct());
         Assert.Equal("2", answers[^1]);
         Assert.True(

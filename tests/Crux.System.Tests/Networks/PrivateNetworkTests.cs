@@ -378,7 +378,8 @@ public sealed class PrivateNetworkTests
         await one.RunAsync(
             "mount -t tmpfs tmpfs /var/tmp; cp /usr/sbin/nft /var/tmp; touch /var/tmp/armed; mount --bind nft /usr/sbin/nft"
         );
-        await one.RunAsync("crux restart web2 --wait; test ! -e /var/tmp/armed; umount /usr/sbin/nft");
+        // Lazily, because the launcher may be running it.
+        await one.RunAsync("crux restart web2 --wait; test ! -e /var/tmp/armed; umount --lazy /usr/sbin/nft");
         await one.UntilAsync($"[ $({inRouter}) = {before.Trim()} ]");
 
         // The next launcher has adopted the networks.

@@ -19,6 +19,9 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
     /// <summary>The <c>crux</c> that scripts call; today's by default.</summary>
     public string Cli { get; init; } = Programs.CruxCli;
 
+    /// <summary>The end of each daemon's log, for the message of a failed test.</summary>
+    public string NodeLogs => string.Join('\n', flock.Nodes.Where(it => it.WasStarted).Select(it => it.Process.Story));
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public LabProcess Start(string script) =>
@@ -43,9 +46,7 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
         var code = await shell.WaitForExitAsync(2 * RunningFlock.Limit, Cancel);
         TestContext.Current.TestOutputHelper?.WriteLine($"$ {script}\n{shell.Out}");
         if (code != expected)
-            Assert.Fail(
-                $"Exit code {code}.\n{string.Join('\n', flock.Nodes.Where(it => it.WasStarted).Select(it => it.Process.Story))}"
-            );
+            Assert.Fail($"Exit code {code}, not {expected}, of: {script}\n{shell.Story}\n{NodeLogs}");
         return shell.Out;
     }
 
