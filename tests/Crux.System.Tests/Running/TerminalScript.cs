@@ -39,7 +39,7 @@ internal static class TerminalScript
         expect(b"echo $TERM $(tty) >$(tty)\r", rb"vt220 /dev/pts/\d+\r\n")
         resize(40, 120)
         expect(b"until stty size | grep '^40'; do sleep 0.1; done\r", rb"40 120\r\n")
-        expect(b"sh -c 'echo $((6 * 7)); exec sleep 600'\r", rb"\n42\r\n")
+        expect(b"sh -c 'echo $((6 * 7)); exec sleep 600'\r", rb"42\r\n")
         expect(b"\x03", rb"[$#] ")
         expect(b"echo code $?\r", rb"code 130")
         expect(b"seq 20000; exit 7\r", rb"\n20000\r\n")
