@@ -31,7 +31,10 @@ public sealed class DrainDriver(LauncherWatch launcher)
             {
                 var busy = _uses
                     .Select(it => it.Key)
-                    .Where(use => draining.TryGetValue(use.Id, out var spec) && Delays(use, spec));
+                    .Where(use => draining.TryGetValue(use.Id, out var spec) && Delays(use, spec))
+                    .ToList();
+                foreach (var use in busy)
+                    use.End?.IsDraining = true;
                 foreach (var id in draining.Keys.Except(busy.Select(use => use.Id)).ToList())
                 {
                     await launcher.ReportDrainedAsync(id, stopping);

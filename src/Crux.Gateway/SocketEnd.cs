@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Gateway;
 
@@ -12,6 +13,7 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     private SslStream? _tls;
     private long _usedMs = Environment.TickCount64;
     private volatile bool _awaitsAnswer;
+    private volatile bool _awaitsLastResponse;
 
     internal Socket Socket => socket;
 
@@ -19,6 +21,9 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
 
     /// <summary>Whether the other side has ended its direction.</summary>
     internal bool HasPeerEnded { get; private set; }
+
+    /// <summary>Whether the other side is a stopping instance. Its next HTTP response then asks the caller to close.</summary>
+    internal bool IsDraining { get; set; }
 
     /// <inheritdoc/>
     public override void Reset() => socket.Close(timeout: 0);
@@ -84,6 +89,11 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     {
         var count = await ReceiveAsync(buffer, cancellationToken);
         HasPeerEnded = count == 0 && !buffer.IsEmpty;
+        if (count > 0 && _awaitsLastResponse)
+        {
+            _awaitsLastResponse = false;
+            HttpKeepAlive.TryEnd(buffer.Span[..count]);
+        }
         NoteUse(awaitsAnswer: false);
         return count;
     }
@@ -92,6 +102,8 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     protected override async ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         NoteUse(awaitsAnswer: true);
+        if (IsDraining && HttpKeepAlive.IsRequest(data.Span))
+            _awaitsLastResponse = true;
         if (!data.IsEmpty)
             await SendAsync(default, data, cancellationToken);
         else if (_tls is not null)

@@ -13,6 +13,7 @@ public sealed class NetlinkMessage
 
     private const ushort IsRequest = 1,
         WantsAnswer = 4,
+        FlagsAt = 6,
         AttributeHeadBytes = 4,
         TypeMask = 0x3FFF;
 
@@ -26,7 +27,7 @@ public sealed class NetlinkMessage
             0,
             0,
             .. BitConverter.GetBytes(type),
-            .. BitConverter.GetBytes((ushort)(flags | IsRequest | WantsAnswer)),
+            .. BitConverter.GetBytes((ushort)(flags | IsRequest)),
         ]);
         _bytes.AddRange(new byte[HeadBytes - _bytes.Count]);
         _bytes.AddRange(header);
@@ -81,5 +82,12 @@ public sealed class NetlinkMessage
         return this;
     }
 
-    public byte[] ToArray() => [.. BitConverter.GetBytes(_bytes.Count), .. _bytes.Skip(sizeof(int))];
+    public byte[] ToArray(bool wantsAnswer = true)
+    {
+        var bytes = _bytes.ToArray();
+        BitConverter.TryWriteBytes(bytes, bytes.Length);
+        if (wantsAnswer)
+            BitConverter.TryWriteBytes(bytes.AsSpan(FlagsAt), (ushort)(BitConverter.ToUInt16(bytes, FlagsAt) | WantsAnswer));
+        return bytes;
+    }
 }

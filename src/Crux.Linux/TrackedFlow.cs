@@ -16,7 +16,8 @@ public sealed record TrackedFlow(
     bool IsAnswered
 )
 {
-    private const ushort Get = (1 << 8) | 1,
+    private const ushort Change = 1 << 8,
+        Get = (1 << 8) | 1,
         Delete = (1 << 8) | 2,
         GetCounts = (1 << 8) | 4,
         Nested = 0x8000;
@@ -65,6 +66,10 @@ public sealed record TrackedFlow(
     /// <summary>Its next packet counts as a first one. It does nothing if the entry has expired.</summary>
     public void Forget(Netlink kernel) =>
         kernel.TryAsk(new NetlinkMessage(Delete, 0, Header).Add(Original | Nested, Key));
+
+    /// <summary>It does nothing if the entry has expired.</summary>
+    public void SetMark(Netlink kernel, byte mark) =>
+        kernel.TryAsk(new NetlinkMessage(Change, 0, Header).Add(Original | Nested, Key).Add(Mark, [0, 0, 0, mark]));
 
     private static TrackedFlow Read(ReadOnlySpan<byte> entry)
     {

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Networks;
+using Crux.Launcher.Protocol;
 using Crux.Launcher.Routing;
 using static Crux.Picket.Tests.Lab.Specs;
 
@@ -31,8 +33,42 @@ public sealed class FirewallRulesTests
                 "ip saddr { 0.0.0.2, 0.0.0.3 } accept",
                 "ip daddr 169.254.0.0/16 goto refuse",
             ],
-            ChainOf(script, "outbound").Skip(1).Where(line => line.Length > 0)
+            RulesOf(script).Where(it => it.Chain == "side_outbound").Select(it => it.Rule)
         );
+    }
+
+    [Fact]
+    public void A_change_of_rules_deletes_no_set_that_a_packet_may_be_reading()
+    {
+        var service = new Balancer
+        {
+            Choices =
+            {
+                new Choice { Address = 2, Weight = 1 },
+                new Choice { Address = 3, Weight = 9 },
+            },
+            Instances = { 2, 3 },
+        };
+        var plan = new RouterPlan
+        {
+            Services = { service },
+            Callers = { new CallerGroup { Addresses = { 4, 5 }, Names = { new ServiceName { Address = 9 } } } },
+            Sets = { new AddressSet { Addresses = { 4, 5 } } },
+            Admissions = { new Admission { Address = 2, Ports = new() { Tcp = { 80, 81 } } } },
+        };
+        var script = new RouterRules(plan, "wg0").Script(new([], [], []));
+
+        var first = RuleSide.A.Place(script);
+        var second = RuleSide.FindInUse(first).Other.Place(script);
+
+        var withSets = RulesOf(first).Where(it => it.Rule.Contains('{')).Select(it => it.Chain).Distinct().ToList();
+        Assert.True(withSets.Count >= 7);
+        Assert.All(withSets, chain => Assert.DoesNotContain($" {chain}", second));
+        Assert.DoesNotMatch("flush table|delete", second);
+        Assert.Equal(RuleSide.B, RuleSide.FindInUse(second));
+
+        var machine = new NodeRules(7, [], [80, 81], ["eth0", "eth1"]) { ReachNode = [First, IPAddress.Any] }.Script();
+        Assert.DoesNotMatch(@"delete|\{ [^\n]+ \}", machine);
     }
 
     [Fact]
@@ -187,11 +223,15 @@ public sealed class FirewallRulesTests
     public void So_does_one_of_the_old_iptables(string table, bool drops) =>
         Assert.Equal(drops, InputChains.IptablesDrops(table));
 
-    private static List<string> ChainOf(NodeRules rules, string name) => ChainOf(rules.Script(), name);
+    private static IEnumerable<(string Chain, string Rule)> RulesOf(string script) =>
+        Regex
+            .Matches(script, @"^add rule ip router (\S+) (.*)", RegexOptions.Multiline)
+            .Select(it => (it.Groups[1].Value, it.Groups[2].Value));
 
-    private static List<string> ChainOf(string script, string name) =>
+    private static List<string> ChainOf(NodeRules rules, string name) =>
         [
-            .. script
+            .. rules
+                .Script()
                 .Split('\n', StringSplitOptions.TrimEntries)
                 .SkipWhile(line => line != $"chain {name} {{")
                 .TakeWhile(line => line != "}"),

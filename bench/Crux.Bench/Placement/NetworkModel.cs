@@ -134,10 +134,8 @@ internal sealed class NetworkModel
             Ports = new() { Tcp = { 80 } },
         };
 
-    // A line that opens or closes a block is no rule, and each comma adds an element to a set or a map.
-    private static int CountRules(string script) =>
-        Regex.Count(script, @"^ *(?!table|delete|chain|set|type|\})\S", RegexOptions.Multiline)
-        + Regex.Count(script, ", ");
+    // Each comma adds an element to a set or a map.
+    private static int CountRules(string script) => Regex.Count(script, "^add rule |, ", RegexOptions.Multiline);
 
     /// <param name="own">The service of the node's instance.</param>
     /// <param name="hosts">The nodes of the service that it uses, if it uses one.</param>

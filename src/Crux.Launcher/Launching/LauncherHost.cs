@@ -83,7 +83,7 @@ public static class LauncherHost
         Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
-        Background(() => new RouterDrain(site.Networks, supervisor, () => server.HasClients).Run(ending.Token));
+        Background(() => new RouterDrain(site.Networks, supervisor, () => server.HasClients, log).Run(ending.Token));
         server.Start();
         log(
             $"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances."

@@ -5,10 +5,11 @@ namespace Crux.Launcher.Networks;
 /// <summary>The rules inside a private network, which lead to the gateway. What confines it is in the router. It does no IO.</summary>
 internal static class InsideRules
 {
-    /// <summary>The gateway's TCP connections stay on the loopback, and are not tracked.</summary>
+    /// <summary>Only queries for names need tracking. TCP is tracked only for a container that may have rules of its own.</summary>
     public static string Script(InstanceSpec spec)
     {
         const string Resolver = NetworkLayout.Resolver;
+        const string Untracked = "meta l4proto tcp notrack";
         var gateway = $"{Resolver}:{NetworkLayout.GatewayPort}";
         var proxied = spec
             .Uses.Where(use => use.Address.Length > 0)
@@ -17,10 +18,12 @@ internal static class InsideRules
             .Append($"ip daddr {Resolver} tcp dport 53");
         if (ProxiedNames.ApplyTo(spec))
             proxied = proxied.Append($"ip daddr {ProxiedNames.Names} meta l4proto tcp");
+        var mayHaveOwnRules = spec.Container?.Capabilities.Contains("NET_ADMIN") is true;
         return $$"""
             table inet crux {
               chain to_gateway {
-                type filter hook prerouting priority -150
+                type filter hook prerouting priority -300
+                {{(mayHaveOwnRules ? "" : Untracked)}}
                 iif != lo accept
                 {{string.Join('\n', proxied.Select(match => $"{match} tproxy ip to {gateway} accept"))}}
               }
@@ -30,7 +33,7 @@ internal static class InsideRules
               }
               chain untracked {
                 type filter hook output priority -300
-                oif lo meta l4proto tcp notrack
+                {{(mayHaveOwnRules ? $"oif lo {Untracked}" : Untracked)}}
               }
             }
 

@@ -150,6 +150,9 @@ public sealed class NetworkTable
         return report;
     }
 
+    /// <inheritdoc cref="RouterDriver.Open"/>
+    public SafeFileHandle OpenRouter() => _router.Open();
+
     /// <inheritdoc cref="RouterDriver.LendGatewayListener"/>
     public void LendGatewayListener(Action<IReadOnlyList<System.Net.Sockets.SafeSocketHandle>> send) =>
         _router.LendGatewayListener(send);

@@ -40,10 +40,13 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
             return;
         var before = _applied?.Published ?? [];
         var closedBefore = _applied?.Closed ?? [];
+        // A table of unknown state may have chains that differ. Its counters go with it.
+        var removal = _applied is null ? NodeRules.Removal(group) : "";
+        if (_applied is null)
+            _drops.Reset();
         _applied = null;
-        Nft.Apply(rules.Script());
+        Nft.Apply(removal + rules.Script());
         _listing = Nft.List("table", "inet", NodeRules.TableOf(group));
-        _drops.Reset();
         _forwarding.TurnOn();
         _applied = rules;
         var moved = before.Except(rules.Published).Concat(rules.Published.Except(before)).Select(it => it.Port);

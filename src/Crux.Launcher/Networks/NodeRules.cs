@@ -31,12 +31,14 @@ internal sealed record NodeRules(
     /// <summary>A script that removes the table, whether or not it exists.</summary>
     public static string Removal(int group) => $"table inet {TableOf(group)}\ndelete table inet {TableOf(group)}\n";
 
-    /// <summary>A script that replaces the table. It changes no other, and its "accept" only ends its own chain.</summary>
+    /// <summary>A script that replaces the table's rules. It changes no other table, and its "accept" only ends its own chain.</summary>
     /// <remarks>A container with raw sockets can send any source address, so each chain checks that first.
-    /// A call from one instance to another's published port gets a new source, or the answer would bypass this table.</remarks>
+    /// A call from one instance to another's published port gets a new source, or the answer would bypass this table.
+    /// The chains stay and no rule has a set, so a packet meets either the old rules or the new ones.</remarks>
     public string Script() =>
-        Removal(Group)
-        + $$"""
+        $$"""
+            table inet {{TableOf(Group)}}
+            flush table inet {{TableOf(Group)}}
             table inet {{TableOf(Group)}} {
               counter {{Outbound}}_offered {}
               counter {{Outbound}}_passed {}

@@ -36,8 +36,23 @@ internal static class FlowSweep
         foreach (var network in networks.Where(network => ends.Contains(Ipv4.Of(network.Address))))
             Abort(network, [.. ends[Ipv4.Of(network.Address)]]);
         // Last, because the reset of an aborted socket reaches a peer on another node only while its flow is tracked.
-        foreach (var flow in byVerdict[false].Concat(byVerdict[true].Where(rules.ShouldMove)))
+        foreach (var flow in byVerdict[false])
             flow.Forget(router);
+        Move(router, rules, [.. byVerdict[true].Where(rules.ShouldMove)]);
+    }
+
+    // A connection may have been answered since it was listed, and would break. So its handshake is held, and it is judged again.
+    private static void Move(Netlink router, FlowRules rules, List<TrackedFlow> flows)
+    {
+        const byte Held = RouterRules.Mark | RouterRules.Held;
+        flows.ForEach(flow => flow.SetMark(router, Held));
+        foreach (var flow in flows.Count > 0 ? TrackedFlow.List(router, Held) : [])
+        {
+            if (rules.ShouldMove(flow))
+                flow.Forget(router);
+            else
+                flow.SetMark(router, RouterRules.Mark);
+        }
     }
 
     // Otherwise a program that only reads would never learn of it.

@@ -40,6 +40,7 @@ internal sealed class Router : IDisposable
     private readonly Dictionary<string, ulong> _drops = [];
     private Dictionary<ulong, ulong>? _seen;
     private (RouterPlan Plan, OutsideAccess Outside, string Script)? _applied;
+    private RuleSide? _side;
     private Socket? _gatewayListener;
 
     private Router(RouterNamespace space, int group)
@@ -67,7 +68,7 @@ internal sealed class Router : IDisposable
     /// <exception cref="IOException">The machine refuses.</exception>
     public static Router Create(string folder, int group)
     {
-        var router = new Router(RouterNamespace.Create(folder), group) { _seen = [] };
+        var router = new Router(RouterNamespace.Create(folder), group) { _seen = [], _side = RuleSide.B };
         try
         {
             // That of a lost router may remain.
@@ -75,7 +76,6 @@ internal sealed class Router : IDisposable
             router.Apply(new(), new([], [], []));
             NetworkNamespace.Enter(router.Handle, () =>
             {
-                Nft.Apply(RouterRules.SeenScript);
                 foreach (var (name, value) in Settings)
                     Cgroup.TryWrite($"/proc/sys/net/{name}", value);
             });
@@ -127,7 +127,7 @@ internal sealed class Router : IDisposable
             return;
         var script = new RouterRules(plan, _tunnel).Script(outside);
         if (script != _applied?.Script)
-            NetworkNamespace.Enter(Handle, () => Nft.Apply(script));
+            NetworkNamespace.Enter(Handle, () => SwitchTo(script));
         _applied = (plan, outside, script);
     }
 
@@ -136,6 +136,9 @@ internal sealed class Router : IDisposable
 
     /// <inheritdoc cref="RouterNamespace.Hold"/>
     public void Hold() => _namespace.Hold();
+
+    /// <summary>A handle of its namespace, which the caller owns.</summary>
+    public SafeFileHandle Open() => Libc.Open($"/proc/self/fd/{Handle.Number()}", Libc.ReadOnly);
 
     /// <summary>A socket for its <see cref="TrackedFlow"/>s.</summary>
     public Netlink OpenNetfilter() => NetworkNamespace.Enter(Handle, () => new Netlink(Netlink.Netfilter));
@@ -149,7 +152,7 @@ internal sealed class Router : IDisposable
     {
         var report = new RouterReport();
         _peers.AddTo(report);
-        var seen = Nft.ReadCounters(_netfilter, RouterRules.SeenTable, RouterRules.SeenSet);
+        var seen = Nft.ReadCounters(_netfilter, RouterRules.Table, RouterRules.SeenSet);
         // What an earlier launcher has reported is not counted again.
         foreach (var (pair, total) in _seen is null ? [] : seen)
         {
@@ -197,6 +200,15 @@ internal sealed class Router : IDisposable
             socket.Dispose();
             throw;
         }
+    }
+
+    private void SwitchTo(string script)
+    {
+        var side = (_side ?? RuleSide.FindInUse(Nft.List("chain", "ip", RouterRules.Table, "input") ?? "")).Other;
+        // If nft is killed, nobody knows whether it has committed.
+        _side = null;
+        Nft.Apply(side.Place(script));
+        _side = side;
     }
 
     private void AddDrops(RouterReport report, string limit, ulong total)

@@ -26,6 +26,8 @@ internal sealed class RouterDriver(string folder, int group, Func<List<PrivateNe
 
     private Router Needed => _router ??= Router.Create(folder, group);
 
+    private Router Present => _router ?? throw new IOException("The node has no router now.");
+
     /// <summary>Takes over the router of an earlier launcher. If that is gone, the adopted networks get links to a new one.</summary>
     /// <param name="prepare">Called before a link to the machine is made.</param>
     public void Load(Action prepare)
@@ -119,7 +121,15 @@ internal sealed class RouterDriver(string folder, int group, Func<List<PrivateNe
     public void LendGatewayListener(Action<IReadOnlyList<SafeSocketHandle>> send)
     {
         lock (_gate)
-            send([(_router ?? throw new IOException("The node has no router now.")).OpenGatewayListener()]);
+            send([Present.OpenGatewayListener()]);
+    }
+
+    /// <inheritdoc cref="Router.Open"/>
+    /// <exception cref="IOException">There is no router.</exception>
+    public SafeFileHandle Open()
+    {
+        lock (_gate)
+            return Present.Open();
     }
 
     private static bool HasWork(RouterPlan plan) => plan is { HasLinkPort: true } or { Callers.Count: > 0 };

@@ -19,36 +19,29 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
     /// <summary>Marks the flows between instances.</summary>
     public const byte Mark = 1;
 
-    public const string SeenTable = "calls",
-        SeenSet = "seen";
+    /// <summary>Added to <see cref="Mark"/> while a flow's handshake must not go on.</summary>
+    public const byte Held = 2;
 
-    private readonly StringBuilder _parts = new();
+    public const string Table = "router";
+
+    /// <summary>Counts new flows by caller and target. When it is full, further pairs are not counted.</summary>
+    public const string SeenSet = "seen";
+
+    private const string Side = RuleSide.Any;
+
+    private readonly StringBuilder _chains = new();
     private int _choices;
 
-    /// <summary>A table that counts new flows by caller and target. It is never replaced, so the counts last.</summary>
-    /// <remarks>A full set only stops the counting of further pairs.</remarks>
-    public static string SeenScript =>
-        $$"""
-            table ip {{SeenTable}} {
-              set {{SeenSet}} { type ipv4_addr . ipv4_addr; flags dynamic, timeout; timeout 1m; size 1000000; }
-              chain count {
-                type filter hook forward priority -10
-                ct state new oifgroup {{Instances}} iifname != "{{Uplink}}" update @{{SeenSet}} { ip saddr . ip daddr counter }
-              }
-            }
-
-            """;
-
-    /// <summary>A script that replaces the rules in one transaction.</summary>
+    /// <summary>A script that replaces the rules in one transaction, once <see cref="RuleSide.Place"/> has given it a side.</summary>
     /// <remarks>
-    /// The chains stay. While a table is replaced, both versions have their hooks, and a packet can pass each while it is empty.
-    /// Chains are numbered and there are no named sets, so what is left over is empty, and is used again.
+    /// Chains are numbered, so one that is left over is out of reach, and is used again.
     /// The script relies on the router's strict check of the reverse path, without which an instance could send from any address.
     /// </remarks>
     public string Script(OutsideAccess outside)
     {
-        _parts.Clear();
+        _chains.Clear();
         _choices = 0;
+        AddChain("refuse", ["meta l4proto tcp reject with tcp reset", "reject"]);
         AddChains();
         var callers = plan
             .Callers.SelectMany((group, index) => group.Addresses.Select(address => (address, index)))
@@ -60,64 +53,50 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         var published = outside.Published.Select(it =>
             $"{Ipv4.Format(it.Address)} . {it.Port.Protocol} . {it.Port.Inside}"
         );
+        var names = callers.Select(it => Jump(it.address, $"goto {Side}names_{it.index}"));
+        var reach = callers.Select(it => Jump(it.address, $"goto {Side}reach_{it.index}"));
+        var admissions = admitted.Select((address, index) => Jump(address, $"jump {Side}admit_{index}"));
+        AddChain($"{Side}names", [Rule("ip saddr vmap", names)]);
+        AddChain($"{Side}returning", [Rule("ip saddr . ip daddr", returning, $"snat to {NetworkLayout.Router}")]);
+        AddChain($"{Side}may_call", [Rule("ip saddr vmap", reach), "goto refuse"]);
+        AddChain($"{Side}inbound", [Rule("ip daddr . meta l4proto . th dport", published, "accept"), "goto refuse"]);
+        AddChain(
+            $"{Side}outbound",
+            [
+                $"iifgroup != {Instances} drop",
+                Rule("ip daddr", closed, "goto refuse"),
+                Rule("ip saddr", outside.OutboundOff.Select(Ipv4.Format), "goto refuse"),
+                $"ip daddr {NetworkLayout.Node} accept",
+                Rule("ip saddr", outside.ReachLinkLocal.Select(Ipv4.Format), "accept"),
+                $"ip daddr {NetworkLayout.LinkLocal} goto refuse",
+            ]
+        );
+        AddChain(
+            $"{Side}forward",
+            [
+                $"oifname \"{Uplink}\" goto {Side}outbound",
+                $"iifname \"{Uplink}\" goto {Side}inbound",
+                $"ct state new oifgroup {Instances} update @{SeenSet} {{ ip saddr . ip daddr counter }}",
+                $"ct mark set {Mark}",
+                $"iifgroup {Instances} jump {Side}may_call",
+                $"iifgroup {Instances} oifname \"{tunnel}\" accept",
+                Rule("ip daddr vmap", admissions),
+                "goto refuse",
+            ]
+        );
+        AddChain(
+            $"{Side}input",
+            [
+                $"iifgroup {Instances} tcp dport {NetworkLayout.GatewayPort} ct status dnat accept",
+                $"iifname \"{tunnel}\" icmp type echo-request accept",
+                "goto refuse",
+            ]
+        );
+        AddHooks();
         return $$"""
-            table ip router
-            flush table ip router
-            table ip router {
-              chain refuse {
-                meta l4proto tcp reject with tcp reset
-                reject
-              }
-              {{_parts}}
-              chain names {
-                type nat hook prerouting priority -100
-                {{Rule(
-                $"iifgroup {Instances} ip saddr vmap",
-                callers.Select(it => Jump(it.address, $"goto names_{it.index}"))
-            )}}
-              }
-              chain returning {
-                type nat hook postrouting priority 100
-                {{Rule("ip saddr . ip daddr", returning, $"snat to {NetworkLayout.Router}")}}
-              }
-              chain may_call {
-                {{Rule("ip saddr vmap", callers.Select(it => Jump(it.address, $"goto reach_{it.index}")))}}
-                goto refuse
-              }
-              chain inbound {
-                {{Rule("ip daddr . meta l4proto . th dport", published, "accept")}}
-                goto refuse
-              }
-              chain outbound {
-                iifgroup != {{Instances}} drop
-                {{Rule("ip daddr", closed, "goto refuse")}}
-                {{Rule("ip saddr", outside.OutboundOff.Select(Ipv4.Format), "goto refuse")}}
-                ip daddr {{NetworkLayout.Node}} accept
-                {{Rule("ip saddr", outside.ReachLinkLocal.Select(Ipv4.Format), "accept")}}
-                ip daddr {{NetworkLayout.LinkLocal}} goto refuse
-              }
-              chain forward {
-                type filter hook forward priority 0
-                tcp flags & syn == syn tcp option maxseg size set rt mtu
-                ct state established,related accept
-                ct state invalid drop
-                oifname "{{Uplink}}" goto outbound
-                iifname "{{Uplink}}" goto inbound
-                ct mark set {{Mark}}
-                iifgroup {{Instances}} jump may_call
-                iifgroup {{Instances}} oifname "{{tunnel}}" accept
-                {{Rule("ip daddr vmap", admitted.Select((address, index) => Jump(address, $"jump admit_{index}")))}}
-                goto refuse
-              }
-              chain input {
-                type filter hook input priority 0
-                ct state established,related accept
-                iifgroup {{Instances}} tcp dport {{NetworkLayout.GatewayPort}} ct status dnat accept
-                iifname "{{tunnel}}" icmp type echo-request accept
-                goto refuse
-              }
-            }
-
+            add table ip {{Table}}
+            add set ip {{Table}} {{SeenSet}} { type ipv4_addr . ipv4_addr; flags dynamic, timeout; timeout 1m; size 1000000; }
+            {{_chains}}
             """;
     }
 
@@ -129,7 +108,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
 
     private static IEnumerable<string> RulesOf(Admission admission)
     {
-        var check = $"jump callers_{admission.Callers}";
+        var check = $"jump {Side}callers_{admission.Callers}";
         return admission.Ports.All
             ? [check]
             :
@@ -148,21 +127,36 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         yield return $"dnat to {address}";
     }
 
+    // These chains have no side, so their rules must have no set.
+    private void AddHooks()
+    {
+        const string Open = "ct state established,related accept";
+        AddChain("handshake", [$"ct mark {Mark | Held} drop", "tcp option maxseg size set rt mtu"]);
+        AddChain("names", [$"iifgroup {Instances} goto {Side}names"], "type nat hook prerouting priority -100;");
+        AddChain("returning", [$"goto {Side}returning"], "type nat hook postrouting priority 100;");
+        AddChain(
+            "forward",
+            ["tcp flags & syn == syn jump handshake", Open, "ct state invalid drop", $"goto {Side}forward"],
+            "type filter hook forward priority 0;"
+        );
+        AddChain("input", [Open, $"goto {Side}input"], "type filter hook input priority 0;");
+    }
+
     private void AddChains()
     {
         foreach (var (index, set) in plan.Sets.Index())
-            AddChain($"callers_{index}", [Rule("ip saddr", set.Addresses.Select(Ipv4.Format), "accept")]);
+            AddChain($"{Side}callers_{index}", [Rule("ip saddr", set.Addresses.Select(Ipv4.Format), "accept")]);
         // Sidecars share the address of their main instance.
         foreach (var (index, admissions) in plan.Admissions.GroupBy(admission => admission.Address).Index())
-            AddChain($"admit_{index}", admissions.SelectMany(RulesOf));
+            AddChain($"{Side}admit_{index}", admissions.SelectMany(RulesOf));
         foreach (var (index, service) in plan.Services.Index())
-            AddService($"service_{index}", service);
+            AddService($"{Side}service_{index}", service);
         foreach (var (index, group) in plan.Callers.Index())
         {
-            var names = group.Names.Select(name => Jump(name.Address, $"goto service_{name.Service}"));
+            var names = group.Names.Select(name => Jump(name.Address, $"goto {Side}service_{name.Service}"));
             var reached = group.Names.SelectMany(name => plan.Services[name.Service].Instances);
-            AddChain($"names_{index}", [Rule("ip daddr vmap", names)]);
-            AddChain($"reach_{index}", [Rule("ip daddr", reached.Select(Ipv4.Format), "return"), "goto refuse"]);
+            AddChain($"{Side}names_{index}", [Rule("ip daddr vmap", names)]);
+            AddChain($"{Side}reach_{index}", [Rule("ip daddr", reached.Select(Ipv4.Format), "return"), "goto refuse"]);
         }
     }
 
@@ -186,7 +180,7 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         var total = 0L;
         foreach (var choice in choices)
         {
-            var name = $"choice_{_choices++}";
+            var name = $"{Side}choice_{_choices++}";
             AddChain(name, RulesOf(choice));
             var last = total + choice.Weight - 1;
             ranges.Add($"{(last > total ? $"{total}-{last}" : $"{total}")} : goto {name}");
@@ -195,6 +189,12 @@ internal sealed class RouterRules(RouterPlan plan, string tunnel)
         return Rule($"numgen random mod {total} vmap", ranges);
     }
 
-    private void AddChain(string name, IEnumerable<string> rules) =>
-        _parts.AppendLine(CultureInfo.InvariantCulture, $"chain {name} {{\n{string.Join('\n', rules)}\n}}");
+    // A chain must be added after those that it leads to.
+    private void AddChain(string name, IEnumerable<string> rules, string hook = "")
+    {
+        var chain = $"ip {Table} {name}";
+        _chains.AppendLine(CultureInfo.InvariantCulture, $"add chain {chain} {{ {hook} }}; flush chain {chain}");
+        foreach (var rule in rules.Where(rule => rule.Length > 0))
+            _chains.AppendLine(CultureInfo.InvariantCulture, $"add rule {chain} {rule}");
+    }
 }

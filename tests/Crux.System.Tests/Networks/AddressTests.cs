@@ -19,6 +19,7 @@ public sealed class AddressTests
 
         await CallAsync(site);
         await StayOutAsync(site);
+        await UpdateBehindPoolAsync(site);
         await UpdateAndRestartUnderLoadAsync(site);
         await RevokeAsync(site);
         await LoseMachineAsync(site);
@@ -94,6 +95,26 @@ public sealed class AddressTests
             );
         Assert.Contains("refused", await site.Shell.RunAsync($"{Caller} busybox nc web 5999", 1));
         await site.Shell.RunAsync($"{Caller} ping -c 1 -W 1 {stranger}", 1);
+    }
+
+    private static async Task UpdateBehindPoolAsync(NetworkSite site)
+    {
+        string[] urls = ["http://10.77.0.1:8080/gateway", "http://10.77.0.1:8080/name"];
+        await site.ApplyAsync("pool.khan");
+        var load = site.Shell.Start($"exec python3 peer.py post {string.Join(' ', urls)}");
+        foreach (var url in urls)
+            await WhenPrintedAsync(load, $"{url} one");
+
+        await site.Shell.RunAsync("""sed -i 's/"one"/"two"/' pool.khan""");
+        await site.ApplyAsync("pool.khan");
+        foreach (var url in urls)
+            await WhenPrintedAsync(load, $"{url} two");
+        await site.Shell.RunAsync("touch enough");
+
+        Assert.Equal(0, await load.WaitForExitAsync(RunningFlock.Limit, Cancel));
+        var expected = urls.SelectMany(url => new[] { $"{url} one whole", $"{url} two whole" });
+        Assert.Equal(expected, Lines(load.Out).Distinct().Order());
+        await site.Shell.RunAsync("rm enough; crux delete pool --wait");
     }
 
     private static async Task UpdateAndRestartUnderLoadAsync(NetworkSite site)

@@ -1,9 +1,11 @@
 """A server and its clients, for tests of private networks. The first argument names the part."""
+import http.server
 import os
 import socket
 import sys
 import threading
 import time
+import urllib.request
 
 
 def serve(word):
@@ -31,6 +33,40 @@ def serve(word):
     while True:
         client, address = listener.accept()
         threading.Thread(target=talk, args=(client, address[0].split(":")[-1]), daemon=True).start()
+
+
+def pages(word):
+    """HTTP with keep-alive on TCP 8000. It takes a while to answer, and dies at its stop signal."""
+
+    class Page(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def do_POST(self):
+            body = word.encode() + self.rfile.read(int(self.headers["Content-Length"]))
+            time.sleep(0.1)
+            self.send_response(200)
+            self.send_header("Content-Length", len(body))
+            self.end_headers()
+            self.wfile.write(body)
+
+    http.server.ThreadingHTTPServer(("", 8000), Page).serve_forever()
+
+
+def post(*urls):
+    """Keeps four requests open at each URL, until the file "enough" appears. A proxy does not repeat a POST."""
+
+    def repeat(url):
+        sent = b"x" * 5000
+        while not os.path.exists("enough"):
+            try:
+                with urllib.request.urlopen(url, sent, 30) as response:
+                    outcome = response.read().replace(sent, b" whole").decode()
+            except OSError as problem:
+                outcome = f"failed {problem!r}"
+            os.write(1, f"{url} {outcome}\n".encode())
+
+    for url in urls * 4:
+        threading.Thread(target=repeat, args=[url]).start()
 
 
 def own_address():
