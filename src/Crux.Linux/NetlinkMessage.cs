@@ -87,7 +87,10 @@ public sealed class NetlinkMessage
         var bytes = _bytes.ToArray();
         BitConverter.TryWriteBytes(bytes, bytes.Length);
         if (wantsAnswer)
-            BitConverter.TryWriteBytes(bytes.AsSpan(FlagsAt), (ushort)(BitConverter.ToUInt16(bytes, FlagsAt) | WantsAnswer));
+            BitConverter.TryWriteBytes(
+                bytes.AsSpan(FlagsAt),
+                (ushort)(BitConverter.ToUInt16(bytes, FlagsAt) | WantsAnswer)
+            );
         return bytes;
     }
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Linux;
@@ -6,7 +8,8 @@ namespace Crux.Linux;
 public sealed unsafe class ProcessHandle : IDisposable
 {
     private const int SendSignal = 424,
-        OpenPidFd = 434;
+        OpenPidFd = 434,
+        GetDescriptor = 438;
     private const int NoHang = 1,
         SigStop = 19;
 
@@ -64,6 +67,29 @@ public sealed unsafe class ProcessHandle : IDisposable
         foreach (var child in WaitForExit(TimeSpan.Zero) ? [] : ProcessStat.Find((_, stat) => stat.Parent == Pid))
             Libc.Kill(ProcessStat.Of(child) is { Group: > 1 } stat ? -stat.Group : child, Libc.SigKill);
         Libc.Kill(-Pid, Libc.SigKill);
+    }
+
+    /// <summary>Copies of its sockets, which the caller owns. None if it is gone, without the right to trace it, or before Linux 5.6.</summary>
+    public List<Socket> BorrowSockets()
+    {
+        List<Socket> sockets = [];
+        try
+        {
+            foreach (var path in Directory.GetFileSystemEntries($"/proc/{Pid}/fd").Where(IsSocket))
+            {
+                var number = int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture);
+                if (Libc.Syscall(GetDescriptor, Handle.Number(), number, 0, 0) is >= 0 and var copy)
+                    sockets.Add(new(new SafeSocketHandle((nint)copy, ownsHandle: true)));
+            }
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException or SocketException)
+        {
+            // It has exited, or has closed that one.
+        }
+        return sockets;
+
+        static bool IsSocket(string path) =>
+            new FileInfo(path).LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) is true;
     }
 
     public bool WaitForExit(TimeSpan limit) => Poller.Wait([Handle.Number()], limit).Count > 0;

@@ -58,6 +58,19 @@ public sealed record ProcessStat(bool IsZombie, int Parent, int Group, int Sessi
         }
     }
 
+    /// <summary>Whether a process of root has this command line, in which a NUL ends each word.</summary>
+    public static bool IsRootsCommand(int pid, string command)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/cmdline") == command && IdOf(pid, "Uid:") == 0;
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The pids of all live processes that <paramref name="matches"/> accepts.</summary>
     public static List<int> Find(Func<int, ProcessStat, bool> matches) =>
         [

@@ -52,9 +52,19 @@ public sealed class FirewallRulesTests
         var plan = new RouterPlan
         {
             Services = { service },
-            Callers = { new CallerGroup { Addresses = { 4, 5 }, Names = { new ServiceName { Address = 9 } } } },
+            Callers =
+            {
+                new CallerGroup { Addresses = { 4, 5 }, Names = { new ServiceName { Address = 9 } } },
+            },
             Sets = { new AddressSet { Addresses = { 4, 5 } } },
-            Admissions = { new Admission { Address = 2, Ports = new() { Tcp = { 80, 81 } } } },
+            Admissions =
+            {
+                new Admission
+                {
+                    Address = 2,
+                    Ports = new() { Tcp = { 80, 81 } },
+                },
+            },
         };
         var script = new RouterRules(plan, "wg0").Script(new([], [], []));
 

@@ -33,7 +33,14 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
     public static double Number(string text, string pattern) =>
         double.Parse(Regex.Match(text, pattern, RegexOptions.Multiline).Groups[1].Value, CultureInfo.InvariantCulture);
 
-    private static bool Includes(string part) => Part is null || Part == part;
+    // Says so if the part is to run now.
+    private static bool Begins(string part)
+    {
+        if (Part is not null && Part != part)
+            return false;
+        Console.Error.WriteLine($"  Measuring the part '{part}'…");
+        return true;
+    }
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
     {
@@ -41,7 +48,7 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
             throw new InvalidOperationException("CRUX_PART must be starts, memory, speeds, reach, rollouts or model.");
         var rows = Part == "model" ? [] : await MeasureFlockAsync(cancellationToken);
         // Last, so that its garbage is not collected while memory is measured.
-        if (Includes("model"))
+        if (Begins("model"))
             rows.AddRange(NetworkModel.Compare());
         return rows;
     }
@@ -50,19 +57,19 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
     {
         await using var flock = await LabFlock.CreateAsync(3, cancellationToken);
         List<Row> rows = [];
-        if (Includes("starts"))
+        if (Begins("starts"))
             rows.Add(await CompareStartsAsync(flock, cancellationToken));
         var crux = new CruxScheduler(flock);
         try
         {
             await crux.StartAsync(cancellationToken);
-            if (Includes("memory"))
+            if (Begins("memory"))
                 rows.AddRange(await new NetworkContest(flock, crux, cancellationToken).MeasureMemoryAsync());
-            if (Includes("speeds"))
+            if (Begins("speeds"))
                 rows.AddRange(await new NetworkSpeeds(flock, crux, cancellationToken).CompareAsync());
-            if (Includes("reach"))
+            if (Begins("reach"))
                 rows.AddRange(await new NewInstanceDelay(flock, crux, cancellationToken).MeasureAsync());
-            if (Includes("rollouts"))
+            if (Begins("rollouts"))
                 rows.Add(await RequestsUnderChange.CountAsync(flock, crux, cancellationToken));
             return rows;
         }

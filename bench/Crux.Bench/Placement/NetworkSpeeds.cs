@@ -79,7 +79,9 @@ internal sealed class NetworkSpeeds(LabFlock flock, CruxScheduler crux, Cancella
     {
         await File.WriteAllTextAsync(flock.Lab.Directory.In("page.conf"), Page, cancellationToken);
         await crux.ApplyAsync("speed", List, cancellationToken);
-        await OnAsync(1, $"{Sink} --daemon; {PageServer} $PWD >/dev/null 2>&1 &");
+        var far = flock.Lab.Hosts[1];
+        far.Start("sink", "sh", ["-c", $"exec {Sink}"]);
+        far.Start("page", "sh", ["-c", $"exec {PageServer} {flock.Lab.Directory.FullName}"]);
         List<Row> rows =
         [
             .. await CompareOnOneNodeAsync(),

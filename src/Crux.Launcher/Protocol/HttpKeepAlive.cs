@@ -10,7 +10,8 @@ namespace Crux.Launcher.Protocol;
 public static class HttpKeepAlive
 {
     /// <summary>The first four bytes of the requests that are recognized.</summary>
-    public static IReadOnlyList<string> RequestStarts { get; } = ["GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI"];
+    public static IReadOnlyList<string> RequestStarts { get; } =
+    ["GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI"];
 
     public static ReadOnlySpan<byte> ResponseStart => "HTTP/1.1"u8;
 

@@ -37,6 +37,12 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
     private string _problem = "";
     private long _retryAtMs;
 
+    /// <inheritdoc cref="WireGuardDevice.Drops"/>
+    public ulong Drops => _device.Drops;
+
+    /// <inheritdoc cref="WireGuardDevice.EnlargeBuffers"/>
+    public void EnlargeBuffers() => _device.EnlargeBuffers();
+
     /// <summary>Brings the links up to date, and does what is due. A failure goes into the report, because calls within the node still work.</summary>
     public void Apply(RouterPlan plan)
     {

@@ -73,7 +73,9 @@ internal sealed class PoolCloser : IDisposable
             add chain ip {{Table}} find { type filter hook forward priority 10; }
             flush chain ip {{Table}} find
             add rule ip {{Table}} find ip daddr { {{instances}} } meta l4proto tcp @ih,0,32 { {{requests}} } goto edit
-            add rule ip {{Table}} find ip saddr { {{instances}} } meta l4proto tcp @ih,0,64 {{Number(HttpKeepAlive.ResponseStart)}} goto edit
+            add rule ip {{Table}} find ip saddr { {{instances}} } meta l4proto tcp @ih,0,64 {{Number(
+                HttpKeepAlive.ResponseStart
+            )}} goto edit
 
             """;
     }

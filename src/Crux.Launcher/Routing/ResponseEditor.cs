@@ -55,7 +55,10 @@ internal sealed class ResponseEditor
     // Empty unless the packet is whole, and has both headers.
     private static Span<byte> SegmentOf(Span<byte> packet)
     {
-        if (packet.Length < SmallestHeadBytes || BinaryPrimitives.ReadUInt16BigEndian(packet[LengthAt..]) != packet.Length)
+        if (
+            packet.Length < SmallestHeadBytes
+            || BinaryPrimitives.ReadUInt16BigEndian(packet[LengthAt..]) != packet.Length
+        )
             return [];
         var segment = packet[Math.Min((packet[0] & 15) * 4, packet.Length)..];
         return segment.Length >= SmallestHeadBytes && segment.Length >= HeadBytesOf(segment) ? segment : [];

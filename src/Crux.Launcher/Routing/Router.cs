@@ -134,6 +134,9 @@ internal sealed class Router : IDisposable
     /// <inheritdoc cref="LinkDriver.Apply"/>
     public void KeepLinks(RouterPlan plan) => _peers.Apply(plan);
 
+    /// <inheritdoc cref="LinkDriver.EnlargeBuffers"/>
+    public void EnlargeBuffers() => _peers.EnlargeBuffers();
+
     /// <inheritdoc cref="RouterNamespace.Hold"/>
     public void Hold() => _namespace.Hold();
 
@@ -171,7 +174,7 @@ internal sealed class Router : IDisposable
         }
         _seen = seen;
         AddDrops(report, RouterLimits.Tracking, TrackedFlow.CountDrops(_netfilter));
-        AddDrops(report, RouterLimits.LinkQueue, _links.CountDrops(_tunnel));
+        AddDrops(report, RouterLimits.LinkQueue, _peers.Drops);
         return report;
     }
 

@@ -92,6 +92,7 @@ internal sealed class RouterDriver(string folder, int group, Func<List<PrivateNe
             _router?.Hold();
             ApplyRules();
             _router?.KeepLinks(_plan);
+            _router?.EnlargeBuffers();
         }
         Sweep();
     }

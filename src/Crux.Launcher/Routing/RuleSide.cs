@@ -17,7 +17,8 @@ internal sealed record RuleSide(string Prefix)
     public RuleSide Other => this == A ? B : A;
 
     /// <param name="hook">The listing of a chain that has a hook.</param>
-    public static RuleSide FindInUse(string hook) => hook.Contains($"goto {A.Prefix}", StringComparison.Ordinal) ? A : B;
+    public static RuleSide FindInUse(string hook) =>
+        hook.Contains($"goto {A.Prefix}", StringComparison.Ordinal) ? A : B;
 
     public string Place(string script) => script.Replace(Any, Prefix, StringComparison.Ordinal);
 }

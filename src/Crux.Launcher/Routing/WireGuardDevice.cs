@@ -25,11 +25,15 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
     private const string Install = "Run 'apt-get install wireguard-tools wireguard-go'.";
 
     private Dictionary<ByteString, string> _peers = [];
+    private TunnelSockets? _sockets;
 
     /// <summary>The public key; empty while there is no device.</summary>
     public ByteString Key { get; private set; } = ByteString.Empty;
 
     public uint Port { get; private set; }
+
+    /// <summary>The packets that wireguard-go has lost in either direction because it was behind.</summary>
+    public ulong Drops => inRouter.CountDrops(name) + (_sockets?.Drops ?? 0);
 
     /// <summary>Makes the device, or takes over that of an earlier launcher. Returns whether it is new to this object.</summary>
     /// <param name="port">If it is taken or 0, a free one is used.</param>
@@ -39,16 +43,17 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
         var exists = inRouter.Has(name);
         if (exists && !Key.IsEmpty)
             return false;
-        Key = ByteString.Empty;
+        Forget();
         // A wireguard-go that has lost its control socket can't be told of new peers.
-        if (!exists || !TryRun(["show", name, "listen-port"]).Succeeded)
+        var isNew = !exists || !TryRun(["show", name, "listen-port"]).Succeeded;
+        if (isNew)
             Create();
         // Also if the last launcher died before it had set the key.
-        if (Run(["show", name, "public-key"]).StartsWith('('))
+        if (isNew || Run(["show", name, "public-key"]).StartsWith('('))
             Start(port);
         inRouter.Raise(name);
         Port = uint.Parse(Run(["show", name, "listen-port"]), CultureInfo.InvariantCulture);
-        _peers = Run(["show", name, "peers"])
+        _peers = (isNew ? "" : Run(["show", name, "peers"]))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .ToDictionary(ByteString.FromBase64, _ => "");
         Key = ByteString.FromBase64(Run(["show", name, "public-key"]));
@@ -72,8 +77,15 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
     public void Remove()
     {
         inRouter.Delete(name);
-        Key = ByteString.Empty;
+        Forget();
         Port = 0;
+    }
+
+    /// <inheritdoc cref="TunnelSockets.Enlarge"/>
+    public void EnlargeBuffers()
+    {
+        if (!Key.IsEmpty)
+            (_sockets ??= TunnelSockets.Find(name)).Enlarge();
     }
 
     private static string Describe(LinkPeer peer) =>
@@ -101,6 +113,13 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
 
     private static string Find(string program) =>
         Spawner.FindTool(program) ?? throw new IOException($"The program {program} is missing. {Install}");
+
+    private void Forget()
+    {
+        Key = ByteString.Empty;
+        _sockets?.Dispose();
+        _sockets = null;
+    }
 
     private void Create()
     {

@@ -75,6 +75,9 @@ public sealed class AddressTests
             Lines(await shell.RunAsync($"{Inside} python3 peer.py call {name} 60")).Distinct().Order()
         );
 
+        // With the machine's usual buffer, one busy stream would lose packets before wireguard-go reads them.
+        await shell.UntilAsync("! ss -Hlump sport 23124 | grep -A 1 wireguard-go | grep skmem | grep -v rb8388608");
+
         // A service on the machine's network has no address, so its name leads to the gateway.
         Assert.Equal("open\n", await shell.RunAsync($"{Caller} busybox wget -qO- http://open/"));
         await shell.RunAsync($"{Caller} busybox nc -w 1 10.208.0.1 80 || true");
