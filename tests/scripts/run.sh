@@ -29,7 +29,7 @@ start() {
     set +m
 }
 
-is_virtual() { [[ $1 =~ ^Crux\.(Machines|Simulator)\.Tests$ ]]; }
+is_virtual() { [[ $1 =~ ^Crux\.(Machines|Placement|Simulator)\.Tests$ ]]; }
 
 collect() {
     await_end "$1"
@@ -78,7 +78,9 @@ run_projects() {
         ! chosen $project || run_next $project
     done
     collect_down_to 0
-    [ ${#fillers[@]} -lt 2 ] || start "${fillers[1]}" "${in_gaps[@]}"
+    for project in "${fillers[@]:1}"; do
+        start "$project" "${in_gaps[@]}"
+    done
     # The system tests use both cores, so they run last.
     ! chosen Crux.System.Tests || run_next Crux.System.Tests
     collect_down_to 0
