@@ -24,7 +24,7 @@ public sealed class SkipTests
         );
 
         var statements = translation.Lines().Where(line => line.StartsWith("run ", StringComparison.Ordinal));
-        Assert.Equal(["run shop-db {", "run shop-web after shop-db {", "run shop-cron {"], statements);
+        Assert.Equal(["run shop-db {", "run shop-web after shop-db at most 30s {", "run shop-cron {"], statements);
         translation.Says(MessageKind.Note, "--skip names it");
     }
 

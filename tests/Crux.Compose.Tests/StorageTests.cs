@@ -68,7 +68,7 @@ public sealed class StorageTests
     {
         var translation = Translate(Shared)
             .Has(
-                "run shop-web beside shop-app after shop-app",
+                "run shop-web beside shop-app after shop-app at most 30s",
                 "volume uploads of shop-app at \"/srv\" read-only from image",
                 "volume cache of shop-app at \"/cache\" from image",
                 "volume uploads at \"/up\" from image",

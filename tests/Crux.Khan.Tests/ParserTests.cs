@@ -13,7 +13,7 @@ public sealed class ParserTests
         run ntp2_4 on all
         run cache1 x(size(edge) - 1) where edge apart rack
         run agent1 on nodes(cache1)
-        run api3 x4 where not nodes(db3) after 2 of db3, 50% of cache1
+        run api3 x4 where not nodes(db3) after 2 of db3 at most 1m, 50% of cache1
         run worker1 x10% min 2 where name ~ "w-*" and (zone == "a" or zone in ["b", "c"]) prefer disk == "nvme" (50), near cache1 (-20)
 
         run web1 x2 apart node {
@@ -64,7 +64,10 @@ public sealed class ParserTests
         var services = list.Services.ToDictionary(service => service.Name);
         Assert.Equal(8, services.Count);
         Assert.Equal("ntp2_4", services["ntp2"].Instance!.ToString());
-        Assert.Equal([new("db3", 2, false), new("cache1", 50, true)], services["api3"].After);
+        Assert.Equal(
+            [new("db3", 2, false) { Limit = TimeSpan.FromMinutes(1) }, new("cache1", 50, true)],
+            services["api3"].After
+        );
         Assert.Equal([50, -20], services["worker1"].Preferences.Select(preference => preference.Weight));
         Assert.Equal(
             ["name ~ \"w-*\"", "zone == \"a\" or zone in [\"b\", \"c\"]"],

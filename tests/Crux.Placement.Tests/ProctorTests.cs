@@ -236,6 +236,37 @@ public sealed class ProctorTests
     }
 
     [Fact]
+    public void A_wait_with_a_limit_ends_so_long_after_the_other_service_has_started()
+    {
+        const string Web = "run web1 after db1 at most 30s { exec \"/web\" }\nrun strict1 after db1 { exec \"/web\" }";
+        var flock = Started(3, $"run db1 where label(none) {{ exec \"/crash\" }}\n{Web}");
+        flock.Run(60);
+        Assert.Equal("", flock.Where("web1"));
+
+        flock.Apply($"run db1 {{ exec \"/crash\" }}\n{Web}");
+        flock.Run(20);
+        Assert.Equal("", flock.Where("web1"));
+        flock.Run(15);
+        Assert.Equal((1, ""), (flock.Serving("web1"), flock.Where("strict1")));
+    }
+
+    [Fact]
+    public void A_service_that_stops_serving_gets_the_whole_limit_again()
+    {
+        var flock = Started(3, "run db1");
+        flock.Run(120);
+        var (node, database) = Assert.Single(flock.Running("db1"));
+        node.Frozen.Add(database.Pid);
+        flock.Run(5);
+
+        flock.Apply("run db1\nrun web1 after db1 at most 30s");
+        flock.Run(15);
+        Assert.Equal("", flock.Where("web1"));
+        flock.Run(20);
+        Assert.Equal(1, flock.Serving("web1"));
+    }
+
+    [Fact]
     public void A_node_that_refuses_is_asked_again_with_back_off_and_its_reason_is_told()
     {
         var flock = new SimulatedFlock(2);

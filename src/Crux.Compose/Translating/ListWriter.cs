@@ -48,6 +48,10 @@ internal sealed class ListWriter
     private static string HeadOf(Statement statement)
     {
         var where = string.Join(" and ", statement.Conditions.Distinct());
+        // A check that Docker does not wait for may need this service in order to pass.
+        var after = statement.After.Select(other =>
+            other.IsJob || statement.NeedsHealthy.Contains(other) ? other.Api : $"{other.Api} at most 30s"
+        );
         string[] parts =
         [
             statement.IsJob ? "once" : "run",
@@ -58,7 +62,7 @@ internal sealed class ListWriter
             statement.Count is not null && where.Length > 0 ? $"where {where}" : "",
             statement.Main is { } main ? $"beside {main.Api}" : "",
             .. statement.Clauses,
-            statement.After.Count > 0 ? $"after {string.Join(", ", statement.After.Select(other => other.Api))}" : "",
+            statement.After.Count > 0 ? $"after {string.Join(", ", after)}" : "",
         ];
         return string.Join(' ', parts.Where(part => part.Length > 0));
     }

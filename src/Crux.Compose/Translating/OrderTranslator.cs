@@ -38,5 +38,7 @@ internal sealed class OrderTranslator(IReadOnlyDictionary<string, Statement> sta
             );
         if (other.Count != 0)
             statement.After.Add(other);
+        if (condition == "service_healthy")
+            statement.NeedsHealthy.Add(other);
     }
 }

@@ -49,6 +49,9 @@ internal sealed class Statement(
 
     public List<Statement> After { get; } = [];
 
+    /// <summary>Those of <see cref="After"/> that must be healthy. Docker waits only for the start of the others.</summary>
+    public HashSet<Statement> NeedsHealthy { get; } = [];
+
     /// <summary>What nodes must meet.</summary>
     public List<string> Conditions { get; } = [];
 

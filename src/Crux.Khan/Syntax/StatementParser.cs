@@ -298,6 +298,15 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
 
     private Prerequisite Prerequisite()
     {
+        var prerequisite = Awaited();
+        if (!tokens.TryTake("at"))
+            return prerequisite;
+        tokens.Expect("most", "after db3 at most 30s");
+        return prerequisite with { Limit = _values.Duration(TimeSpan.Zero, TimeSpan.FromDays(1), "from 0s to 1d") };
+    }
+
+    private Prerequisite Awaited()
+    {
         const string Example = "after 2 of db3, 50% of cache1";
         if (tokens.Next.Kind != TokenKind.Number)
             return new Prerequisite(_values.ServiceName(Example).Api, 1, IsPercent: false);

@@ -59,13 +59,17 @@ public sealed class LocalList
                         "Put it in a list for 'crux apply'."
                     )
                 );
-            else if (statement.Program.RestartUnhealthyAfter > TimeSpan.Zero || statement.Program.DiskBytes > 0)
+            else if (
+                statement.Program.RestartUnhealthyAfter > TimeSpan.Zero
+                || statement.Program.DiskBytes > 0
+                || statement.After.Any(it => it.Limit is not null)
+            )
                 errors.Add(
                     new(
                         statement.Line,
                         statement.Column,
                         statement.Name.Length,
-                        "A node's own list can't have 'restart unhealthy' or 'disk', which need proctor.",
+                        "A node's own list can't have 'restart unhealthy', 'disk' or 'at most', which need proctor.",
                         "Put it in a list for 'crux apply'."
                     )
                 );

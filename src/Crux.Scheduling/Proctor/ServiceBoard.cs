@@ -126,8 +126,8 @@ internal sealed class ServiceBoard
             : Instant.Zero;
 
     // What 'after' reads of a service.
-    private static (int, int?, bool?) ReadinessOf(ServiceOutcome? outcome) =>
-        (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded);
+    private static (int, int?, bool?, Instant?) ReadinessOf(ServiceOutcome? outcome) =>
+        (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded, outcome?.AwaitedSince);
 
     private static void Keep(SortedSet<string> set, string name, bool isIn) =>
         _ = isIn ? set.Add(name) : set.Remove(name);

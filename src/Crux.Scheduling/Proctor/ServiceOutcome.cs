@@ -16,6 +16,9 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>Instances that match the plan and are ready.</summary>
     public int Ready { get; init; }
 
+    /// <summary>From when <c>at most</c> counts: its first start, or the last fall of <see cref="ReadyIndexes"/>. Null before a start.</summary>
+    public Instant? AwaitedSince { get; init; }
+
     /// <summary>Indexes that have a ready instance of any version, which is what <c>after</c> counts.</summary>
     public int ReadyIndexes { get; init; }
 

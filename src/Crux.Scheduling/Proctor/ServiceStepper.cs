@@ -27,6 +27,7 @@ internal sealed class ServiceStepper(
 {
     private readonly Dictionary<string, (long Started, long Number, RolloutTracker Tracker)> _trackers = [];
     private readonly Healer _healer = new();
+    private readonly StartOrder _order = new(outcomeOf);
 
     /// <param name="moves">How many of its instances a rebalance may move.</param>
     public ServiceOutcome Step(string name, Situation situation, PlanningTable table, int moves)
@@ -59,12 +60,15 @@ internal sealed class ServiceStepper(
             .Book.RecordsOf(name)
             .Any(record => record is { Assignment: null, Report.Assignment: not null });
         var mayBind = situation.Restraint is Restraint.None or Restraint.NodesMissing;
+        var ready = assigned.Where(instance => instance.IsReady).DistinctBy(it => it.Assignment.Index).Count();
+        var timers = Instant.Min(
+            situation.Refusals.NextExpiry(name, situation.Now),
+            _order.NextEnd(outcome.Plan?.Service, situation.Now)
+        );
         return outcome with
         {
-            ReadyIndexes = assigned
-                .Where(instance => instance.IsReady)
-                .DistinctBy(instance => instance.Assignment.Index)
-                .Count(),
+            AwaitedSince = StartOrder.AwaitedSince(outcomeOf(name), assigned, ready, situation.Now),
+            ReadyIndexes = ready,
             ServingIndexes = assigned
                 .Where(it => outcome.IsServer ? it.IsServing : it.IsReady)
                 .DistinctBy(it => it.Assignment.Index)
@@ -73,7 +77,7 @@ internal sealed class ServiceStepper(
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,
             Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes().Concat(mounts?.Writes() ?? []) : []],
-            Due = Instant.Min(Instant.Min(outcome.Due, health.Due), situation.Refusals.NextExpiry(name, situation.Now)),
+            Due = Instant.Min(Instant.Min(outcome.Due, health.Due), timers),
         };
 
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
@@ -111,7 +115,7 @@ internal sealed class ServiceStepper(
                         ? ServiceDuties.WitnessesOf(plan, records, situation.Book)
                         : [],
                 IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
-                Unmet = FindUnmet(plan.Service, situation),
+                Unmet = _order.FindUnmet(plan.Service, situation),
             };
             return envoys.Gate(facts, situation.Now);
         }
@@ -305,25 +309,5 @@ internal sealed class ServiceStepper(
         )
             _trackers[name] = known = (rollout.StartedUnixMs, rollout.Number, new RolloutTracker(now));
         return known.Tracker;
-    }
-
-    // The 'after' condition that does not hold, in words; null if all do.
-    private string? FindUnmet(Service service, Situation situation)
-    {
-        foreach (var prerequisite in service.After)
-        {
-            var name = prerequisite.Service;
-            if (situation.Catalog.Services.GetValueOrDefault(name)?.Requested is { IsJob: true } job)
-            {
-                if (JobCalendar.IsDone(job, situation.Intent))
-                    continue;
-                return $"the job {name} to succeed";
-            }
-            var other = outcomeOf(name);
-            var needed = prerequisite.Needed(other?.Plan?.Wanted ?? 0);
-            if ((other?.ReadyIndexes ?? 0) < needed)
-                return $"{needed} of {name} to serve ({(other?.Plan is null ? "no list runs it" : $"{other.ReadyIndexes} so far")})";
-        }
-        return null;
     }
 }

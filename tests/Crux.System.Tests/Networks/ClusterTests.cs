@@ -28,11 +28,13 @@ public sealed class ClusterTests
             await site.Shell.RunAsync("crux exec etcd-etcd3 -- etcdctl get fruit --print-value-only")
         );
 
+        // Now each also depends on the one before, which can't be healthy alone.
         await site.Shell.RunAsync(
             """
             crux delete etcd --wait
             sed -e 's/^name: etcd/name: apart/' -e 's/^  etcd1:/&\n    x-crux: ["apart from etcd2, etcd3"]/' \
-                -e 's/^  etcd2:/&\n    x-crux: [apart from etcd3]/' etcd.yaml >apart.yaml
+                -e 's/^  etcd2:/&\n    x-crux: [apart from etcd3]\n    depends_on: [etcd1]/' \
+                -e 's/^  etcd3:/&\n    depends_on: [etcd2]/' etcd.yaml >apart.yaml
             """
         );
         await site.ApplyAsync("apart.yaml");
