@@ -253,13 +253,14 @@ public sealed class ProctorTests
     [Fact]
     public void A_service_that_stops_serving_gets_the_whole_limit_again()
     {
-        var flock = Started(3, "run db1");
+        const string Database = "run db1 { exec \"/db\" }";
+        var flock = Started(3, Database);
         flock.Run(120);
         var (node, database) = Assert.Single(flock.Running("db1"));
         node.Frozen.Add(database.Pid);
         flock.Run(5);
 
-        flock.Apply("run db1\nrun web1 after db1 at most 30s");
+        flock.Apply($"{Database}\nrun web1 after db1 at most 30s {{ exec \"/web\" }}");
         flock.Run(15);
         Assert.Equal("", flock.Where("web1"));
         flock.Run(20);
