@@ -2,7 +2,6 @@ using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
-using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
