@@ -37,6 +37,7 @@ public sealed record TrackedFlow(
 
     private static readonly byte[] Header = [2, 0, 0, 0];
 
+    // The tuple of its replies. That of its first packet would also name a later flow from the same port to another target.
     private byte[] Key { get; init; } = [];
 
     /// <param name="mark">Bits that an entry's mark must have.</param>
@@ -63,13 +64,16 @@ public sealed record TrackedFlow(
         return sum;
     }
 
+    /// <summary>Whether it has neither expired nor been replaced by a flow to another target.</summary>
+    public bool IsTracked(Netlink kernel) => kernel.TryAsk(About(Get)) == 0;
+
     /// <summary>Its next packet counts as a first one. It does nothing if the entry has expired.</summary>
-    public void Forget(Netlink kernel) =>
-        kernel.TryAsk(new NetlinkMessage(Delete, 0, Header).Add(Original | Nested, Key));
+    public void Forget(Netlink kernel) => kernel.TryAsk(About(Delete));
 
     /// <summary>It does nothing if the entry has expired.</summary>
-    public void SetMark(Netlink kernel, byte mark) =>
-        kernel.TryAsk(new NetlinkMessage(Change, 0, Header).Add(Original | Nested, Key).Add(Mark, [0, 0, 0, mark]));
+    public void SetMark(Netlink kernel, byte mark) => kernel.TryAsk(About(Change).Add(Mark, [0, 0, 0, mark]));
+
+    private NetlinkMessage About(ushort type) => new NetlinkMessage(type, 0, Header).Add(Reply | Nested, Key);
 
     private static TrackedFlow Read(ReadOnlySpan<byte> entry)
     {
@@ -86,7 +90,7 @@ public sealed record TrackedFlow(
             isAnswered
         )
         {
-            Key = original.ToArray(),
+            Key = reply.ToArray(),
         };
     }
 

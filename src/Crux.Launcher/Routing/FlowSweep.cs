@@ -30,11 +30,11 @@ internal static class FlowSweep
         var ends = byVerdict[false]
             .Where(flow => flow is { Protocol: ProtocolType.Tcp, IsAnswered: true })
             .SelectMany(flow =>
-                new[] { (Local: flow.Source, Remote: flow.Destination), (Local: flow.Target, Remote: flow.SeenSource) }
+                new End[] { new(flow.Source, flow.Destination, flow), new(flow.Target, flow.SeenSource, flow) }
             )
             .ToLookup(end => end.Local.V4Bits);
         foreach (var network in networks.Where(network => ends.Contains(Ipv4.Of(network.Address))))
-            Abort(network, [.. ends[Ipv4.Of(network.Address)]]);
+            Abort(router, network, ends[Ipv4.Of(network.Address)]);
         // Last, because the reset of an aborted socket reaches a peer on another node only while its flow is tracked.
         foreach (var flow in byVerdict[false])
             flow.Forget(router);
@@ -56,13 +56,18 @@ internal static class FlowSweep
     }
 
     // Otherwise a program that only reads would never learn of it.
-    private static void Abort(PrivateNetwork network, HashSet<(NetAddress Local, NetAddress Remote)> ends)
+    private static void Abort(Netlink router, PrivateNetwork network, IEnumerable<End> ends)
     {
+        var flows = ends.ToLookup(end => (end.Local, end.Remote), end => end.Flow);
         using var kernel = network.TryOpenDiagnostics();
         foreach (var socket in kernel is null ? [] : TcpSocket.List(kernel, Waiting))
         {
-            if (ends.Contains((socket.Local, socket.Remote)))
+            // Closed connections are listed too, and since then their port may have been used for a call to another instance.
+            if (flows[(socket.Local, socket.Remote)].Any(flow => flow.IsTracked(router)))
                 socket.Abort(kernel!);
         }
     }
+
+    /// <summary>A flow as one of its two sockets sees it.</summary>
+    private sealed record End(NetAddress Local, NetAddress Remote, TrackedFlow Flow);
 }
