@@ -18,6 +18,9 @@ internal static class Nft
             throw new IOException($"nft refuses Crux's firewall rules: {output.Split('\n')[0]}");
     }
 
+    /// <summary>Returns false if the script has changed nothing, because nft refuses it.</summary>
+    public static bool TryApply(string script) => Run(["-f", "-"], script).Succeeded;
+
     /// <summary>The output of <c>nft list</c>; null if it fails.</summary>
     public static string? List(params string[] what) =>
         Run(["list", .. what], "") is (true, var output) ? output : null;

@@ -14,6 +14,7 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
     private readonly DropWatch _drops = new();
     private NodeRules? _applied;
     private string? _listing;
+    private bool _isDamaged;
     private uint _generation;
     private long _lookAtMs;
 
@@ -40,12 +41,14 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
             return;
         var before = _applied?.Published ?? [];
         var closedBefore = _applied?.Closed ?? [];
-        // A table of unknown state may have chains that differ. Its counters go with it.
-        var removal = _applied is null ? NodeRules.Removal(group) : "";
-        if (_applied is null)
-            _drops.Reset();
         _applied = null;
-        Nft.Apply(removal + rules.Script());
+        // Only a damaged table is deleted, because a packet can pass unjudged while its chains are made anew.
+        if (_isDamaged || !Nft.TryApply(rules.Script()))
+        {
+            Nft.Apply(NodeRules.Removal(group) + rules.Script());
+            _drops.Reset();
+        }
+        _isDamaged = false;
         _listing = Nft.List("table", "inet", NodeRules.TableOf(group));
         _forwarding.TurnOn();
         _applied = rules;
@@ -69,6 +72,7 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
                 $"Another program has removed or changed the firewall table {NodeRules.TableOf(group)}. It is put back."
             );
             _applied = null;
+            _isDamaged = true;
             return;
         }
         _drops.Observe(listing, Libc.BootMs);
@@ -88,6 +92,7 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
             (_applied?.Published ?? []).Where(it => it.Port.IsUdp).Select(it => it.Port.Outside).ToHashSet()
         );
         _forwarding.Forget();
+        _drops.Reset();
         _applied = null;
         Warning = null;
     }

@@ -363,6 +363,8 @@ public sealed class PrivateNetworkTests
         var first = flock.Nodes[0];
         var inRouter = $"{first.EnterRouter()} {Links}";
         var before = await one.RunAsync(inRouter);
+        const string TableHandle = "nft --handle list ruleset | grep '^table inet crux_.*handle'";
+        var table = await one.RunAsync(TableHandle);
 
         // This nft kills the launcher once, when a new namespace and its link exist.
         flock.Write(
@@ -382,7 +384,8 @@ public sealed class PrivateNetworkTests
         await one.RunAsync("crux restart web2 --wait; test ! -e /var/tmp/armed; umount --lazy /usr/sbin/nft");
         await one.UntilAsync($"[ $({inRouter}) = {before.Trim()} ]");
 
-        // The next launcher has adopted the networks.
+        // The next launcher has adopted the networks, and has kept the machine's table in force all the time.
+        Assert.Equal(table, await one.RunAsync(TableHandle));
         Assert.Equal("web2-0\n", await three.RunAsync($"{Curl} 10.77.0.1:8080/peer"));
         Assert.Equal(
             "7\n",
