@@ -113,6 +113,27 @@ public static unsafe partial class RawFiles
     /// <summary>Removes what is there, unless it is a directory.</summary>
     public static void Delete(string path) => Libc.Demand(Unlink(path), $"remove {path}");
 
+    /// <summary>Renames an entry, and replaces nothing. False if the new name is taken.</summary>
+    public static bool TryMove(string from, string to)
+    {
+        const int WorkingDirectory = -100,
+            Taken = 17;
+        const uint NoReplace = 1;
+        var result = Rename(WorkingDirectory, from, WorkingDirectory, to, NoReplace);
+        if (result < 0 && Marshal.GetLastPInvokeError() == Taken)
+            return false;
+        Libc.Demand(result, $"rename {from}");
+        return true;
+    }
+
+    [LibraryImport(
+        Library,
+        EntryPoint = "renameat2",
+        SetLastError = true,
+        StringMarshallingCustomType = typeof(RawPath)
+    )]
+    private static partial int Rename(int fromDirectory, string from, int toDirectory, string to, uint flags);
+
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
     private static partial int Statx(int directory, string path, int flags, uint mask, long* status);
 

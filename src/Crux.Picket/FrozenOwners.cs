@@ -25,5 +25,5 @@ public sealed class FrozenOwners
         Find(spec)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
     private TaskCompletionSource? Find(InstanceSpec spec) =>
-        _thaws.IsEmpty ? null : _thaws.FirstOrDefault(it => it.Key.IsUsedBy(spec)).Value;
+        _thaws.IsEmpty ? null : _thaws.FirstOrDefault(it => it.Key.IsWrittenBy(spec)).Value;
 }

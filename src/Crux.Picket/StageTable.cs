@@ -16,7 +16,7 @@ internal sealed class StageTable(
 
     // The uid of a stopped instance with a volume goes to its successor.
     private readonly ILookup<InstanceName, InstanceView> _instances = instances
-        .Where(view => view.State.Phase != InstancePhase.Stopped || view.Spec.Volumes.Count == 0)
+        .Where(view => view.State.Phase != InstancePhase.Stopped || !view.Spec.HasUserOfVolumes)
         .ToLookup(view => InstanceName.Parse(view.Spec.Instance));
 
     public Staging? Find(ServiceEntry entry)

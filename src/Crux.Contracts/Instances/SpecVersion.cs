@@ -10,6 +10,7 @@ public static class SpecVersion
         spec => spec.MaxProcesses > 0,
         spec => spec.StartAttempts > 0,
         spec => spec.Volumes.Any(volume => volume.ReadOnly),
+        spec => spec.NamedVolumes.Count > 0,
         spec => spec.Files.Any(file => file.Owner is not null),
         spec => spec.Container is { ReadOnly: true } or { NoFileLinks: true },
         spec => spec.Container is { DroppedCapabilities.Count: > 0 } or { FileFolders.Count: > 0 },

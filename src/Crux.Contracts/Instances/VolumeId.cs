@@ -5,7 +5,7 @@ namespace Crux.Contracts.Instances;
 /// <summary>Names a volume in the flock, as in <c>db3.0.data</c>.</summary>
 public readonly record struct VolumeId(string Service, int Index, string Name)
 {
-    /// <summary>The instance that it belongs to, as in <c>db3.0</c>.</summary>
+    /// <summary>The folder that holds it, as in <c>db3.0</c>. Its volumes have one uid, and move and have snapshots together.</summary>
     public string Owner => $"{Service}.{Index}";
 
     /// <summary>Reads an id. Its parts are safe as file names.</summary>
@@ -21,6 +21,10 @@ public readonly record struct VolumeId(string Service, int Index, string Name)
 
     /// <inheritdoc/>
     public override string ToString() => $"{Owner}.{Name}";
+
+    /// <summary>The default value if the two make no id.</summary>
+    public static VolumeId In(string owner, string name) =>
+        TryParse($"{owner}.{name}", out var id) && id.Name == name ? id : default;
 
     public static VolumeId Of(InstanceSpec spec, VolumeSpec volume) =>
         new(InstanceName.Parse(spec.Instance).Api, spec.Index, volume.Name);

@@ -38,13 +38,11 @@ internal sealed class ContainerMounts(StoredSpec stored, InstanceFolder folder, 
             new(socketFolder, ContainerPaths.Node, false),
             .. ofNode.Where(it => File.Exists(Libc.RealPath(it.Source)) && !replaced.Contains(it.Target)),
             .. FilePlaces.Mounted(_spec).Select(path => new BindMount(folder.Files + path, path, false)),
-            .. SidecarRules
-                .AllVolumesOf(_spec)
-                .Select(it => new BindMount(
-                    volumes.PathOf(SidecarRules.IdOf(_spec, it)),
-                    ContainerPaths.Of(it),
-                    !it.ReadOnly
-                )),
+            .. _spec.AllVolumes.Select(it => new BindMount(
+                volumes.PathOf(_spec.IdOf(it)),
+                ContainerPaths.Of(it),
+                !it.ReadOnly
+            )),
         ];
         if (_container.Init)
         {

@@ -30,10 +30,7 @@ internal static class FilePlaces
     // A volume would hide a link in the image. A spec without container settings keeps its links all the same.
     private static bool IsMounted(InstanceSpec spec, string path) =>
         spec.Container is { } container
-        && (
-            container.NoFileLinks
-            || SidecarRules.AllVolumesOf(spec).Any(volume => IsBelow(path, ContainerPaths.Of(volume)))
-        );
+        && (container.NoFileLinks || spec.AllVolumes.Any(volume => IsBelow(path, ContainerPaths.Of(volume))));
 
     private static bool IsBelow(string path, string folder) => path.StartsWith($"{folder}/", StringComparison.Ordinal);
 }

@@ -71,6 +71,10 @@ public sealed class UnpackedImage
             return true;
         });
 
+    /// <summary>Whether it has a directory at a volume's place.</summary>
+    public bool HasDirectory(VolumeSpec volume) =>
+        Read(tree => DirectoryAt(tree, ContainerPaths.Of(volume)) is not null);
+
     /// <summary>The owner and the mode for a new volume. The mode is that of the image's directory at its place.</summary>
     /// <remarks>It belongs to the container's user if there is a <c>user</c> line, or that directory is missing or root's. Docker has no such rule.</remarks>
     public (uint User, uint Group, UnixFileMode Mode) AccessOf(VolumeSpec volume) =>

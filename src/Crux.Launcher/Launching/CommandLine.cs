@@ -49,11 +49,7 @@ public sealed class CommandLine(
         new(
             ports
                 .Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}"))
-                .Concat(
-                    SidecarRules
-                        .AllVolumesOf(spec)
-                        .Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))
-                )
+                .Concat(spec.AllVolumes.Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume))))
         )
         {
             ["dir"] = directory,

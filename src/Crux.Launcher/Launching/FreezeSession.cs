@@ -20,28 +20,16 @@ public static class FreezeSession
     public static void Run(InstanceTable table, VolumePrograms programs, FreezeCall call, NetworkStream caller)
     {
         var storage = new StorageUse(call.Owner, call.Paths);
-        var owners = table
-            .LiveSpecs.Where(storage.IsUsedBy)
-            .Select(StorageUse.OwnerOf)
-            .OfType<string>()
-            .Append(call.Owner);
-        // In one order, so that two sessions can't wait for each other.
-        var held = owners.Distinct().Order(StringComparer.Ordinal).Select(table.LockVolumes).ToList();
-        try
-        {
-            Freeze(table, programs, storage, call.LimitMs, caller);
-        }
-        finally
-        {
-            held.ForEach(it => it.Dispose());
-        }
+        var owners = table.LiveSpecs.Where(storage.IsWrittenBy).SelectMany(StorageUse.OwnersOf).Append(call.Owner);
+        using var held = table.LockVolumes(owners);
+        Freeze(table, programs, storage, call.LimitMs, caller);
     }
 
     /// <summary>Delays a command inside an instance while that is frozen.</summary>
     public static void WaitForEnd(InstanceTable table, string id)
     {
-        if (table.Find(id) is { } instance && StorageUse.OwnerOf(instance.Spec) is { } owner)
-            table.LockVolumes(owner).Dispose();
+        if (table.Find(id) is { } instance)
+            table.LockVolumes(StorageUse.OwnersOf(instance.Spec)).Dispose();
     }
 
     private static void Freeze(
@@ -53,7 +41,7 @@ public static class FreezeSession
     )
     {
         var users = table
-            .All.Where(instance => storage.IsUsedBy(instance.Spec))
+            .All.Where(instance => storage.IsWrittenBy(instance.Spec))
             .Select(it => (Instance: it, it.View.State.Runs))
             .ToList();
         if (users.Exists(it => it.Instance.View.State.Phase == InstancePhase.Stopping))
@@ -78,7 +66,11 @@ public static class FreezeSession
                 throw new InstanceRefusedException($"{TooLong} {limitMs / 1000} s, so the instance runs on.");
         }
         // One that has only mounts starts without the lock.
-        if (table.All.Any(instance => storage.IsUsedBy(instance.Spec) && !users.Exists(it => it.Instance == instance)))
+        if (
+            table.All.Any(instance =>
+                storage.IsWrittenBy(instance.Spec) && !users.Exists(it => it.Instance == instance)
+            )
+        )
             throw new InstanceRefusedException("Another instance with the same files was started meanwhile.");
         Wire.ReadRequest(caller);
     }

@@ -44,8 +44,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     public IEnumerable<Instance> All => _instances.Select(pair => pair.Value);
 
     /// <summary>Those of the instances that are starting or not stopped. They are read in that order, so that none is missed.</summary>
-    public List<InstanceSpec> LiveSpecs =>
-        [.. _starting.Values, .. All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec)];
+    public List<InstanceSpec> LiveSpecs => [.. _starting.Values, .. Running.Select(it => it.Spec)];
 
     public AwaitedImages Awaited { get; } = new(site);
 
@@ -57,6 +56,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             .. _starting.Values.SelectMany(site.Artifacts.PlacesOf),
             .. All.Where(it => !HasEnded(it)).SelectMany(it => site.Artifacts.PlacesOf(it.Spec)),
         ];
+
+    private IEnumerable<Instance> Running => All.Where(it => it.View.State.Phase != InstancePhase.Stopped);
 
     public Instance? Find(string id) => _instances.GetValueOrDefault(id);
 
@@ -142,8 +143,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         try
         {
             // After it counts as starting: either this sees a restore's commit, or the commit sees this.
-            if (StorageUse.OwnerOf(spec) is { } owner)
-                site.Volumes.DemandSettled(owner, spec.WrittenPaths());
+            if (StorageUse.OwnersOf(spec).ToList() is [_, ..] owners)
+                site.Volumes.DemandSettled(owners, spec.WrittenPaths());
             // Likewise, of two starts at once at least one sees the other.
             _mounts.DemandNoTwin(
                 spec,
@@ -172,16 +173,16 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         if (!VolumeId.TryParse(text, out var id))
             throw new InstanceRefusedException("That is not the name of a volume. See 'crux volume ls'.");
         using var held = _volumeOwners.Enter(id.Owner);
-        if (UsersOf(id.Owner).Any(spec => spec.Volumes.Any(volume => volume.Name == id.Name)))
+        if (Running.FirstOrDefault(it => it.Spec.AllVolumes.Select(it.Spec.IdOf).Contains(id)) is { } user)
             throw new InstanceRefusedException(
-                $"{id.Owner} uses the volume {id}. Stop it first, by changing or deleting its list."
+                $"{user.Spec.SlotName} uses the volume {id}. Stop it first, by changing or deleting its list."
             );
         site.Volumes.Remove(id);
         changed();
     }
 
-    /// <summary>No instance with the volumes of this api and index starts until the result is disposed.</summary>
-    public IDisposable LockVolumes(string owner) => _volumeOwners.Enter(owner);
+    /// <summary>No instance with the volumes in these folders starts until the result is disposed.</summary>
+    public IDisposable LockVolumes(params IEnumerable<string> owners) => _volumeOwners.Enter(owners);
 
     /// <summary>Draws free uids for data that has none yet. To keep them, <paramref name="store"/> must record them among the volumes.</summary>
     public void WithVolumeUser(Action<uint> store)
@@ -230,6 +231,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
 
     public void SweepArtifacts() => site.Artifacts.Sweep(UsedArtifacts);
+
+    // The folder under whose uids it runs; null if it has uids of its own.
+    private static string? HolderOf(InstanceSpec spec) => spec.HasUserOfVolumes ? spec.SlotName : null;
 
     private Instance? FindMain(InstanceSpec sidecar) =>
         Find(sidecar.Beside.Id) is { View.State.Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } main
@@ -284,11 +288,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private void Replace(Instance? previous, StartCall call, IPAddress address, Action<uint> announce)
     {
         var spec = call.Spec;
-        var owner = VolumeStore.OwnerOf(spec);
-        var locked = spec.Beside is { Volumes: [var shared, ..] } ? SidecarRules.IdOf(spec, shared).Owner : owner;
-        using var volumes = locked is null ? null : _volumeOwners.Enter(locked);
-        if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
-            throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
+        using var volumes = _volumeOwners.Enter(spec.VolumeOwners);
+        if (spec.HasUserOfVolumes && Running.FirstOrDefault(it => HolderOf(it.Spec) == spec.SlotName) is { } other)
+            throw new InstanceRefusedException($"{other.Spec.Id} still uses the volumes of {spec.SlotName}.");
         // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
         var expected = PathsOf(spec)
             .Intersect(site.Volumes.All.Select(volume => volume.Path))
@@ -307,21 +309,16 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         changed();
     }
 
-    private IEnumerable<InstanceSpec> UsersOf(string owner) =>
-        All.Where(it => it.View.State.Phase != InstancePhase.Stopped && VolumeStore.OwnerOf(it.Spec) == owner)
-            .Select(it => it.Spec);
-
     // Whether a stopped instance's folder and uid suit a new start of its id.
     private bool CanContinue(Instance previous, InstanceSpec spec) =>
-        (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, VolumeStore.OwnerOf(previous.Spec))
-            == (spec.Artifact, spec.Instance, spec.Image, VolumeStore.OwnerOf(spec))
+        (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, HolderOf(previous.Spec))
+            == (spec.Artifact, spec.Instance, spec.Image, HolderOf(spec))
         && (VolumeUserOf(spec) ?? previous.Stored.User) == previous.Stored.User;
 
     private IEnumerable<string> PathsOf(InstanceSpec spec) =>
-        spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(spec, volume)));
+        spec.Volumes.Concat(spec.NamedVolumes).Select(volume => site.Volumes.PathOf(spec.IdOf(volume)));
 
-    private uint? VolumeUserOf(InstanceSpec spec) =>
-        VolumeStore.OwnerOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
+    private uint? VolumeUserOf(InstanceSpec spec) => HolderOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
 
     private void Load(InstanceFolder folder)
     {
@@ -352,7 +349,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         stored.MainBlock =
             call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
         stored.MountIds.Add(_mounts.Identify(call.Spec));
-        var created = new List<VolumeId>();
+        var volumes = new VolumeSetup(site, stored, WithVolumeUser);
         foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])
             call.Addresses.TryAdd(service, addresses);
         try
@@ -365,22 +362,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             if (stored.Ports.Count > 0 && !stored.Ports.Equals(previous?.Stored.Ports))
                 _ports.Save();
             announce(stored.User);
+            volumes.Prepare();
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
-            foreach (
-                var volume in call.Spec.Volumes.Where(volume =>
-                    site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path =>
-                        PrepareVolume(stored, volume, path)
-                    )
-                )
-            )
-                created.Add(VolumeId.Of(call.Spec, volume));
-            if (stored.MainBlock != 0 && Find(call.Spec.Beside.Id) is { } lender)
-                SharedVolumes.FillUnused(
-                    site,
-                    stored,
-                    lender.Spec,
-                    All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec)
-                );
             // Instances that follow each other on a volume share a uid, and need distinct registry ids.
             var runs = All.Where(it => it.Stored.User == stored.User)
                 .Select(it => it.View.State.Runs)
@@ -400,13 +383,12 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             _instances[call.Spec.Id] = instance;
             if (call.Spec.Beside is not null)
                 AddSidecar(instance);
-            foreach (var volume in call.Spec.Volumes)
-                site.Volumes.Confirm(VolumeId.Of(call.Spec, volume));
+            volumes.Confirm();
         }
         catch
         {
             Release(call.Spec.Id);
-            created.ForEach(site.Volumes.Remove);
+            volumes.Undo();
             if (previous is null)
             {
                 Discard(folder, stored.User);
@@ -428,24 +410,10 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             sidecar.Stop();
     }
 
-    private void PrepareVolume(StoredSpec stored, VolumeSpec volume, string path)
-    {
-        var spec = stored.Start.Spec;
-        var image = spec.Image ? new UnpackedImage(site.Artifacts, spec) : null;
-        // A copy that a crash has cut short.
-        RootedTree.Empty(path);
-        if (image is not null && spec.Container?.FilledVolumes.Contains(volume.Name) is true)
-            image.Fill(ContainerPaths.Of(volume), path, stored.User);
-        var (user, group, mode) = image?.AccessOf(volume) ?? (0, 0, Modes.Private);
-        if (site.Isolation.Users)
-            Libc.GiveTo(path, stored.User + user, stored.User + group);
-        File.SetUnixFileMode(path, mode);
-    }
-
     private uint DrawUser(InstanceSpec spec)
     {
         // The uid of a volume stays for good, and a later version may be a container.
-        var wantsBlock = spec.Image || spec.Volumes.Count > 0;
+        var wantsBlock = spec.Image || spec.HasUserOfVolumes;
         var taken = All.Select(it => it.Stored.User)
             .Concat(wantsBlock || !UserBlocks.AreAvailable ? site.Volumes.Users : [])
             .ToHashSet();

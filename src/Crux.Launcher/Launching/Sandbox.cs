@@ -192,7 +192,7 @@ public sealed class Sandbox
             );
     }
 
-    private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(SidecarRules.IdOf(_stored.Start.Spec, volume));
+    private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(_stored.Start.Spec.IdOf(volume));
 
     // Never fall back to the machine's network.
     private PrivateNetwork FindNetwork() =>
@@ -265,12 +265,8 @@ public sealed class Sandbox
         return MountView.Enter(() =>
         {
             using var socketFolder = OpenSocketFolder();
-            MountView.Expose([
-                .. needed,
-                .. SidecarRules.AllVolumesOf(_stored.Start.Spec).Select(PathOf),
-                _socketFolder,
-            ]);
-            if (_stored.Start.Spec.Beside is not null)
+            MountView.Expose([.. needed, .. _stored.Start.Spec.AllVolumes.Select(PathOf), _socketFolder]);
+            if (_site.Isolation.Users)
                 SharedVolumes.Mount(_stored, Owner, PathOf);
             if (socketFolder is not null)
                 MountView.Attach(socketFolder, _socketFolder);

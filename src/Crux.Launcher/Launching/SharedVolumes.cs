@@ -1,32 +1,30 @@
 using Crux.Contracts.Instances;
-using Crux.Launcher.Containers;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>Mounts the volumes of a main instance for its sidecar, so that the files appear as the sidecar's own.</summary>
+/// <summary>Mounts the volumes that have other uids than the instance, so that the files appear as its own. None gets a new owner.</summary>
 internal static class SharedVolumes
 {
-    /// <summary>Covers each volume's path. Call it inside the sidecar's view, after those paths have been exposed.</summary>
-    /// <param name="owner">Whom the sidecar's processes start as.</param>
+    /// <summary>Covers each such volume's path. Call it inside the instance's view, after those paths have been exposed.</summary>
+    /// <param name="owner">Whom the instance's processes start as.</param>
     /// <exception cref="InstanceRefusedException">The file system can't map owners.</exception>
-    public static void Mount(StoredSpec sidecar, (uint User, uint Group) owner, Func<VolumeSpec, string> pathOf)
+    public static void Mount(StoredSpec stored, (uint User, uint Group) owner, Func<VolumeSpec, string> pathOf)
     {
-        var spec = sidecar.Start.Spec;
-        foreach (var volume in spec.Beside.Volumes)
+        var spec = stored.Start.Spec;
+        var ofMain = (spec.Beside?.Volumes ?? []).Select(volume => (Volume: volume, Block: stored.MainBlock));
+        var named = spec.NamedVolumes.Select(volume => (Volume: volume, Block: stored.VolumeUsers[volume.Owner]));
+        foreach (var (volume, block) in ofMain.Concat(named))
         {
             var path = pathOf(volume);
+            if (block == stored.User && (spec.Image || !volume.ReadOnly))
+                continue;
+
             // Between containers each file keeps its number. A plain program has one uid, which stands for the directory's owner.
             using var owners =
-                spec.Image && sidecar.MainBlock != 0
-                    ? UserNamespace.CreateForMount(
-                        sidecar.MainBlock,
-                        sidecar.User,
-                        sidecar.MainBlock,
-                        sidecar.User,
-                        UserBlocks.Size
-                    )
+                spec.Image && block != 0
+                    ? UserNamespace.CreateForMount(block, stored.User, block, stored.User, UserBlocks.Size)
                     : UserNamespace.CreateForMount(
                         Libc.OwnerOf(path),
                         owner.User,
@@ -41,44 +39,6 @@ internal static class SharedVolumes
                     $"{path} can't be shared. That needs Linux 5.19, and ext4, XFS or Btrfs."
                 );
             MountTree.Attach(tree, path);
-        }
-    }
-
-    /// <summary>Fills from the sidecar's image each empty volume that its main instance only keeps for it. The caller holds the owner's lock.</summary>
-    /// <param name="live">The instances that are not stopped.</param>
-    public static void FillUnused(
-        LauncherSite site,
-        StoredSpec sidecar,
-        InstanceSpec main,
-        IEnumerable<InstanceSpec> live
-    )
-    {
-        var spec = sidecar.Start.Spec;
-        foreach (
-            var volume in spec.Beside.Volumes.Where(volume =>
-                spec.Container?.FilledVolumes.Contains(volume.Name) is true
-            )
-        )
-        {
-            var id = SidecarRules.IdOf(spec, volume);
-            var path = site.Volumes.PathOf(id);
-            // The directory is replaced, so whoever has mounted it would lose it.
-            var isUsed =
-                main.Volumes.Any(own => own.Name == volume.Name && own.Path.Length > 0)
-                || live.Any(other => other.Beside?.Volumes.Any(it => SidecarRules.IdOf(other, it) == id) is true);
-            if (isUsed || Directory.EnumerateFileSystemEntries(path).Any())
-                continue;
-            var image = new UnpackedImage(site.Artifacts, spec);
-            var fresh = Path.Join(Path.GetDirectoryName(path), ".new");
-            RootedTree.Remove(fresh);
-            Directory.CreateDirectory(fresh, Modes.Private);
-            image.Fill(volume.Path, fresh, sidecar.MainBlock);
-            var (user, group, mode) = image.AccessOf(volume);
-            Libc.GiveTo(fresh, sidecar.MainBlock + user, sidecar.MainBlock + group);
-            File.SetUnixFileMode(fresh, mode);
-            // The kernel refuses if somebody has written into the volume meanwhile.
-            Libc.Demand(Libc.Rename(fresh, path), $"fill {path}");
-            Libc.Flush(Path.GetDirectoryName(path)!);
         }
     }
 }

@@ -5,14 +5,6 @@ namespace Crux.Launcher.Launching;
 /// <summary>What a sidecar shares with its main instance. It does no IO.</summary>
 internal static class SidecarRules
 {
-    /// <summary>The instance's own volumes, and those of its main instance that it sees.</summary>
-    public static IEnumerable<VolumeSpec> AllVolumesOf(InstanceSpec spec) =>
-        spec.Volumes.Concat(spec.Beside?.Volumes ?? []);
-
-    /// <summary>The id of one of <see cref="AllVolumesOf"/>.</summary>
-    public static VolumeId IdOf(InstanceSpec spec, VolumeSpec volume) =>
-        spec.Beside is { } beside ? new(beside.Service, spec.Index, volume.Name) : VolumeId.Of(spec, volume);
-
     /// <summary>Whether it is a sidecar in the network of its main instance.</summary>
     public static bool SharesNetwork(InstanceSpec spec) => spec.Beside is { OwnNetwork: false };
 

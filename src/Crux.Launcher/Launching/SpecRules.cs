@@ -75,7 +75,11 @@ public static class SpecRules
 
     private static string? FindResourceProblem(InstanceSpec spec)
     {
-        if (spec.Volumes.Count > MaxOfAKind || spec.Files.Count > MaxOfAKind || spec.Uses.Count > MaxUses)
+        if (
+            spec.Volumes.Count + spec.NamedVolumes.Count > MaxOfAKind
+            || spec.Files.Count > MaxOfAKind
+            || spec.Uses.Count > MaxUses
+        )
             return $"An instance may have {MaxOfAKind} each of volumes and files, and {MaxUses} 'uses'.";
         if (
             spec.ChangeSignal is < 0 or > MaxSignal
@@ -108,13 +112,22 @@ public static class SpecRules
                 .Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count
         )
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
+        if (
+            !spec.NamedVolumes.All(IsOfHorde)
+            || spec.AllVolumes.Count(it => it.Owner.Length > 0) > spec.NamedVolumes.Count
+        )
+            return "Only a named volume has an owner, and that must be in the instance's horde.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
         if (
-            SidecarRules.AllVolumesOf(spec).Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
+            spec.AllVolumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
             || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path))
         )
             return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
         return FindFolderProblem(spec);
+
+        bool IsOfHorde(VolumeSpec volume) =>
+            VolumeId.In(volume.Owner, volume.Name) is { Service: { } service }
+            && HordeNames.HordeOf(service) == HordeNames.HordeOf(spec.Instance);
 
         bool IsInContainer(string path) => spec.Image && path is ['/', .. var rest] && IsInner(rest);
     }

@@ -2,28 +2,36 @@ using Crux.Contracts.Instances;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>The storage of one instance: its volumes, and some paths of the node. Other instances may write there too.</summary>
+/// <summary>The volumes in one folder, and some paths of the node. Several instances may have them.</summary>
 /// <param name="Owner">"API.INDEX".</param>
 public sealed record StorageUse(string Owner, IReadOnlyCollection<string> Paths)
 {
-    /// <summary>"API.INDEX".</summary>
-    public static string NameOf(InstanceSpec spec) => $"{InstanceName.Parse(spec.Instance).Api}.{spec.Index}";
-
-    /// <summary>Whose volumes an instance has, also as a sidecar. With only writable mounts its own name, and with neither null.</summary>
-    public static string? OwnerOf(InstanceSpec spec) =>
-        SidecarRules.AllVolumesOf(spec).FirstOrDefault() is { } volume ? SidecarRules.IdOf(spec, volume).Owner
-        : spec.WrittenPaths().Any() ? NameOf(spec)
-        : null;
+    /// <summary>The folders of an instance's volumes. With only writable mounts, its own name.</summary>
+    public static IEnumerable<string> OwnersOf(InstanceSpec spec) =>
+        spec.AllVolumes.Any() ? spec.VolumeOwners
+        : spec.WrittenPaths().Any() ? [spec.SlotName]
+        : [];
 
     /// <summary>What a copy will replace.</summary>
     public static StorageUse Of(IncomingCopy copy) =>
         new(copy.Owner, [.. copy.Mounts.Values.Where(path => path.Length > 0)]);
 
-    /// <summary>Whether an instance can write to any of it.</summary>
-    public bool IsUsedBy(InstanceSpec spec) => Overlaps(OwnerOf(spec), spec.WrittenPaths());
+    /// <summary>Whether an instance has one of the volumes, or can write to one of the paths.</summary>
+    public bool IsUsedBy(InstanceSpec spec) => Overlaps(OwnersOf(spec), spec.WrittenPaths());
 
-    public bool Overlaps(string? owner, IEnumerable<string> paths) =>
-        owner == Owner || paths.Any(path => Paths.Any(own => IsWithin(path, own) || IsWithin(own, path)));
+    /// <summary>The same without an instance that only reads named volumes, and so runs on during a snapshot.</summary>
+    public bool IsWrittenBy(InstanceSpec spec)
+    {
+        var named = spec.NamedVolumes.Where(volume => volume.Owner == Owner).ToList();
+        var onlyReads =
+            named.Count > 0
+            && named.TrueForAll(volume => volume.ReadOnly)
+            && spec.WrittenVolumes.All(id => id.Owner != Owner);
+        return onlyReads ? Overlaps([], spec.WrittenPaths()) : IsUsedBy(spec);
+    }
+
+    public bool Overlaps(IEnumerable<string> owners, IEnumerable<string> paths) =>
+        owners.Contains(Owner) || paths.Any(path => Paths.Any(own => IsWithin(path, own) || IsWithin(own, path)));
 
     private static bool IsWithin(string inner, string outer) =>
         $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);

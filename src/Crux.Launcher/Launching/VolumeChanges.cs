@@ -24,7 +24,7 @@ public static class VolumeChanges
                     volumes.Incoming.Create(change, own, site.Isolation.Users);
                     break;
                 case VolumeChangeKind.Prepare:
-                    volumes.DemandSettled(owner, change.Mounts.Values.Where(path => path.Length > 0));
+                    volumes.DemandSettled([owner], change.Mounts.Values.Where(path => path.Length > 0));
                     if (!volumes.Incoming.Has(owner, id))
                         table.WithVolumeUser(user => volumes.Incoming.Create(change, user, site.Isolation.Users));
                     break;

@@ -34,7 +34,7 @@ internal sealed record VolumePlaces(string Folder, string? Source, string? LockP
         var volumeNames = run.Names.Except(run.Mounts.Keys).ToList();
         if (run.Incoming == 0)
         {
-            volumes.DemandSettled(owner, run.Mounts.Values);
+            volumes.DemandSettled([owner], run.Mounts.Values);
             return new(
                 own,
                 Source: null,

@@ -5,10 +5,13 @@ using Crux.Plumbing;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>The volumes of a node, in <c>API.INDEX/NAME</c>. Each instance of that api and index runs under the uid in <c>API.INDEX/.uid-v1</c>, so no file needs a new owner.</summary>
+/// <summary>The volumes of a node, in <c>API.INDEX/NAME</c>. Their uids start at the one in <c>API.INDEX/.uid-v1</c>. An instance runs under those, or gets a mapped mount.</summary>
 /// <remarks>Thread-safe, if the caller serializes the calls for one api and index.</remarks>
 public sealed class VolumeStore(string root)
 {
+    /// <summary>A directory beside the volumes that is still being filled.</summary>
+    internal const string Unfinished = ".new";
+
     /// <summary>Followed by the seal's id. The file is empty, so that a full disk can take it.</summary>
     private const string SealFile = ".sealed-v1-";
 
@@ -57,10 +60,6 @@ public sealed class VolumeStore(string root)
             .Select(folder => folder.Name)
             .Where(name => VolumeId.TryParse($"{name}.any", out _));
 
-    /// <summary>Null for a spec without volumes.</summary>
-    public static string? OwnerOf(InstanceSpec spec) =>
-        spec.Volumes is [var first, ..] ? VolumeId.Of(spec, first).Owner : null;
-
     /// <exception cref="InstanceRefusedException">They are not safe as file names.</exception>
     public static void DemandNames(string owner, IEnumerable<string> names)
     {
@@ -70,10 +69,10 @@ public sealed class VolumeStore(string root)
 
     /// <summary>Fails while a restore has begun to exchange any of this storage, which may then be half old and half new.</summary>
     /// <exception cref="InstanceRefusedException">One has.</exception>
-    public void DemandSettled(string? owner, IEnumerable<string> paths)
+    public void DemandSettled(IEnumerable<string> owners, IEnumerable<string> paths)
     {
         if (
-            Incoming.All.FirstOrDefault(copy => copy.Committed && StorageUse.Of(copy).Overlaps(owner, paths)) is
+            Incoming.All.FirstOrDefault(copy => copy.Committed && StorageUse.Of(copy).Overlaps(owners, paths)) is
             { } restore
         )
             throw new InstanceRefusedException(
@@ -112,7 +111,7 @@ public sealed class VolumeStore(string root)
             VolumeUser.Write(parent, user);
         if (DurableFile.IsThere(PathOf(id)))
             return false;
-        var fresh = Directory.CreateDirectory(Path.Combine(parent, ".new"), Modes.Private).FullName;
+        var fresh = Directory.CreateDirectory(Path.Combine(parent, Unfinished), Modes.Private).FullName;
         prepare(fresh);
         lock (_gate)
             _unconfirmed.Add(id);
@@ -272,7 +271,7 @@ public sealed class VolumeStore(string root)
     private IEnumerable<VolumeStatus> ListOf(string owner)
     {
         var seal = SealOf(owner);
-        foreach (var path in Directory.GetDirectories(FolderOf(owner)))
+        foreach (var path in Directory.GetDirectories(FolderOf(owner)).Where(it => Path.GetFileName(it)[0] != '.'))
         {
             var volume = new VolumeStatus
             {

@@ -67,6 +67,7 @@ internal static class StatusRules
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",
             WrittenPaths = { spec.WrittenPaths() },
+            WrittenVolumes = { spec.WrittenVolumes.Select(id => id.ToString()) },
         };
     }
 }
