@@ -5,6 +5,9 @@ namespace Crux.Scheduling;
 /// <summary>What follows from the messages between proctor and the deans.</summary>
 public static class Assignments
 {
+    /// <summary>The words by which a refusal says that the fault is the node's own.</summary>
+    public const string TakesNone = "this node takes no new instances";
+
     /// <summary>The most instances on one node.</summary>
     public const int MaxPerNode = 1_000;
 

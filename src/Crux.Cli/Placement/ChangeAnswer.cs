@@ -31,6 +31,12 @@ internal static class ChangeAnswer
             WriteInstances(terminal, state);
         if (verdict.Crashed is { } crashed)
             PlacementTables.WriteLastExit(terminal.Error, crashed);
+        if (change.Waited.FailedJob is { LastOutput.Length: > 0 } job)
+        {
+            terminal.Error.WriteLine($"The last output of {job.Name}:");
+            foreach (var line in job.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                terminal.Error.WriteLine($"  | {Words.Printable(line)}");
+        }
         if (verdict.IsDone)
             terminal.Out.WriteLine($"Done: {verdict.Progress}.");
     }

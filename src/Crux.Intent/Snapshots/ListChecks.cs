@@ -25,7 +25,7 @@ public static class ListChecks
             { } taken
         )
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
-        if (RouteClaims.FindConflict(intent, list) is { } claimed)
+        if ((RouteClaims.FindConflict(intent, list) ?? IngressPorts.FindConflict(intent, list)) is { } claimed)
             return claimed;
         var all = intent
             .With(list)

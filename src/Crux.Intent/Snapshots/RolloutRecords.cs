@@ -18,6 +18,10 @@ public static class RolloutRecords
         /// <summary>Whether new instances go on trial wave by wave, and a failure reverts.</summary>
         public bool IsGuarded => record is { Current.Phase: RolloutPhase.Rolling, Previous: not null };
 
+        /// <summary>Whether the target reads other manifest values or secrets than the way back.</summary>
+        public bool ChangesManifests =>
+            record is { Target: { } target, Previous: { } previous } && HasOtherManifests(previous, target);
+
         /// <summary>What should run.</summary>
         public Release? Effective => record.IsBackwards ? record.Previous : record.Target;
 

@@ -25,11 +25,14 @@ public sealed record ChangeJson(bool Changed, long Revision, bool Done, List<Ins
 {
     public List<UpdateJson> Updates { get; init; } = [];
 
+    public FailedJobJson? FailedJob { get; init; }
+
     public static ChangeJson Of(ChangeResult change) =>
         change.Waited is { } waited
             ? new(change.Changed, change.Revision, waited.Verdict.IsDone, InstanceJson.Of(waited.Instances))
             {
                 Updates = waited.Rollouts.ConvertAll(it => UpdateJson.Of(it.Service, it.LastOutput)),
+                FailedJob = waited.FailedJob,
             }
             : new(change.Changed, change.Revision, Done: false, []);
 }

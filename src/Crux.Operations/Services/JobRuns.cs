@@ -68,6 +68,7 @@ public static class JobRuns
             return new WaitVerdict(run.Failure.Length == 0, $"run {run.Number} succeeded in {took}")
             {
                 Problem = run.Failure.Length == 0 ? null : FailureOf(job.Name, run),
+                FailedRun = run.Failure.Length == 0 ? null : (job.Name, run),
                 ShowsInstances = false,
             };
         }

@@ -50,22 +50,36 @@ public static class RolloutText
             yield return $"  {"now", -12}{rollout.WaitsFor}";
     }
 
-    /// <summary>The end of the failing instance's log, which stays on its node; empty if there is none, or the node can't be asked.</summary>
-    public static async Task<string> ReadLastOutputAsync(
+    /// <summary>The end of the log of the instance that has failed a rollout.</summary>
+    public static Task<string> ReadLastOutputAsync(
         PlacementClient client,
         ServiceState service,
         CancellationToken cancellationToken
     )
     {
-        if (service.Rollout.Summary is not { FailedId.Length: > 0 } summary)
+        var summary = service.Rollout.Summary;
+        return ReadLastOutputAsync(client, service.Name, summary.FailedNode, summary.FailedId, cancellationToken);
+    }
+
+    /// <summary>The end of an instance's log, which stays on its node; empty if there is none, or the node can't be asked.</summary>
+    /// <param name="id">Empty if no instance has failed.</param>
+    public static async Task<string> ReadLastOutputAsync(
+        PlacementClient client,
+        string service,
+        string node,
+        string id,
+        CancellationToken cancellationToken
+    )
+    {
+        if (id.Length == 0)
             return "";
         try
         {
             using var call = client.Calls.ReadLogs(
                 new LogRequest
                 {
-                    Service = service.Name,
-                    Node = summary.FailedNode,
+                    Service = service,
+                    Node = node,
                     TailLines = OutputLines,
                     IncludeStopped = true,
                 },
@@ -74,7 +88,7 @@ public static class RolloutText
             return Encoding.UTF8.GetString(
                 await call
                     .ResponseStream.ReadAllAsync(cancellationToken)
-                    .Where(part => part.Id == summary.FailedId)
+                    .Where(part => part.Id == id)
                     .SelectMany(part => part.Output)
                     .ToArrayAsync(cancellationToken)
             );

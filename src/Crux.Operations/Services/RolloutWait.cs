@@ -48,16 +48,43 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         )
             _numbers.TryAdd(service.Name, service.Rollout.Summary.Number);
         var verdict = Judge(state);
-        // A rollout that comes after a failed job would be waited for in vain.
-        if (verdict is null || (verdict.Problem is null && WaitVerdict.FindFailedJob(state) is not null))
+        // The rollouts that come after a failed job are only stalled. A revert is the cause of a job that did not start.
+        if (
+            verdict is null
+            || (verdict is { Problem: null } or { MayPass: true } && WaitVerdict.FindFailedJob(state) is not null)
+        )
             verdict = WaitVerdict.OfServices(state, expected);
         return verdict with { Rollouts = Awaited(state) };
+    }
+
+    /// <summary>For the one service whose count was changed. During its rollout, instances of both versions count.</summary>
+    public static WaitVerdict OfScale(PlacementState state)
+    {
+        var verdict = WaitVerdict.OfServices(state, 1);
+        if (state.Services is not [{ Rollout.Summary: { Phase: RolloutPhase.Rolling, From.Length: > 0 } } service])
+            return verdict;
+        var old = state.Instances.Where(it => it.Outdated).ToLookup(it => it.Status.Index < service.Wanted);
+        var covered = state
+            .Instances.Where(it => it is { Outdated: false, State: InstanceStates.Serving })
+            .Select(it => it.Status.Index);
+        var standIns = old[true].Where(it => it.State == InstanceStates.Serving).Select(it => it.Status.Index);
+        var serving = Math.Min(service.Wanted, service.Ready + standIns.Except(covered).Count());
+        return verdict with
+        {
+            IsDone = serving == service.Wanted && !old.Contains(false),
+            Progress = $"{serving} of {service.Wanted} serving",
+        };
     }
 
     private static bool IsUnderWay(ServiceState service) =>
         service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
 
     private static bool WaitsForCount(ServiceState service) => service.Rollout.WaitsFor == RolloutStates.WaitsForCount;
+
+    private static string? FindStall(ServiceState service) =>
+        service.Rollout is { State: RolloutStates.Stalled } rollout
+            ? $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'."
+            : null;
 
     private List<ServiceState> Awaited(PlacementState state) =>
         [
@@ -77,6 +104,9 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
             .Services.Select(RolloutText.Refusal)
             .Concat(Awaited(state).Select(FindProblem))
             .FirstOrDefault(text => text is not null);
+        // It may wait for a change that has just been tried again.
+        if (problem is null && Awaited(state).Select(FindStall).FirstOrDefault(it => it is not null) is { } stall)
+            return new WaitVerdict(false, "") { MayPass = true, Problem = stall };
         if (problem is null && moving.Count > 0 && WaitVerdict.FindStray(state) is { } stray)
             return new WaitVerdict(false, "") { MayPass = true, Problem = stray };
         return problem is null && moving.Count == 0
@@ -93,8 +123,6 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         {
             { Summary: var later } when later.Number != _numbers[service.Name] || later.To != (wanted ?? later.To) =>
                 $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
-            { State: RolloutStates.Stalled } rollout =>
-                $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
             { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted =>
                 $"The update {(summary.From == summary.To ? $"of {service.Name}" : $"to {summary.To}")} was reverted: {summary.Reason}. "
                     + $"Correct the cause, and deploy again; 'crux logs {service.Name} --all' has the output.",

@@ -9,4 +9,7 @@ public sealed record WaitResult(
     WaitVerdict Verdict,
     List<(ServiceState Service, string LastOutput)> Rollouts,
     IList<InstanceState> Instances
-);
+)
+{
+    public FailedJobJson? FailedJob { get; init; }
+}

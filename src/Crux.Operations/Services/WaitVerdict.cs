@@ -1,3 +1,5 @@
+using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Scheduling;
 
 namespace Crux.Operations.Services;
@@ -13,6 +15,9 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
     /// <summary>The instance that the problem is about, if its process ended.</summary>
     public InstanceState? Crashed { get; init; }
 
+    /// <summary>The job and its run that the problem is about, if that has failed.</summary>
+    public (string Job, JobRun Run)? FailedRun { get; init; }
+
     /// <summary>Whether the problem may pass by itself within seconds, as when a node is still connecting.</summary>
     public bool MayPass { get; init; }
 
@@ -25,9 +30,7 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
     public bool ShowsInstances { get; init; } = true;
 
     public static ServiceState? FindFailedJob(PlacementState state) =>
-        state.Services.FirstOrDefault(service =>
-            service.Job?.Record is { Schedule: "", Succeeded: false, Runs: [{ Failure.Length: > 0 }, ..] }
-        );
+        state.Services.FirstOrDefault(service => service.Job?.Record is { HasFailed: true });
 
     /// <summary>Done when each service has all its instances ready, and everything that they replace has exited.</summary>
     /// <param name="expected">How many services the state must have.</param>
@@ -70,7 +73,11 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
                 open.Exists(job => instances.Exists(it => it.Name == job.Name)) || instances.Exists(IsInStartPeriod),
         };
         if (FindFailedJob(state) is { } failed)
-            return verdict with { Problem = JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
+            return verdict with
+            {
+                FailedRun = (failed.Name, failed.Job.Record.Runs[0]),
+                Problem = $"{JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0])} So does the next apply.",
+            };
         if (FindEndedServer(state) is { } gone)
             return verdict with
             {

@@ -117,7 +117,19 @@ public static class Waiting
         // A drain or a rebalance watches the services of others.
         if (verdict.IsDone && watched.List.Length + watched.Service.Length > 0)
             WarnOfSharedNodes(client, state);
-        return new(state, verdict, [.. verdict.Rollouts.Zip(outputs)], instances);
+        var failedJob = default(FailedJobJson);
+        if (verdict.FailedRun is var (job, run))
+        {
+            var output = await RolloutText.ReadLastOutputAsync(
+                client,
+                job,
+                run.FailedNode,
+                run.FailedId,
+                cancellationToken
+            );
+            failedJob = new(job, run.Number, run.Failure, output);
+        }
+        return new(state, verdict, [.. verdict.Rollouts.Zip(outputs)], instances) { FailedJob = failedJob };
     }
 
     private static async Task<(PlacementState, WaitVerdict)> WaitAsync(

@@ -69,7 +69,7 @@ public sealed class ShareStore(string flockDirectory)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             Remove([.. _stored.Except(IdsOf(share))]);
-            return $"{_path} can't be written, so this node takes no new instances. Free some space on its disk. ({failure.Message})";
+            return $"{_path} can't be written, so {Assignments.TakesNone}. Free some space on its disk. ({failure.Message})";
         }
     }
 

@@ -29,6 +29,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     /// <summary>Other hordes than the stored ones, for trying a change.</summary>
     public HordeBook? TriedHordes { get; init; }
 
+    /// <summary>For a preview: the list that is tried, if it has or had the <c>ingress</c> statement.</summary>
+    public AppliedList? TriedIngress { get; init; }
+
     /// <summary>For trying a change: the services whose exclusive instance the operator's request may move.</summary>
     public IReadOnlySet<string>? Movable { get; init; }
 
@@ -134,7 +137,10 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
-            Refusals = Refusals.Active(service.Name, Now),
+            Refusals =
+            [
+                .. ListIngressNodes(service, instances).UnionBy(Refusals.Active(service.Name, Now), it => it.Node),
+            ],
             Bound = [.. service.Statement.Program.Volumes.Count > 0 ? volumes.Bound : [], .. mounts.Bound],
             SharedPaths = mounts.FindSharedPaths(),
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
@@ -158,6 +164,21 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     }
 
     private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;
+
+    // An instance that had its port before the ingress came keeps its node.
+    private IEnumerable<(NodeId Node, string Reason)> ListIngressNodes(
+        ListedService service,
+        IReadOnlyList<PlacedInstance> instances
+    )
+    {
+        var ingress = service.Statement.Program.FixedPorts.Any() ? (TriedIngress ?? Intent.IngressList)?.Ingress : null;
+        if (ingress is null || IngressPorts.FindTaken(ingress, service.Statement.Program) is not { } port)
+            return [];
+        var holders = instances.Where(it => it.Assignment.FixedPorts.Contains(port)).Select(it => it.Node).ToHashSet();
+        return PlanNodes()
+            .Where(node => ingress.Includes(node) && !holders.Contains(node.Id))
+            .Select(node => (node.Id, $"the ingress has port {port}"));
+    }
 
     // A first start is no trouble. An instance on a node that is away may be dead, so one that is known to serve stays in its place.
     private static HashSet<int> ListBroken(IReadOnlyList<PlacedInstance> instances, ServiceHealth health)

@@ -69,7 +69,8 @@ public static class JobCalendar
         var hasNewData = data.EmptiedAt > record.EmptiedAt && record.Runs.Count > 0;
         var cause =
             FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
-            : request > last.Request ? "operator"
+            : request > last.Request
+                ? (request == intent.RevisionOf(IntentKeys.Lists + job.List) ? "apply" : "operator")
             : hasNewData ? "new data"
             : schedule is null && !HasSucceeded(job, record) && last.Digest != job.Digest + job.FilesDigest ? "apply"
             : null;

@@ -48,7 +48,7 @@ internal sealed class JobStep : ServiceStep
         );
         var dueAt =
             run is null ? State.NextUnixMs
-            : limitMs > 0 ? run.StartedUnixMs + limitMs
+            : limitMs > 0 ? ClockStartOf(run, nowUnixMs) + limitMs
             : 0;
         Wait = dueAt > nowUnixMs ? TimeSpan.FromMilliseconds(Math.Min(dueAt - nowUnixMs, MaxWaitMs)) : null;
         var next = State.Record.Clone();
@@ -79,6 +79,14 @@ internal sealed class JobStep : ServiceStep
     private static bool HasEnded(PlacedInstance instance) =>
         instance.State is InstanceStates.Exited or InstanceStates.Failed;
 
+    // The time that a run waits for the changes of other services is not its own.
+    private bool IsQueueable => Service.Statement is { Schedule: null, After.Count: > 0 };
+
+    private long ClockStartOf(JobRun run, long nowUnixMs) =>
+        !IsQueueable ? run.StartedUnixMs
+        : run.ReleasedUnixMs > 0 ? run.ReleasedUnixMs
+        : nowUnixMs;
+
     private void Continue(JobRecord next, bool isOverdue, long nowUnixMs)
     {
         var (run, done) = (next.Runs[0], next.Done.ToHashSet());
@@ -92,6 +100,23 @@ internal sealed class JobStep : ServiceStep
         next.Done.AddRange(
             kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add)
         );
+        var hasBegun = kept.Count + done.Count > 0;
+        if (!hasBegun && Facts.Order.Wait == OrderWait.Revert)
+        {
+            run.EndedUnixMs = nowUnixMs;
+            run.Failure = $"it did not start, because it comes after {Facts.Order.Unmet}";
+            return;
+        }
+        if (
+            IsQueueable
+            && Wait is not null
+            && run.ReleasedUnixMs == 0
+            && (hasBegun || Facts.Order.Wait < OrderWait.Change)
+        )
+            run.ReleasedUnixMs = nowUnixMs;
+        // A run that has started nothing yet is the run of the newest version.
+        if (!hasBegun && Facts.Order.Wait >= OrderWait.Change && run.Digest.Length > 0)
+            run.Digest = Service.Digest + Service.FilesDigest;
         var failed = kept.Find(it => it.State == InstanceStates.Failed);
         var missing = Plan
             .Slots.ExceptBy(done.Concat(kept.Select(it => it.Assignment.Index)), slot => slot.Index)
@@ -109,6 +134,11 @@ internal sealed class JobStep : ServiceStep
                 nowUnixMs,
                 string.Concat(failure.EnumerateRunes().Take(MaxFailureLength))
             );
+            if ((failed ?? kept.Find(it => !HasEnded(it))) is { } culprit)
+            {
+                run.FailedId = culprit.Assignment.Id;
+                run.FailedNode = Facts.Nodes[culprit.Node].Inventory.Name;
+            }
             next.Succeeded |= failure.Length == 0;
             next.EmptiedAt = Math.Max(next.EmptiedAt, JobData.Of(Service, Facts.Intent).EmptiedAt);
             return;

@@ -63,7 +63,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         var alone = pairs
             .Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
             .Where(main =>
-                facts.Unmet is null
+                facts.FindUnmet(main.Slot) is null
                 && !facts.Refusals.ContainsKey(main.Node)
                 && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program)
             );

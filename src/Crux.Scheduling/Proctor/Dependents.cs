@@ -11,6 +11,16 @@ internal sealed class Dependents
 
     public IEnumerable<string> Of(string service) => _dependents[service];
 
+    /// <summary>Those that depend on a service, directly or through others.</summary>
+    public List<string> AllAfter(string service)
+    {
+        List<string> found = [.. Of(service)];
+        var seen = found.ToHashSet();
+        for (var next = 0; next < found.Count; next++)
+            found.AddRange(Of(found[next]).Where(seen.Add));
+        return found;
+    }
+
     public IEnumerable<string> SidecarsOf(string service) =>
         Of(service).Where(name => _needs[name].Statement.Program.Beside == service);
 

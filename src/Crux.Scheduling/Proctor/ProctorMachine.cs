@@ -212,6 +212,15 @@ public sealed class ProctorMachine
         if (Intent.Epoch != Epoch)
             End ??= new TermEnd(Epoch, 0);
         _holds.Observe(Intent, now);
+        // A service with a port of the ingress may have other nodes now.
+        if (
+            touched is not null
+            && Intent.Lists != before.Lists
+            && Intent.IngressList?.Ingress != before.IngressList?.Ingress
+        )
+            touched.UnionWith(
+                Catalog.Effective.Where(it => it.Statement.Program.FixedPorts.Any()).Select(it => it.Name)
+            );
         if (touched is null || Intent.Drains != before.Drains)
         {
             _services.ReplanAll();

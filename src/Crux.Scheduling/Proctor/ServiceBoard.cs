@@ -129,11 +129,25 @@ internal sealed class ServiceBoard
     private static (int, int?, bool?, Instant?) ReadinessOf(ServiceOutcome? outcome) =>
         (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded, outcome?.AwaitedSince);
 
+    // What the changes of other services read of it, also through a chain.
+    private static (RolloutPhase?, bool, bool, bool, bool, long?) ChangeOf(ServiceOutcome? outcome) =>
+        (
+            outcome?.Rollout?.Summary.Phase,
+            outcome?.HasRequest == true,
+            outcome?.IsWatched == true,
+            outcome?.Availability.IsRestarting == true,
+            outcome?.Availability.InterruptedSince is not null,
+            outcome?.Job?.Record.Runs.FirstOrDefault()?.EndedUnixMs
+        );
+
     private static void Keep(SortedSet<string> set, string name, bool isIn) =>
         _ = isIn ? set.Add(name) : set.Remove(name);
 
     private IEnumerable<ServiceOutcome> Fresh(SortedSet<string> names) =>
         names.Where(name => !Queue.Contains(name)).Select(name => Outcomes[name]);
+
+    private bool IsChanging(string name) =>
+        Outcomes.GetValueOrDefault(name) is { Job: not null } or { Rollout.Summary.Phase: RolloutPhase.Rolling };
 
     private void StepAfterItsNeeds(string name, Situation situation, PlanningTable table, int depth)
     {
@@ -161,6 +175,8 @@ internal sealed class ServiceBoard
         var hasMoved = !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node));
         if (hasMoved || ReadinessOf(before) != ReadinessOf(outcome))
             Queue.Touch(_dependents.Of(name));
+        if (ChangeOf(before) != ChangeOf(outcome))
+            Queue.Touch(_dependents.AllAfter(name).Where(IsChanging));
         var nowApart = table.ApartFrom(name);
         if (hasMoved || !apart.SequenceEqual(nowApart) || !occupied.SequenceEqual(table.OccupiedBy(name)))
             Queue.Touch(apart.Union(nowApart));

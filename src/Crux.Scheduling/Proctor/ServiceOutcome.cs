@@ -22,7 +22,12 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>Indexes that have a ready instance of any version, which is what <c>after</c> counts.</summary>
     public int ReadyIndexes { get; init; }
 
-    /// <summary>The same without the indexes of a server that have exited.</summary>
+    public Availability Availability { get; init; }
+
+    /// <summary>Whether its rollout has replaced all instances, and only watches them.</summary>
+    public bool IsWatched { get; init; }
+
+    /// <summary>Like <see cref="ReadyIndexes"/>, without the indexes of a server that have exited.</summary>
     public int ServingIndexes { get; init; }
 
     /// <summary>Whether it has a port or a check, so that an exit with 0 is no success.</summary>

@@ -67,6 +67,12 @@ internal sealed class ServiceStepper(
         return outcome with
         {
             AwaitedSince = StartOrder.AwaitedSince(outcomeOf(name), assigned, ready, situation.Now),
+            Availability = (outcomeOf(name)?.Availability ?? default).Next(
+                outcome,
+                assigned,
+                situation.Intent,
+                situation.Now
+            ),
             ReadyIndexes = ready,
             ServingIndexes = assigned
                 .Where(it => outcome.IsServer ? it.IsServing : it.IsReady)
@@ -114,7 +120,7 @@ internal sealed class ServiceStepper(
                         ? ServiceDuties.WitnessesOf(plan, records, situation.Book)
                         : [],
                 IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
-                Unmet = _order.FindUnmet(plan.Service, situation),
+                Order = _order.Judge(versions, plan.Service, situation),
             };
             return envoys.Gate(facts, situation.Now);
         }
@@ -245,9 +251,10 @@ internal sealed class ServiceStepper(
             Duties = ServiceDuties.Of(facts, step),
             StopsLast = step.StopsLast,
             Due =
-                step.StopsLast || facts.Mounts.AwaitsWriter || awaitsOccupant
+                facts.Order.Wait == OrderWait.Change ? Instant.Min(outcome.Due, situation.Now + StartOrder.LookPeriod)
+                : step.StopsLast || facts.Mounts.AwaitsWriter || awaitsOccupant
                     ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
-                    : outcome.Due,
+                : outcome.Due,
             Movable = ListMovable(facts),
         };
     }
@@ -287,6 +294,7 @@ internal sealed class ServiceStepper(
         var outcome = new ServiceOutcome(facts.Service.Name, facts.Versions)
         {
             Rollout = tracker?.State,
+            IsWatched = tracker?.IsWatching == true,
             Due = tracker?.Due ?? Instant.Never,
         };
         if (situation.Restraint == Restraint.Starting)
@@ -296,6 +304,7 @@ internal sealed class ServiceStepper(
         if (next is null || RequestDesk.Waits(facts.Versions, situation.Intent))
             (next, order) = requests.Take(facts.Versions, facts.Instances, situation, table);
         RolloutHosts.Update(next, facts);
+        next.Served = StartOrder.Served(facts);
         var change = next.Equals(record) ? null : RequestDesk.Store(next, order, facts.Versions, situation.Catalog);
         return (step, outcome with { RolloutChange = change });
     }

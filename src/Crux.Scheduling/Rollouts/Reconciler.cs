@@ -57,6 +57,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             RetireUnplanned(index, misplaced.GetValueOrDefault(index));
         Stops.AddRange(facts.Instances.Where(facts.Volumes.IsOnOrphan).Except(Stops).ToList());
         FollowMoves();
+        if (wave?.AwaitsOthers == true)
+            WaitsFor = facts.Order.Unmet!;
         if (facts.Envoy is { IsAwaited: true } envoy)
             WaitsFor = envoy.WaitsFor;
     }
@@ -188,10 +190,13 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         Retire(facts.At(slot.Index), instance =>
             instance == kept || (kept is not { IsReady: true } && old.Contains(instance))
         );
+        // The new version of an exclusive instance must not start before the changes that it comes after.
+        var isExclusive = Plan.Service.Program.IsExclusive || fallback?.Statement.Program.IsExclusive == true;
         if (
             kept is null
-            && fallback is { Statement.Program.IsExclusive: false }
-            && !Plan.Service.Program.IsExclusive
+            && fallback is not null
+            && (!isExclusive || (wave!.AwaitsOthers && facts.At(slot.Index).Count + facts.Leaving.Count == 0))
+            && facts.Order.UnmetOfMain is null
             && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
             && !AwaitsOtherNode(slot)
             && facts.FindOccupant(slot) is null

@@ -27,11 +27,15 @@ internal sealed class RolloutTracker
     private Instant _progressAt;
     private TimeSpan _longestGap;
     private bool _isFallbackRefused,
-        _isBackwards;
+        _isBackwards,
+        _awaitedOthers;
 
     public RolloutTracker(Instant began) => (_judge, _progressAt) = (new TrialJudge(_reeves), began);
 
     public RolloutState State { get; private set; } = new();
+
+    /// <summary>Whether all instances are replaced and serve, so that only the watch is left.</summary>
+    public bool IsWatching { get; private set; }
 
     /// <summary>When it must be stepped again even if nothing changes.</summary>
     public Instant Due { get; private set; } = Instant.Never;
@@ -49,7 +53,7 @@ internal sealed class RolloutTracker
         // A node that never ran the service may refuse every version of it.
         _failure ??= _judge.Observe(facts, now)
             ?? record
-                .Hosts.Where(host => facts.Refusals.ContainsKey(RolloutHosts.IdOf(host)))
+                .Hosts.Where(host => RefusesVersion(facts, RolloutHosts.IdOf(host)))
                 .Select(host => new RolloutFailure(
                     $"{host.Name} refused it: {facts.Refusals[RolloutHosts.IdOf(host)].TrimEnd('.')}"
                 ))
@@ -74,6 +78,7 @@ internal sealed class RolloutTracker
     )
     {
         var next = record.Clone();
+        IsWatching = false;
         State = new RolloutState { Summary = record.Current, State = RolloutStates.Of(record.Current.Phase) };
         Due = record.MovesCallers ? now + LookPeriod : Instant.Never;
         if (!record.IsUnderWay)
@@ -91,20 +96,34 @@ internal sealed class RolloutTracker
         // With no instance, nothing has tried the new version. To end now would promote it for the next count.
         var isStopped = record.IsGuarded && facts.Plan.Wanted == 0;
         var isComplete = ladder.IsComplete && !isStopped;
-        var doneAt = _watch.EndsAt(facts, record.IsGuarded, isComplete, now);
+        var isSuspended = record.IsGuarded && _judge.IsSuspended;
+        var doneAt = _watch.EndsAt(facts, record.IsGuarded, isComplete && !isSuspended, now);
+        var unmet = isComplete || !record.MovesCallers ? null : facts.Order.Unmet;
+        var isBlocked = unmet is not null && facts.Order.Wait is OrderWait.FailedJob or OrderWait.Revert;
+        // The whole deadline is left when the wait for a dependency ends, however long that took.
+        var hasWaited = _awaitedOthers && unmet is null;
+        _awaitedOthers = unmet is not null;
+        IsWatching = isComplete && _failure is null;
         var isExcused =
             isHolding
+            || isSuspended
+            || hasWaited
+            || facts.Order.Wait == OrderWait.Change
             || record.Paused
             || isStopped
             || facts.Envoy?.HasPermitted == true
             || Instant.Min(passesAt, doneAt) != Instant.Never;
         var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
-        if (isOverdue && fault is not null && record.IsGuarded)
+        // The new version is not to blame for a dependency, nor for a node that can't start anything.
+        var awaitsSickNode = fault is { Id: "" } && facts.Refusals.Keys.Any(node => !RefusesVersion(facts, node));
+        if (isOverdue && fault is not null && record.IsGuarded && unmet is null && !awaitsSickNode)
             _failure ??= fault with
             {
                 Reason = $"no progress for {DeadlineOf(facts).TotalSeconds:0} s: {fault.Reason}",
             };
         MeasureGaps(facts, step, now);
+        if (record.IsGuarded)
+            step.Stops.AddRange(_judge.Victims);
 
         if (_failure is not null)
             next.Revert(_failure);
@@ -118,7 +137,7 @@ internal sealed class RolloutTracker
                 nowUnixMs,
                 ladder.Rungs[^1]
             );
-        else if (isComplete)
+        else if (doneAt != Instant.Never)
             Due = doneAt;
         else if (!needsPromotion && passesAt <= now)
             next.Wave++;
@@ -128,7 +147,7 @@ internal sealed class RolloutTracker
 
         State.State =
             record.Paused ? RolloutStates.Paused
-            : isOverdue && _failure is null ? RolloutStates.Stalled
+            : (isOverdue || isBlocked) && _failure is null ? RolloutStates.Stalled
             : State.State;
         if (State.State == RolloutStates.Stalled && fault is { Id.Length: > 0 })
             State.Summary = new RolloutSummary(record.Current) { FailedId = fault.Id, FailedNode = fault.Node };
@@ -138,6 +157,8 @@ internal sealed class RolloutTracker
         State.WaitsFor =
             record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
             : isStopped ? RolloutStates.WaitsForCount
+            : unmet is not null && _failure is null ? $"it waits for {unmet}"
+            : isSuspended ? "a service that it comes after is interrupted, and errors meanwhile do not count"
             : isComplete && _failure is null
                 ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
             : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts, step)
@@ -145,6 +166,12 @@ internal sealed class RolloutTracker
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
         return next;
     }
+
+    // A node whose disk is full or broken refuses every version.
+    private static bool RefusesVersion(ServiceFacts facts, NodeId node) =>
+        facts.Refusals.TryGetValue(node, out var reason)
+        && !reason.Contains(Assignments.TakesNone, StringComparison.Ordinal)
+        && facts.Nodes.GetValueOrDefault(node)?.Disk.IsFull != true;
 
     private static bool IsComing(PlacedInstance instance) =>
         instance.IsServing

@@ -29,6 +29,9 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
     /// <summary>Whether the earlier waves are complete, and this one has all its indexes.</summary>
     public bool IsFull { get; private init; }
 
+    /// <summary>Whether it gets no further index, because a dependency comes first.</summary>
+    public bool AwaitsOthers { get; private init; }
+
     /// <summary>The way back to a version that has worked: no trials.</summary>
     public static Wave Unguarded(ServiceFacts facts, Acknowledgements reeves) =>
         new(
@@ -52,13 +55,16 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
         var approved = ranked
             .Take(Math.Max(hasFailed ? 0 : passed, ranked.Count(it => it.Rank == Rank.Active)))
             .ToList();
+        var awaitsOthers = facts.Order.Unmet is not null;
         var isFull =
             !hasFailed
+            && !awaitsOthers
             && !record.Paused
             && approved.TrueForAll(it => it.Newcomer is { IsReady: true } && facts.At(it.Index).All(facts.IsNew));
-        // No fallback can take the place of an exclusive instance.
+        // Once the rollout has begun, no fallback can take the place of an exclusive instance.
         var needsNew =
-            facts.Versions.Runnable.Any(it => it.Statement.Program.IsExclusive)
+            !(awaitsOthers && record.Wave == 0)
+            && facts.Versions.Runnable.Any(it => it.Statement.Program.IsExclusive)
             && facts.Instances.All(it => facts.IsNew(it) || facts.IsDraining(it.Node));
         var onTrial = ranked
             .Take(hasFailed ? 0 : limit)
@@ -72,6 +78,7 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
         )
         {
             IsFull = isFull,
+            AwaitsOthers = awaitsOthers,
         };
     }
 

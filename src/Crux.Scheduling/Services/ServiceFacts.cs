@@ -68,8 +68,7 @@ public sealed record ServiceFacts(
     /// <summary>Whether a node has just refused the version before the effective one.</summary>
     public bool IsPreviousRefused { get; init; }
 
-    /// <summary>The <c>after</c> condition that does not hold, in words; null if all do.</summary>
-    public string? Unmet { get; init; }
+    public OrderFacts Order { get; init; } = OrderFacts.Free;
 
     /// <summary>The version that should run.</summary>
     public ListedService Service => Versions.Effective!;
@@ -97,7 +96,7 @@ public sealed record ServiceFacts(
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's storage.</summary>
     public string? FindObstacle(Slot slot) =>
-        Unmet
+        FindUnmet(slot)
         ?? FindMissingMain(slot)
         ?? FindOccupant(slot)
         ?? (
@@ -105,6 +104,13 @@ public sealed record ServiceFacts(
                 ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
                 : ClaimStorage(slot, Service)
         );
+
+    /// <summary>What <c>after</c> has a new instance wait for; null if nothing. The order is for changes, so what is lost does not wait.</summary>
+    public string? FindUnmet(Slot slot)
+    {
+        var isLost = slot.Index < Versions.Record?.Served && !At(slot.Index).Any(instance => instance.IsServing);
+        return Order.UnmetOfMain ?? (isLost ? null : Order.Unmet);
+    }
 
     /// <summary>The plan may give a node away while another service is still stopping there. Null if <c>apart from</c> allows a start.</summary>
     public string? FindOccupant(Slot slot) =>

@@ -130,6 +130,13 @@ internal sealed class SimulatedNode(int number)
             process.Status.Phase = InstancePhase.Stopping;
     }
 
+    public void CountCalls(string id, int finished, int failed)
+    {
+        var calls = _calls[id] = _calls.GetValueOrDefault(id) ?? new();
+        calls.Finished += finished;
+        calls.Failed += failed;
+    }
+
     public void PowerOn() => IsPowered = true;
 
     public DeanReport Report(Instant now)
