@@ -21,14 +21,12 @@ public sealed record Translation(string Name, string Text, IReadOnlyList<Message
     public IReadOnlyList<(Place Place, string Service)> Origins { get; init; } = [];
 
     /// <summary>Translates a project, once. Never throws for bad files.</summary>
-    /// <param name="isPending">For a preview: by api and key, the secrets that the flock lacks so far. They are written as plain placeholders.</param>
     /// <param name="imageVolumes">By api: the paths that the image declares with <c>VOLUME</c>, and at which the project mounts nothing.</param>
     public static Translation Of(
         ComposeProject project,
         IProjectFiles files,
-        Func<string, string, bool>? isPending = null,
         IReadOnlyDictionary<string, List<string>>? imageVolumes = null
-    ) => new ProjectTranslator(project, files, isPending ?? ((_, _) => false), imageVolumes).Translate();
+    ) => new ProjectTranslator(project, files, imageVolumes).Translate();
 
     /// <summary>The name of a project's list.</summary>
     public static string ListNameOf(ComposeProject project) => Names.OfProject(project.Name);

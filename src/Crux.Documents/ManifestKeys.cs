@@ -12,7 +12,10 @@ public static class ManifestKeys
     /// <summary>The kept versions of all manifests.</summary>
     public const string History = "crux/manifest-history/";
 
-    /// <summary>Followed by a version; the value is that manifest. The current one is among them.</summary>
+    /// <summary>Written with each change of a manifest and each deletion of something that an apply may have staged.</summary>
+    public const string Lock = "crux/manifests-lock";
+
+    /// <summary>Followed by a version; the value is that manifest. The current one is among them, or is added shortly after its commit.</summary>
     public static string HistoryOf(string app) => $"{History}{app}/";
 
     /// <summary>Followed by a reference; the value is the encrypted secret.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Machines.Flock.Authority;
 
 namespace Crux.Operations;
 
@@ -6,10 +7,13 @@ namespace Crux.Operations;
 /// The flocks that an operator's key has given orders to: a file beside the key, <c>NAME.operator.flocks</c>. A signature shows that something was once
 /// ordered; whose signature counts, and that something newer was ordered since, has to be remembered.
 /// </summary>
-/// <remarks>A line for each: <c>BLOC/NAME/UUID</c>, and the three words of a <see cref="KnownFlock"/>.</remarks>
+/// <remarks>A line for each: <c>BLOC/NAME/UUID</c>, and the three words of a <see cref="KnownFlock"/>.
+/// A key that was made for a flock has such a line in its own file, so that a copy of the key alone knows the root key too.</remarks>
 public sealed class KnownFlocks
 {
     private const string Remedy = "move it away, and run the next signed command on a node that you trust";
+
+    private const string KeyHeading = "Crux-Flock-v1: ";
 
     private readonly string _keyPath;
     private readonly KeyCompanion _file;
@@ -20,7 +24,7 @@ public sealed class KnownFlocks
     public KnownFlocks(string keyPath)
     {
         (_keyPath, _file) = (keyPath, new KeyCompanion(keyPath + ".flocks"));
-        foreach (var line in _file.ReadLines(Remedy))
+        foreach (var line in ReadHeading(keyPath).Concat(_file.ReadLines(Remedy)))
         {
             if (line.Split(' ') is not [var flock, var root, var first, var second]
                 || !ulong.TryParse(first, CultureInfo.InvariantCulture, out var roster) || !ulong.TryParse(second, CultureInfo.InvariantCulture, out var rules))
@@ -30,6 +34,16 @@ public sealed class KnownFlocks
     }
 
     public string Path => _file.Path;
+
+    /// <summary>The line for the file of a new key. Empty unless the key that makes it knows the root key without the node's word.</summary>
+    public static string HeadingFor(ClaimedAuthority claimed, string makerPath)
+    {
+        using var maker = OperatorOrders.Read(makerPath);
+        var known = new KnownFlocks(makerPath);
+        var root = claimed.Root.ToString();
+        var isProven = claimed.Root == OperatorRoster.KeyOf(maker.PublicKey) || (known._flocks.Count > 0 && !known.Disputes(claimed.Flock, root));
+        return isProven ? $"{KeyHeading}{LineOf(claimed.Flock, new(root, 0, 0))}\n" : "";
+    }
 
     /// <summary>What is known of a flock under this root key; no orders where that is nothing.</summary>
     public KnownFlock Find(string flock, string root) => _flocks.GetValueOrDefault(flock) is { } known && known.Root == root ? known : new(root, 0, 0);
@@ -48,6 +62,22 @@ public sealed class KnownFlocks
         if (after == now._flocks.GetValueOrDefault(flock))
             return;
         now._flocks[flock] = after;
-        _file.WriteLines(now._flocks.Select(it => string.Create(CultureInfo.InvariantCulture, $"{it.Key} {it.Value.Root} {it.Value.RosterSequence} {it.Value.RulesSequence}")));
+        _file.WriteLines(now._flocks.Select(it => LineOf(it.Key, it.Value)));
+    }
+
+    private static string LineOf(string flock, KnownFlock known) =>
+        string.Create(CultureInfo.InvariantCulture, $"{flock} {known.Root} {known.RosterSequence} {known.RulesSequence}");
+
+    private static List<string> ReadHeading(string keyPath)
+    {
+        try
+        {
+            return [.. File.ReadLines(keyPath).Where(line => line.StartsWith(KeyHeading, StringComparison.Ordinal)).Select(line => line[KeyHeading.Length..].Trim())];
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // Reading the key itself reports this.
+            return [];
+        }
     }
 }

@@ -27,7 +27,7 @@ internal static class PreviewCommands
         var flags = new ChangeFlags(command);
         command
             .Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values)))
-            .Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
+            .Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan));
         return command;
     }
 
@@ -58,21 +58,28 @@ internal static class PreviewCommands
         };
     }
 
-    public static void Write(Terminal terminal, PreviewReply reply)
+    public static void Write(Terminal terminal, PreviewReply reply) => Write(terminal, new ListPlan(reply, [], null));
+
+    public static void Write(Terminal terminal, ListPlan plan)
     {
+        var reply = plan.Preview;
+        var settings = plan.Settings.ToLookup(setting => setting.Service);
+        var onlySettings = settings.Select(own => own.Key).Except(reply.Services.Select(service => service.Name));
         if (reply.LostNodes.Count > 0)
             terminal.Out.WriteLine(
                 new Cell(
                     $"Without {string.Join(", ", reply.LostNodes)}: {PlacementText.Count(reply.Nodes, "node")} left."
                 ).Text + "\n"
             );
-        foreach (var service in reply.Services)
+        foreach (var service in reply.Services.Concat(onlySettings.Select(name => new ServiceChange { Name = name })))
         {
             terminal.Out.WriteLine(new Cell(service.Name, Tone.Strong).For(terminal));
             foreach (var line in service.Before.Except(service.After))
                 terminal.Out.WriteLine("  " + new Cell($"- {line}", Tone.Bad).For(terminal));
             foreach (var line in service.After.Except(service.Before))
                 terminal.Out.WriteLine("  " + new Cell($"+ {line}", Tone.Good).For(terminal));
+            foreach (var setting in settings[service.Name])
+                terminal.Out.WriteLine("  " + new Cell($"~ {setting.Describe()}", Tone.Warn).For(terminal));
             if (service is { Totals.Count: 0, NamesChange: true })
                 terminal.Out.WriteLine("  Its names change without a restart.");
             foreach (var step in service.Steps)
@@ -89,7 +96,7 @@ internal static class PreviewCommands
         }
         var actions = Total("run") > 0 ? Actions.Append("run") : Actions;
         terminal.Out.WriteLine(
-            reply.Services.Count == 0
+            reply.Services.Count + settings.Count == 0
                 ? "Nothing would change."
                 : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}."
         );

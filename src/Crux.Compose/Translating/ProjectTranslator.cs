@@ -7,7 +7,6 @@ namespace Crux.Compose.Translating;
 internal sealed class ProjectTranslator(
     ComposeProject project,
     IProjectFiles files,
-    Func<string, string, bool> isPending,
     IReadOnlyDictionary<string, List<string>>? imageVolumes
 )
 {
@@ -127,7 +126,7 @@ internal sealed class ProjectTranslator(
                 "name",
                 $"It would be called {api}, and so would '{twin.Name}'. Rename one of them."
             );
-        _statements[name] = new(name, api, service, _log, _budget, key => isPending(api, key));
+        _statements[name] = new(name, api, service, _log, _budget);
     }
 
     private void Each(Action<Statement> translate)

@@ -5,15 +5,7 @@ namespace Crux.Compose.Translating;
 
 /// <summary>The statement that one service becomes, while it is being written.</summary>
 /// <param name="name">In the Compose file.</param>
-/// <param name="isPending">Whether a secret, by its key, is to be written as a placeholder.</param>
-internal sealed class Statement(
-    string name,
-    string api,
-    Node service,
-    MessageLog log,
-    ListBudget budget,
-    Func<string, bool> isPending
-)
+internal sealed class Statement(string name, string api, Node service, MessageLog log, ListBudget budget)
 {
     /// <summary>The limits of a manifest.</summary>
     public const int MaxSecrets = 320,
@@ -122,7 +114,7 @@ internal sealed class Statement(
                 "secret not set",
                 $"The secret {key} has no value here. Give it one in the project, or run: crux secret set {api} {key}"
             );
-        return isPending(key) ? $"\"(the secret {key}, which 'crux apply' sets)\"" : $"\"${{secret.{key}}}\"";
+        return $"\"${{secret.{key}}}\"";
     }
 
     private void Tell(MessageKind kind, Node at, string topic, string text)

@@ -65,6 +65,8 @@ internal static class DataScopes
             (request, call) => request.App = call.Qualify(request.App),
             (reply, call) => call.Localize(reply)
         );
+        // The leader checks the signer's role in the horde of each application.
+        table.Add<SignedCandidates, SecretMatches>(ManifestAdmin.Descriptor, "Compare", HordeRights.Deploy);
         table.Add<ManifestName, ManifestOutcome>(
             ManifestAdmin.Descriptor,
             "Delete",

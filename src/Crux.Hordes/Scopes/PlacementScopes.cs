@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Gateway;
 using Crux.Intent;
 using Crux.Intent.Hordes;
@@ -109,6 +110,8 @@ public static class PlacementScopes
         {
             var list = call.ReadSigned(request.Document, ListBody.Parser, body => body.Horde);
             call.DemandFiles(list.Artifacts.SelectMany(HordeFiles.Of));
+            foreach (var change in request.Manifests)
+                call.ReadSigned(change.Document, ManifestBody.Parser, body => HordeNames.HordeOf(body.App));
             call.Audit = $"apply {list.Name}{(request.AllowStop ? " --allow-stop" : "")}";
         });
         Add<ApplyRequest>("Update", (request, call) =>

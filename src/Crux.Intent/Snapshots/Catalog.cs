@@ -81,6 +81,13 @@ public sealed record Catalog
         return this with { Intent = intent, Services = services.ToImmutable() };
     }
 
+    /// <summary>For trying a list that comes with new manifests: it is bound to these, and what runs stays as it is.</summary>
+    public Catalog WithManifests(IEnumerable<Document> manifests) =>
+        this with
+        {
+            Intent = Intent.WithManifests(manifests),
+        };
+
     /// <summary>A document that a service's request or any rollout has.</summary>
     public Document? Find(ServiceVersions service, string hash) =>
         new VersionResolver(Intent, Signatures).Find(service.Requested, hash);

@@ -31,19 +31,33 @@ public sealed class ListChange
     /// <summary>The intent with the change.</summary>
     public IntentSnapshot After { get; }
 
-    /// <summary>The documents that the stored list lacks: one for each changed service, or the whole list if it has no table.</summary>
-    public IEnumerable<Document> ChangedDocuments => DocumentsOf(List).Except(DocumentsOf(_old));
+    /// <summary>The new manifests that commit with the list.</summary>
+    public IReadOnlyList<Document> Manifests { get; init; } = [];
+
+    /// <summary>One for each service with a new statement or manifest, or the whole list if it has no table.</summary>
+    public IEnumerable<Document> ChangedDocuments =>
+        DocumentsOf(List)
+            .Except(DocumentsOf(_old))
+            .Union((List?.Services ?? []).Where(HasNewManifest).Select(service => service.Sources.List!));
 
     /// <summary>The services that the list no longer has.</summary>
     public IEnumerable<string> Dropped =>
         (_old?.Services ?? []).Select(it => it.Name).Except((List?.Services ?? []).Select(it => it.Name));
+
+    private HashSet<string> ManifestApps => field ??= [.. Manifests.Select(it => it.Manifest!.App)];
 
     private string OrderKey => $"{IntentKeys.StopOrders}list-{Name}";
 
     public static ListChange Delete(IntentSnapshot intent, string name) => new(intent, name, list: null);
 
     /// <param name="table">Null stores the list whole, with its one signature.</param>
-    public static ListChange Apply(IntentSnapshot intent, Document document, ServiceTable? table)
+    /// <param name="manifests">New manifests of its services. The caller commits them with <see cref="ToTransaction"/>.</param>
+    public static ListChange Apply(
+        IntentSnapshot intent,
+        Document document,
+        ServiceTable? table,
+        IReadOnlyList<Document>? manifests = null
+    )
     {
         var list = default(AppliedList);
         if (table is not null && document.Parse(ListBody.Parser) is { } body)
@@ -55,12 +69,13 @@ public sealed class ListChange
             list = ServiceTables.Split(document, kept, old);
         }
         list ??= document.List;
-        return new(intent, list.Name, list);
+        return new(intent.WithManifests(manifests ?? []), list.Name, list) { Manifests = manifests ?? [] };
     }
 
     /// <summary>Whether the same list is stored, and applying it again would change nothing.</summary>
     public bool ChangesNothing(Signatures signatures) =>
         _old is not null
+        && Manifests.Count == 0
         && _old.Body.Equals(List?.Body)
         && signatures.CheckList(_old) is null
         && _old.Services.All(service => RunsAsListed(_before, _old, service.Name));
@@ -137,10 +152,13 @@ public sealed class ListChange
     // In a list without a table, all services share one document. A named set may have changed outside the statement.
     private bool MayDiffer(ListedService service, ListedService? old) =>
         old is null
+        || HasNewManifest(service)
         || old.Digest != service.Digest
         || !old.Lines.SequenceEqual(service.Lines)
         || service.Statement.Sets().OfType<NodeSet.Named>().Any()
         || !RunsAsListed(_before, _old!, service.Name);
+
+    private bool HasNewManifest(ListedService service) => ManifestApps.Contains(service.Name);
 
     private static IEnumerable<Document> DocumentsOf(AppliedList? list) =>
         (list?.Services ?? []).Select(service => service.Sources.List!);

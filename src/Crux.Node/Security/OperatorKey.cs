@@ -73,7 +73,9 @@ public sealed class OperatorKey : IDisposable
 
     /// <summary>Writes the key as PKCS#8 PEM, mode 0600, whole or not at all.</summary>
     /// <exception cref="IOException">Something is there already, or the disk refuses.</exception>
-    public void Write(string path) => DurableFile.Create(path, Encoding.ASCII.GetBytes(_key.ExportPkcs8PrivateKeyPem() + "\n"));
+    /// <param name="path">Where it goes.</param>
+    /// <param name="heading">Lines of ASCII before the key, which readers of PEM skip.</param>
+    public void Write(string path, string heading = "") => DurableFile.Create(path, Encoding.ASCII.GetBytes(heading + _key.ExportPkcs8PrivateKeyPem() + "\n"));
 
     /// <summary>Writes the public half as PEM: what the holder of the root key is given.</summary>
     /// <exception cref="IOException">Something is there already, or the disk refuses.</exception>

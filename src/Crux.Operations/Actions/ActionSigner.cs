@@ -112,9 +112,6 @@ public sealed class ActionSigner(string? keyPath, string flockId, string what) :
         return new(context.Method, context.Host, context.Options.WithHeaders(headers));
     }
 
-    // An apply makes these calls first, and may be refused afterwards. Their entries must not read as if it had been done.
-    private static string StepOf(Type request) =>
-        request == typeof(Crux.Pastiche.PutRequest) ? ": upload"
-        : request == typeof(Store.Wire.ManifestChange) ? ": new manifest"
-        : "";
+    // An apply uploads first, and may be refused afterwards. That entry must not read as if it had been done.
+    private static string StepOf(Type request) => request == typeof(Crux.Pastiche.PutRequest) ? ": upload" : "";
 }

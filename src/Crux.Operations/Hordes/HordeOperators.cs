@@ -26,8 +26,12 @@ public static class HordeOperators
         }
         else
         {
+            var claimed = await client.Node.GetAuthorityAsync(cancellationToken);
             using var own = publicKeyPath is null
-                ? OperatorKeys.Make(made = OperatorKeys.PathOfNew(session.Caller, grant.Name))
+                ? OperatorKeys.Make(
+                    made = OperatorKeys.PathOfNew(session.Caller, grant.Name),
+                    KnownFlocks.HeadingFor(claimed, session.KeyPath)
+                )
                 : null;
             grant.Key = OperatorRoster.KeyOf(own?.PublicKey ?? OperatorChange.ReadPublic(publicKeyPath!)).ToString();
         }

@@ -1,11 +1,7 @@
 using Crux.Compose;
-using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Crux.Scheduling;
-using Crux.Scheduling.Changes;
 
 namespace Crux.Operations.Lists;
 
@@ -37,7 +33,7 @@ public static class ComposeProjects
     }
 
     /// <summary>The list for a preview. It builds images, and changes nothing in the flock.</summary>
-    public static async Task<ListBody> PreviewAsync(
+    public static async Task<ListDraft> PreviewAsync(
         PlacementClient client,
         ComposeOptions project,
         ListOverrides overrides,
@@ -49,12 +45,9 @@ public static class ComposeProjects
         if (DescribeOrphans(state, list) is { } orphans)
             session.Warn($"{orphans}. 'crux apply' needs {Objection.RemoveOrphans}.");
 
-        var keyPath = session.Options.KeyPath;
-        var secrets = new ProjectSecrets(client, keyPath);
-        var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
-        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
-        if (keyPath is null && list.Translation.Secrets.Count > pending.Count)
-            session.Warn("Without an operator key, the plan does not show whether the value of a secret has changed.");
+        var secrets = await ProjectSecrets.ReadAsync(client, list, cancellationToken);
+        await secrets.TryCompareAsync(session.Options.KeyPath, cancellationToken);
+        secrets.DemandNoneLost(state);
 
         using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
         var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
@@ -64,8 +57,8 @@ public static class ComposeProjects
             session.Warn(
                 $"{list.Translation.Origins[line - 1].Service}: {text} 'crux apply' needs {Objection.SwitchVolumes}."
             );
-        body.Source = list.TextWithout(pending);
-        return body;
+        body.Source = list.Translation.Text;
+        return new(body) { Manifests = await secrets.PrepareAsync(keyPath: null, cancellationToken) };
     }
 
     public static async Task<Outcome<ChangeResult>> ApplyAsync(
@@ -91,10 +84,10 @@ public static class ComposeProjects
             );
         }
 
-        var secrets = new ProjectSecrets(client, keyPath);
-        var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
-        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
-        if (pending.FindAll(secret => secret.Value is null) is [_, ..] missing)
+        var secrets = await ProjectSecrets.ReadAsync(client, list, cancellationToken);
+        await secrets.CompareAsync(keyPath, cancellationToken);
+        secrets.DemandNoneLost(state);
+        if (secrets.Pending.FindAll(secret => secret.Value is null) is [_, ..] missing)
         {
             var commands = string.Join("; ", missing.Select(secret => $"crux secret set {secret.Api} {secret.Key}"));
             throw new Failure(
@@ -103,48 +96,19 @@ public static class ComposeProjects
             );
         }
 
+        var manifests = await secrets.PrepareAsync(keyPath, cancellationToken);
+
         using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
         var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
-        return await ListChanges.ApplyFileAsync(client, file, keyPath, terms, cancellationToken, PrepareAsync);
+        var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
+        list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
+        body.Source = list.Translation.Text;
 
-        async Task<bool> PrepareAsync(ListBody body)
-        {
-            const string Advice =
-                $"Undo the change, or add {Objection.SwitchVolumes}; the old volume is kept either way.";
-            list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
-            body.Source = list.Translation.Text;
-            var left = overrides.SwitchVolumes
-                ? []
-                : await FindLeftVolumesAsync(client, state, list, cancellationToken);
-            ProjectReport.Demand(
-                session,
-                list.Translation,
-                "volume",
-                left.Select(it => (it.Line, $"{it.Text} {Advice}"))
-            );
-            if (pending.Count == 0)
-                return false;
-
-            // A new secret restarts its service, so it is stored only if the list will be taken.
-            await DemandAcceptedAsync(
-                client,
-                new ListBody(body) { Source = list.TextWithout(pending) },
-                overrides,
-                cancellationToken
-            );
-            var stored = new IntentReply { Revision = await secrets.StoreAsync(pending, cancellationToken) };
-
-            // New secrets start an update. Proctor must have seen it, or --wait would follow one that is about to be superseded.
-            if (state.Stored.Applied is not null)
-                await Waiting.DemandTakenAsync(
-                    client,
-                    stored,
-                    new StateRequest { OnlySummary = true },
-                    cancellationToken
-                );
-            session.Report($"Set {PlacementText.Count(pending.Count, "secret")}.");
-            return true;
-        }
+        const string Advice = $"Undo the change, or add {Objection.SwitchVolumes}; the old volume is kept either way.";
+        var left = overrides.SwitchVolumes ? [] : await FindLeftVolumesAsync(client, state, list, cancellationToken);
+        ProjectReport.Demand(session, list.Translation, "volume", left.Select(it => (it.Line, $"{it.Text} {Advice}")));
+        var draft = new ListDraft(body) { Manifests = manifests };
+        return await ListChanges.ApplyDraftAsync(client, draft, keyPath, terms, cancellationToken);
     }
 
     private static async Task<(ProjectState, ProjectList)> ReadAsync(
@@ -164,26 +128,6 @@ public static class ComposeProjects
         var list = new ProjectList(client.Session, project with { Stored = state.Stored });
         ProjectReport.Tell(client.Session, list.Translation.Messages.Where(IsNews));
         return (state, list);
-    }
-
-    private static async Task DemandAcceptedAsync(
-        PlacementClient client,
-        ListBody body,
-        ListOverrides overrides,
-        CancellationToken cancellationToken
-    )
-    {
-        var preview = await client.Calls.PreviewAsync(
-            new PreviewRequest { List = body },
-            client.Options(cancellationToken)
-        );
-        var objections = preview.Objections.Select(it => new Objection(it.Service, it.Text, it.Flag));
-        if (Objection.FindRefusal(objections, [.. overrides.Flags]) is { } refusal)
-            throw new Failure(ExitCode.No, refusal);
-        if (preview.Stops.Count > 0 && !client.Session.AllowsStop)
-            throw new Failure(ExitCode.No, StopText.Unchanged(preview.Stops));
-        if (VerdictJson.Of(preview.Admission) is { Admitted: false })
-            throw new Failure(ExitCode.No, "The horde denies this list; nothing was changed. 'crux plan' says why.");
     }
 
     // These say what to do with an imported list, and are done or checked here, or by proctor.

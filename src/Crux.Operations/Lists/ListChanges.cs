@@ -1,10 +1,11 @@
 using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Khan;
 using Crux.Operations.Ingress;
 using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
+using Crux.Store.Wire;
 using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
@@ -63,38 +64,52 @@ public static class ListChanges
         );
     }
 
-    /// <param name="prepare">Runs once the list is resolved, before it is sent. It returns whether it changed the flock.</param>
     public static async Task<Outcome<ChangeResult>> ApplyFileAsync(
         PlacementClient client,
         ListFile file,
         string keyPath,
         ApplyTerms terms,
-        CancellationToken cancellationToken,
-        Func<ListBody, Task<bool>>? prepare = null
+        CancellationToken cancellationToken
+    )
+    {
+        // Before the images are sent, so that a wrong key fails at once.
+        OperatorOrders.Read(keyPath).Dispose();
+        var body = await file.ResolveAsync(client, keyPath, terms.Overrides, cancellationToken);
+        return await ApplyDraftAsync(client, new ListDraft(body), keyPath, terms, cancellationToken);
+    }
+
+    /// <summary>Commits a draft, and waits for it if that is asked for.</summary>
+    public static async Task<Outcome<ChangeResult>> ApplyDraftAsync(
+        PlacementClient client,
+        ListDraft draft,
+        string keyPath,
+        ApplyTerms terms,
+        CancellationToken cancellationToken
     )
     {
         var (overrides, conditions, wait) = terms;
+        var name = draft.Body.Name;
+        var list = KhanList.Read(draft.Body.Source);
         using var key = OperatorOrders.Read(keyPath);
-        var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
-        var revision = await conditions.DemandAsync(client, file.Name, body, cancellationToken);
-        var hasChanged = prepare is not null && await prepare(body);
-        var reply = await SendAsync(client, key, body, revision, overrides, cancellationToken);
-        reply.Changed |= hasChanged;
-        var (watched, rollouts) = (new StateRequest { List = file.Name }, new RolloutWait(isRevertWanted: false));
+        var revision = await conditions.DemandAsync(client, name, draft.Body, cancellationToken);
+        var reply = await SendAsync(client, key, draft, revision, overrides, cancellationToken);
+        if (draft.Manifests.Sum(it => it.Secrets.Count) is > 0 and var secrets)
+            client.Session.Report($"Set {PlacementText.Count(secrets, "secret")}.");
+        var (watched, rollouts) = (new StateRequest { List = name }, new RolloutWait(isRevertWanted: false));
         if (!wait.IsAsked)
             await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         var done = reply.Changed
-            ? $"Applied the list '{file.Name}', with {PlacementText.Count(file.List.Services.Count, "service")}."
-            : $"The list '{file.Name}' is unchanged.";
+            ? $"Applied the list '{name}', with {PlacementText.Count(list.Services.Count, "service")}."
+            : $"The list '{name}' is unchanged.";
         return await Waiting.FinishAsync(
             client,
             reply,
             done,
             wait,
             watched,
-            state => rollouts.OfList(state, file.List.Services.Count),
+            state => rollouts.OfList(state, list.Services.Count),
             cancellationToken,
-            verdict => IngressWait.ConfirmAsync(client, file.List, verdict, wait.Limit, cancellationToken)
+            verdict => IngressWait.ConfirmAsync(client, list, verdict, wait.Limit, cancellationToken)
         );
     }
 
@@ -103,7 +118,7 @@ public static class ListChanges
     public static async Task<IntentReply> SendAsync(
         PlacementClient client,
         Node.Security.OperatorKey key,
-        ListBody body,
+        ListDraft draft,
         long? revision,
         ListOverrides overrides,
         CancellationToken cancellationToken
@@ -112,7 +127,7 @@ public static class ListChanges
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         var flockId = $"{flock.Bloc}/{flock.Flock}";
-        var document = SignedDocument.Sign(key.Signer, ListFormat.Kind, flockId, body.ToByteArray());
+        var document = SignedDocument.Sign(key.Signer, ListFormat.Kind, flockId, draft.Body.ToByteArray());
         var request = new ApplyRequest
         {
             Document = ByteString.CopyFrom(document),
@@ -120,6 +135,21 @@ public static class ListChanges
             AllowStop = client.Session.AllowsStop,
             Flags = { overrides.Flags },
         };
+        foreach (var update in draft.Manifests)
+        {
+            var (app, _, basis, _) = update.Present;
+            if (update.Next is null)
+                request.IfManifestRevisions[client.Node.Qualify(app)] = basis;
+            else
+                request.Manifests.Add(
+                    new ManifestChange
+                    {
+                        Document = update.Document,
+                        BaseRevision = basis,
+                        Secrets = { update.Secrets },
+                    }
+                );
+        }
         if (revision is not null)
             request.IfRevision = revision.Value;
         return await client.Calls.ApplyAsync(request, client.Options(cancellationToken));

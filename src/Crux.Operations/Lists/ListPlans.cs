@@ -1,4 +1,3 @@
-using Crux.Intent;
 using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
@@ -18,13 +17,13 @@ public static class ListPlans
         var (source, overrides) = request;
         if (source.NamesProject(session.Caller))
         {
-            var body = await ComposeProjects.PreviewAsync(
+            var draft = await ComposeProjects.PreviewAsync(
                 client,
                 source.Read(session.Caller),
                 overrides,
                 cancellationToken
             );
-            return Judge(session, await PreviewAsync(body), overrides, planId: null);
+            return await PlanAsync(client, draft, overrides, planId: null, cancellationToken);
         }
         var file = await ListFile.ReadAsync(client, source.Target!, keyPath: null, cancellationToken);
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
@@ -33,10 +32,20 @@ public static class ListPlans
         var planId = session.Caller.IsProgram
             ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, cancellationToken)).FirstOrDefault())
             : null;
-        return Judge(session, await PreviewAsync(list), overrides, planId);
+        return await PlanAsync(client, new ListDraft(list), overrides, planId, cancellationToken);
+    }
 
-        async Task<PreviewReply> PreviewAsync(ListBody resolved) =>
-            await client.Calls.PreviewAsync(new() { List = resolved }, client.Options(cancellationToken));
+    public static async Task<Outcome<ListPlan>> PlanAsync(
+        PlacementClient client,
+        ListDraft draft,
+        ListOverrides overrides,
+        string? planId,
+        CancellationToken cancellationToken
+    )
+    {
+        var preview = await client.Calls.PreviewAsync(draft.ToPreview(), client.Options(cancellationToken));
+        var judged = Judge(client.Session, preview, overrides, planId);
+        return judged with { Value = judged.Value with { Settings = draft.ListSettings() } };
     }
 
     public static async Task<Outcome<ListPlan>> PlanLossAsync(

@@ -15,6 +15,9 @@ public sealed record PlanJson(
     string? PlanId
 )
 {
+    /// <summary>The settings and secrets that change with the list.</summary>
+    public List<ServiceSettingJson> Settings { get; init; } = [];
+
     public static PlanJson Of(ListPlan plan) =>
         new(
             [.. plan.Preview.LostNodes],
@@ -23,5 +26,8 @@ public sealed record PlanJson(
             plan.Preview.Stops.Count > 0,
             plan.Objections.ConvertAll(ObjectionJson.Of),
             plan.PlanId
-        );
+        )
+        {
+            Settings = plan.Settings,
+        };
 }

@@ -71,22 +71,6 @@ internal sealed class ProjectList
         File = FileOf(Translation);
     }
 
-    /// <summary>The text with placeholders for these secrets, because proctor previews no list that reads a secret which is not set.</summary>
-    public string TextWithout(IReadOnlyCollection<ServiceSecret> secrets)
-    {
-        if (secrets.Count == 0)
-            return Translation.Text;
-        var project = ComposeProject.Load(_options, _files);
-        var translation = Translation.Of(
-            project,
-            _files,
-            (api, key) => secrets.Any(it => (it.Api, it.Key) == (api, key)),
-            _imageVolumes
-        );
-        ProjectReport.Demand(_session, translation);
-        return translation.Text;
-    }
-
     private static IProjectFiles FilesOf(Session session) =>
         session.Caller.IsRemote ? new SentFiles(session.Caller) : new DiskFiles(Libc.OwnersOf);
 

@@ -1,76 +1,117 @@
-using System.Security.Cryptography;
-using System.Text;
 using Crux.Compose;
 using Crux.Documents;
 using Crux.Operations.Manifests;
 using Crux.Operations.Services;
 using Crux.Store.Secrets;
+using Crux.Store.Wire;
+using Google.Protobuf;
+using Grpc.Core;
 
 namespace Crux.Operations.Lists;
 
-/// <summary>Stores a project's secrets in the manifests of its services, unless they are there already.</summary>
-/// <remarks>
-/// A secret can't be read back. So the manifest gets a digest beside it, keyed with the operator's private key:
-/// that operator can tell whether the value has changed, and a reader of the manifest can't test guesses.
-/// </remarks>
-/// <param name="keyPath">Null for a preview without a key, which takes each secret that is set for unchanged.</param>
-internal sealed class ProjectSecrets(PlacementClient client, string? keyPath)
+/// <summary>Compares a project's secrets with those of the flock, and makes the manifests that set the others. It changes nothing.</summary>
+/// <remarks>A secret can't be read back, so the flock's leader compares. Nothing is stored from which a value could be guessed.</remarks>
+internal sealed class ProjectSecrets
 {
+    /// <summary>Release 0.3.0 kept a digest of each secret under this prefix. The next version of a manifest drops them.</summary>
     private const string DigestPrefix = "compose-digest-v1.";
 
-    /// <summary>So many of the largest secrets fit into one transaction, also of etcd.</summary>
-    private const int MaxInChange = 32;
+    private readonly PlacementClient _client;
+    private readonly ProjectList _list;
+    private readonly IReadOnlyList<ServiceSecret> _secrets;
+    private readonly Dictionary<string, PresentManifest> _present;
+    private HashSet<ServiceSecret> _differing = [];
 
-    private byte[] DigestKey => field ??= DeriveDigestKey();
+    private ProjectSecrets(
+        PlacementClient client,
+        ProjectList list,
+        IReadOnlyList<ServiceSecret> secrets,
+        List<PresentManifest> present
+    )
+    {
+        _client = client;
+        _list = list;
+        _secrets = secrets;
+        _present = present.ToDictionary(it => it.App);
+    }
 
     /// <summary>Those that the flock lacks, or has with another value.</summary>
-    public async Task<List<ServiceSecret>> FindPendingAsync(
-        IEnumerable<ServiceSecret> secrets,
+    public List<ServiceSecret> Pending => [.. _secrets.Where(it => ReferenceOf(it) is null || _differing.Contains(it))];
+
+    /// <summary>Until <see cref="CompareAsync"/>, each secret that is set counts as unchanged.</summary>
+    public static async Task<ProjectSecrets> ReadAsync(
+        PlacementClient client,
+        ProjectList list,
         CancellationToken cancellationToken
     )
     {
-        var pending = new List<ServiceSecret>();
-        foreach (var own in secrets.GroupBy(secret => secret.Api))
+        var secrets = list.Translation.Secrets;
+        var apps = secrets.Select(it => it.Api).Union(list.MissingVariables.Select(it => it.Api));
+        return new(
+            client,
+            list,
+            secrets,
+            await ManifestClient.ReadPresentAsync(client.Session, apps, cancellationToken)
+        );
+    }
+
+    /// <summary>Asks the flock which values differ.</summary>
+    public async Task CompareAsync(string keyPath, CancellationToken cancellationToken)
+    {
+        var set = _secrets.Where(secret => secret.Value is not null && ReferenceOf(secret) is not null).ToList();
+        if (set.Count == 0)
+            return;
+        var node = _client.Node;
+        var candidates = set.Select(secret => new SecretCandidate
         {
-            var (manifest, _) = await ClientOf(own.Key, cancellationToken).FindAsync();
-            pending.AddRange(
-                own.Where(secret =>
-                    manifest?.Secrets.GetValueOrDefault(secret.Key) is not { } reference
-                    || (
-                        secret.Value is not null
-                        && keyPath is not null
-                        && manifest.Values.GetValueOrDefault(DigestPrefix + secret.Key) != DigestOf(secret, reference)
-                    )
-                )
-            );
+            App = node.Qualify(secret.Api),
+            Reference = ReferenceOf(secret),
+            Digest = SecretCodec.DigestOf(ReferenceOf(secret)!, secret.Value!),
+        });
+        using var key = OperatorOrders.Read(keyPath);
+        var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
+        var body = new SecretCandidates { Candidates = { candidates } }.ToByteArray();
+        var document = SignedDocument.Sign(key.Signer, SecretCodec.CandidatesKind, $"{flock.Bloc}/{flock.Flock}", body);
+        var reply = await new ManifestAdmin.ManifestAdminClient(node.Invoker).CompareAsync(
+            new() { Document = ByteString.CopyFrom(document) },
+            _client.Options(cancellationToken)
+        );
+        _differing = [.. set.Where((_, index) => !reply.Matches.ElementAtOrDefault(index))];
+    }
+
+    /// <summary>The same for a preview, which only warns if its key can't compare.</summary>
+    public async Task TryCompareAsync(string? keyPath, CancellationToken cancellationToken)
+    {
+        const string Unknown = "the plan does not show whether the value of a secret has changed.";
+        try
+        {
+            if (keyPath is not null)
+                await CompareAsync(keyPath, cancellationToken);
+            else if (_secrets.Count > Pending.Count)
+                _client.Session.Warn($"Without an operator key, {Unknown}");
         }
-        return pending;
+        catch (RpcException refusal) when (OperatorOrders.IsRefusal(refusal.StatusCode))
+        {
+            _client.Session.Warn($"{refusal.Status.Detail} So {Unknown}");
+        }
     }
 
     /// <summary>Ends the command if a secret that the flock holds would become empty or a default, as when <c>.env</c> is missing.</summary>
-    public async Task DemandNoneLostAsync(
-        ProjectList list,
-        List<ServiceSecret> pending,
-        ProjectState state,
-        CancellationToken cancellationToken
-    )
+    public void DemandNoneLost(ProjectState state)
     {
-        var messages = list.Variables.FindLostSince(state.Source).ToList();
-        foreach (var own in list.MissingVariables.GroupBy(unset => unset.Api))
+        var pending = Pending.ToLookup(secret => secret.Api);
+        var messages = _list.Variables.FindLostSince(state.Source).ToList();
+        foreach (var own in _list.MissingVariables.GroupBy(unset => unset.Api))
         {
-            var (manifest, _) = await ClientOf(own.Key, cancellationToken).FindAsync();
-            var unchanged = list
-                .Translation.Secrets.Except(pending)
-                .Where(it => it.Api == own.Key)
-                .Select(it => it.Key);
-            var changed = (manifest?.Secrets.Keys ?? []).Except(unchanged).ToList();
+            var unchanged = _secrets.Where(it => it.Api == own.Key).Except(pending[own.Key]).Select(it => it.Key);
+            var changed = (_present[own.Key].Manifest?.Secrets.Keys ?? []).Except(unchanged).ToList();
 
             // The manifest also keeps secrets that the service has stopped reading.
             if (state.Stored.Applied?.Services.FirstOrDefault(it => it.Name == own.Key) is { } running)
                 changed.RemoveAll(key =>
                     !running.Lines.Any(line => line.Contains($"${{secret.{key}}}", StringComparison.Ordinal))
                 );
-            var dropped = changed.Except(pending.Where(it => it.Api == own.Key).Select(it => it.Key));
+            var dropped = changed.Except(pending[own.Key].Select(it => it.Key));
             foreach (var unset in own)
             {
                 if (
@@ -84,55 +125,62 @@ internal sealed class ProjectSecrets(PlacementClient client, string? keyPath)
                 messages.Add(new(MessageKind.Error, unset.Place, unset.Service, "secret would be lost", text));
             }
         }
-        ProjectReport.Demand(client.Session, list.Translation with { Messages = [.. messages.Distinct()] });
+        ProjectReport.Demand(_client.Session, _list.Translation with { Messages = [.. messages.Distinct()] });
     }
 
-    /// <summary>Returns the revision of the last write.</summary>
-    public async Task<long> StoreAsync(IReadOnlyList<ServiceSecret> secrets, CancellationToken cancellationToken)
+    /// <summary>One for each service that has secrets.</summary>
+    /// <param name="keyPath">Null for a preview, whose manifests are not signed and whose secrets are not sealed.</param>
+    public async Task<List<ManifestUpdate>> PrepareAsync(string? keyPath, CancellationToken cancellationToken)
     {
-        var root = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
-        if (!P256Keys.IsPublicKey(root.Span))
+        if (_secrets.Count == 0)
+            return [];
+        var root = (await _client.Node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
+        if (keyPath is not null && !P256Keys.IsPublicKey(root.Span))
             throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
-        foreach (var batch in secrets.GroupBy(secret => secret.Api).SelectMany(own => own.Chunk(MaxInChange)))
+        using var signer = await ManifestSigner.OpenAsync(_client.Node, keyPath, cancellationToken);
+        var services = _secrets.Select(secret => _present[secret.Api]).Distinct().ToList();
+        var pending = Pending.ToLookup(secret => secret.Api);
+        var changing = services.Where(it => pending.Contains(it.App) || NeedsNewSignature(signer, it)).ToHashSet();
+        signer.DemandVerified(changing.Where(it => it.Manifest is not null).Select(it => (it.App, it.Manifest!)));
+        return [.. services.Select(it => changing.Contains(it) ? Prepare(it) : new(it, Next: null, Secrets: []))];
+
+        ManifestUpdate Prepare(PresentManifest present)
         {
-            var api = batch[0].Api;
-            var opened = batch
-                .Select(secret => SecretCodec.Seal(client.Node.Qualify(api), secret.Value!, root.Span))
-                .ToList();
-            await ClientOf(api, cancellationToken).ChangeAsync(Edit, opened);
-
-            void Edit(ManifestBody body)
+            var body = present.Manifest?.CopyBody() ?? new ManifestBody();
+            foreach (var key in body.Values.Keys.Where(IsDigest).ToList())
+                body.Values.Remove(key);
+            List<OpenSecret> secrets = [];
+            foreach (var secret in pending[present.App])
             {
-                foreach (var (secret, reference) in batch.Zip(opened.Select(SecretCodec.ReferenceOf)))
-                {
-                    body.Unset(secret.Key);
-                    body.Unset(DigestPrefix + secret.Key);
-                    body.Secrets[secret.Key] = reference;
-                    body.Values[DigestPrefix + secret.Key] = DigestOf(secret, reference);
-                }
+                secrets.Add(
+                    keyPath is null
+                        ? new()
+                        : SecretCodec.Seal(_client.Node.Qualify(secret.Api), secret.Value!, root.Span)
+                );
+                body.Unset(secret.Key);
+                body.Secrets[secret.Key] = SecretCodec.ReferenceOf(secrets[^1]);
             }
+            return new(present, signer.Sign(present.App, body, present.LastVersion), secrets);
         }
-        return (await ClientOf(secrets[^1].Api, cancellationToken).FindAsync()).Revision;
     }
 
-    // The reference is new for each stored value, so equal passwords get different digests.
-    private string DigestOf(ServiceSecret secret, string reference) =>
-        Convert.ToHexStringLower(
-            HMACSHA256.HashData(DigestKey, Encoding.UTF8.GetBytes($"{reference}\n{secret.Value}"))
-        );
+    /// <summary>Whether a value of a manifest is no setting, but a digest of release 0.3.0.</summary>
+    public static bool IsDigest(string key) => key.StartsWith(DigestPrefix, StringComparison.Ordinal);
 
-    private byte[] DeriveDigestKey()
+    // Nodes refuse the manifest of a removed operator. To sign it again restarts nothing.
+    private static bool NeedsNewSignature(ManifestSigner signer, PresentManifest present)
     {
-        using var key = OperatorOrders.Read(keyPath!);
-        using var pair = key.ForAgreement();
-        return HKDF.DeriveKey(
-            HashAlgorithmName.SHA256,
-            pair.ExportParameters(true).D!,
-            SHA256.HashSizeInBytes,
-            info: Encoding.ASCII.GetBytes(DigestPrefix)
-        );
+        try
+        {
+            return signer.FindProblem(present.App, present.Manifest!) is not null;
+        }
+        catch (Failure)
+        {
+            // This key can't judge the signer, and need not: it signs nothing of this manifest.
+            return false;
+        }
     }
 
-    private ManifestClient ClientOf(string api, CancellationToken cancellationToken) =>
-        new(client.Session, client.Node, api, keyPath, cancellationToken);
+    private string? ReferenceOf(ServiceSecret secret) =>
+        _present[secret.Api].Manifest?.Secrets.GetValueOrDefault(secret.Key);
 }

@@ -33,7 +33,14 @@ public static class Scaling
         var (service, wanted, _, terms) = request;
         var (list, body, _) = await PrepareAsync(client, request, cancellationToken);
         using var key = OperatorOrders.Read(session.KeyPath);
-        var reply = await ListChanges.SendAsync(client, key, body, list.Revision, terms.Overrides, cancellationToken);
+        var reply = await ListChanges.SendAsync(
+            client,
+            key,
+            new(body),
+            list.Revision,
+            terms.Overrides,
+            cancellationToken
+        );
         var watched = new StateRequest { Service = service };
         await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         if (reply.Changed)

@@ -1,6 +1,4 @@
-using System.Security.Cryptography;
 using Crux.Documents;
-using Crux.Intent.Hordes;
 using Crux.Operations.Info;
 using Crux.Operations.Services;
 using Crux.Scheduling;
@@ -21,6 +19,8 @@ internal sealed class ManifestClient(
 {
     /// <summary>How often a change is made anew because another operator was faster.</summary>
     private const int MaxAttempts = 16;
+
+    private const int MaxReadsAtOnce = 16;
 
     private readonly Store.Wire.Info.InfoClient _info = new(node.Invoker);
 
@@ -50,9 +50,31 @@ internal sealed class ManifestClient(
         return (ManifestsIn(reply).FirstOrDefault(), reply.Items.FirstOrDefault()?.Revision ?? 0);
     }
 
+    /// <summary>The manifests of several applications, in their order.</summary>
+    public static async Task<List<PresentManifest>> ReadPresentAsync(
+        Session session,
+        IEnumerable<string> apps,
+        CancellationToken cancellationToken
+    )
+    {
+        List<PresentManifest> all = [];
+        foreach (var some in apps.Chunk(MaxReadsAtOnce))
+        {
+            var reads = some.Select(app => new ManifestClient(session, app, cancellationToken).ReadPresentAsync());
+            all.AddRange(await Task.WhenAll(reads));
+        }
+        return all;
+    }
+
     /// <summary>The kept versions, oldest first.</summary>
-    public async Task<List<Manifest>> GetHistoryAsync() =>
-        [.. ManifestsIn(await _info.ListAllAsync(ManifestKeys.HistoryOf(app), Call))];
+    public async Task<List<Manifest>> GetHistoryAsync()
+    {
+        var history = await ListHistoryAsync();
+        // An apply adds its version to the history after the commit.
+        if ((await FindAsync()).Manifest is { } current && history.TrueForAll(it => it.Version < current.Version))
+            history.Add(current);
+        return history;
+    }
 
     /// <param name="version">Null for the current one.</param>
     public async Task<Manifest> GetAsync(long? version = null) =>
@@ -74,36 +96,24 @@ internal sealed class ManifestClient(
         bool isForced = false
     )
     {
-        using var key = OperatorOrders.Read(keyPath!);
-        var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
-        var flockId = $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
-        var roles = SignerRoles
-            .Judge(node.Hordes, scrutiny, keyPath!, node, "signed this manifest")
-            .RolesIn(node.Horde, HordeRights.Deploy);
-        string? ProblemOf(Manifest manifest) => manifest.FindProblem(node.Qualify(app), flockId, roles);
-
+        using var signer = await ManifestSigner.OpenAsync(
+            node,
+            keyPath ?? throw Session.MissingKey(),
+            cancellationToken
+        );
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var (current, revision) = await FindAsync();
-            // Otherwise a node could add a value and have the operator sign it.
-            if ((source ?? current) is { } basis && ProblemOf(basis) is { } doubt)
-                DoubtOf(basis, doubt).Raise(node.Believed);
+            var (_, current, revision, lastVersion) = await ReadPresentAsync();
+            if ((source ?? current) is { } basis)
+                signer.DemandVerified([(app, basis)]);
             var body = (source ?? current)?.CopyBody() ?? new ManifestBody();
-            if (source is not null && current is not null && ProblemOf(current) is null)
+            if (source is not null && current is not null && signer.FindProblem(app, current) is null)
             {
                 body.LimitAllowedNodes(current.AllowedNodes);
                 body.SetAllowedServices(body.AllowedServices.Intersect(current.AllowedServices));
             }
             edit(body);
-            var last = current ?? (await GetHistoryAsync()).LastOrDefault();
-            (body.App, body.Version, body.ChangedUnixMs) = (
-                node.Qualify(app),
-                (last?.Version ?? 0) + 1,
-                DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
-            );
-            if (ManifestRules.FindProblem(body) is { } problem)
-                throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
-            var next = Manifest.Sign(key.Signer, flockId, body);
+            var next = signer.Sign(app, body, lastVersion);
             var changes = ManifestDiff.Between(current, next);
             var guard = new StopGuard(session);
             // A secret can't change where a service runs.
@@ -114,7 +124,7 @@ internal sealed class ManifestClient(
                     isDryRun ? guard.WarnAsync(query, cancellationToken) : guard.CheckAsync(query, cancellationToken)
                 );
             }
-            if (isDryRun || (changes.Count == 0 && (current is null || ProblemOf(current) is null)))
+            if (isDryRun || (changes.Count == 0 && (current is null || signer.FindProblem(app, current) is null)))
                 return Conclude(new(app, current?.Version ?? 0, false, changes), current is null);
             var change = new ManifestChange
             {
@@ -135,11 +145,15 @@ internal sealed class ManifestClient(
         );
     }
 
-    private Doubt DoubtOf(Manifest manifest, string problem) =>
-        new(
-            $"version {manifest.Version} of {app} can't be verified, because {problem}. Review it with 'crux manifest get {app}' on a node that you trust.",
-            Id128.Read(SHA256.HashData(manifest.Raw.Span))
-        );
+    private async Task<PresentManifest> ReadPresentAsync()
+    {
+        var (current, revision) = await FindAsync();
+        var last = current ?? (await ListHistoryAsync()).LastOrDefault();
+        return new(app, current, revision, last?.Version ?? 0);
+    }
+
+    private async Task<List<Manifest>> ListHistoryAsync() =>
+        [.. ManifestsIn(await _info.ListAllAsync(ManifestKeys.HistoryOf(app), Call))];
 
     private ManifestChangeJson Conclude(ManifestChangeJson change, bool isFirst)
     {

@@ -38,7 +38,7 @@ public static class OperatorChange
             // Looked at before anything is written: a name that can't be is not worth a file.
             _ = roster.With(new(name, 0, role), out var wrong) ?? throw new Failure(ExitCode.Usage, wrong!);
             made = OperatorKeys.PathOfNew(session.Caller, name);
-            using var own = OperatorKeys.Make(made);
+            using var own = OperatorKeys.Make(made, KnownFlocks.HeadingFor(claimed, session.KeyPath));
             file.IsAt(made);
             key = OperatorRoster.KeyOf(own.PublicKey);
         }

@@ -14,8 +14,9 @@ public static class OperatorKeys
     ) => Task.FromResult<Outcome<OperatorKeyJson>>(MakePair(files.Name, files.Folder));
 
     /// <summary>Makes a key file, readable by its owner alone.</summary>
+    /// <param name="heading">From <see cref="KnownFlocks.HeadingFor"/>.</param>
     /// <exception cref="Failure">It can't be written, or something is there; the message says what to do.</exception>
-    public static OperatorKey Make(string path)
+    public static OperatorKey Make(string path, string heading = "")
     {
         if (Path.Exists(path))
             throw new Failure(
@@ -25,7 +26,7 @@ public static class OperatorKeys
         var key = OperatorKey.Create();
         try
         {
-            key.Write(path);
+            key.Write(path, heading);
             return key;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)

@@ -14,17 +14,13 @@ internal sealed class HordeAdmission(NodeContext node, IGroupInfo info, ProctorQ
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The verdict holds only while <see cref="IntentKeys.ListsLock"/> is unchanged. Null if proctor has judged another revision than that of <paramref name="intent"/>.</summary>
-    public Task<List<string>?> TryAdmitAsync(
-        AppliedList list,
-        IntentSnapshot intent,
-        CancellationToken cancellationToken
-    ) =>
+    /// <summary>The verdict holds only while <see cref="IntentKeys.ListsLock"/> is unchanged. Null if proctor has judged another revision than the change rests on.</summary>
+    public Task<List<string>?> TryAdmitAsync(ListChange change, CancellationToken cancellationToken) =>
         TryAdmitAsync(
-            list.Body.Horde,
-            intent.Bound(list),
-            new() { List = list.Body },
-            intent.With(list),
+            change.List!.Body.Horde,
+            change.After.Bound(change.List),
+            new() { List = change.List.Body, ListManifests = { change.Manifests.Select(Document.BytesOf) } },
+            change.After,
             cancellationToken
         );
 

@@ -1,3 +1,5 @@
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
@@ -5,24 +7,47 @@ using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Store;
+using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;
 
 /// <summary>Applies and deletes lists. It needs the keepers, and asks proctor what a change would stop if proctor answers.</summary>
-internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueries queries, IntentReader reader)
+/// <remarks>A list and its new manifests take effect in one transaction. All checks come before it, and what is written earlier has no effect.</remarks>
+internal sealed class ListWriter(
+    NodeContext node,
+    IGroupInfo info,
+    ManifestSystem manifests,
+    ProctorQueries queries,
+    IntentReader reader
+)
 {
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
 
-    public Task<IntentReply> ApplyAsync(ApplyRequest request, CancellationToken cancellationToken)
+    private DateTimeOffset Now => node.Clock.Time.GetUtcNow();
+
+    public async Task<IntentReply> ApplyAsync(ApplyRequest request, CancellationToken cancellationToken)
     {
         var document = new Document(request.Document.ToByteArray());
-        return RepeatAsync(intent => TryApplyAsync(document, request, intent, cancellationToken), cancellationToken);
+        var batch = await manifests.CheckAsync(request.Manifests, cancellationToken);
+        // An earlier apply whose node died may have left secrets that take the room for these.
+        await batch.TidyAsync(cancellationToken);
+        try
+        {
+            return await RepeatAsync(
+                (intent, unchanged) => TryApplyAsync(document, request, batch, intent, unchanged, cancellationToken),
+                cancellationToken
+            );
+        }
+        finally
+        {
+            await batch.TidyAsync(CancellationToken.None);
+        }
     }
 
     public Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken) =>
         RepeatAsync(
-            intent =>
+            (intent, _) =>
             {
                 if (!intent.Lists.ContainsKey(request.Name))
                     throw CallFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
@@ -30,7 +55,7 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
                     DemandRevision(intent, request.Name, request.IfRevision);
                 var change = ListChange.Delete(intent, request.Name);
                 GuardRoutes(intent, change, request.AllowStop);
-                return TryCommitAsync(change, allowsStop: false, [], cancellationToken);
+                return TryCommitAsync(change, change.ToTransaction(allowsStop: false, Now), [], cancellationToken);
             },
             cancellationToken
         );
@@ -44,16 +69,40 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
             );
     }
 
-    private static void DemandNoObjection(
+    // The operator has compared its secrets with these manifests. After another change they would be a mix of two files.
+    private static void DemandManifests(
         IntentSnapshot intent,
         AppliedList list,
+        IEnumerable<KeyValuePair<string, long>> revisions
+    )
+    {
+        var names = list.Services.Select(service => service.Name).ToHashSet();
+        foreach (var (app, revision) in revisions)
+        {
+            if (!names.Contains(app))
+                throw CallFault.Refused(
+                    $"The list is refused: it comes with a manifest of {app}, which it does not run."
+                );
+            if (intent.RevisionOf(ManifestKeys.Current + app) != revision)
+                throw CallFault.Refused(
+                    $"Somebody else has just changed the manifest of {app}, so nothing was changed. Run the command again."
+                );
+        }
+    }
+
+    private static void DemandNoObjection(
+        IntentSnapshot intent,
+        ListChange change,
         Signatures signatures,
         ICollection<string> flags
     )
     {
-        var listed = (intent.Lists.GetValueOrDefault(list.Name)?.Services ?? []).ToDictionary(service => service.Name);
+        var listed = (intent.Lists.GetValueOrDefault(change.Name)?.Services ?? []).ToDictionary(service =>
+            service.Name
+        );
         var resolver = new VersionResolver(intent, signatures);
-        if (Objection.FindRefusal(ChangeRules.Check(intent, list, FindPresent), flags) is { } refusal)
+        var objections = ChangeRules.Check(intent.WithManifests(change.Manifests), change.List!, FindPresent);
+        if (Objection.FindRefusal(objections, flags) is { } refusal)
             throw PlacementFault.WouldStop(refusal);
 
         ListedService? FindPresent(string name) =>
@@ -66,29 +115,39 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
             throw PlacementFault.WouldStop(loss);
     }
 
+    // The change gets the intent, and the condition that its manifests are still the present ones.
     private async Task<IntentReply> RepeatAsync(
-        Func<IntentSnapshot, Task<IntentReply?>> change,
+        Func<IntentSnapshot, InfoCondition, Task<IntentReply?>> change,
         CancellationToken cancellationToken
     )
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (await change(await reader.ReadAsync(cancellationToken)) is { } reply)
+            var manifestsLock = await info.GetAsync(ManifestKeys.Lock, cancellationToken);
+            var unchanged = new InfoCondition(ManifestKeys.Lock, manifestsLock?.Revision ?? 0);
+            if (await change(await reader.ReadAsync(cancellationToken), unchanged) is { } reply)
                 return reply;
         }
-        throw CallFault.Refused("Other lists kept changing, so this one was not written. Try again.");
+        throw CallFault.Refused("Other lists or manifests kept changing, so this one was not written. Try again.");
     }
 
     // Null if another change came first.
     private async Task<IntentReply?> TryApplyAsync(
         Document document,
         ApplyRequest request,
+        ManifestBatch batch,
         IntentSnapshot intent,
+        InfoCondition manifestsUnchanged,
         CancellationToken cancellationToken
     )
     {
         var signatures = Signatures.Of(node).With(intent.Hordes);
-        var change = ListChange.Apply(intent, document, request.Table);
+        var change = ListChange.Apply(
+            intent,
+            document,
+            request.Table,
+            [.. batch.Manifests.Select(it => new Document(it.Raw))]
+        );
         var list = change.List!;
         var signed = change.ChangedDocuments.Select(it => it.List).Prepend(list);
         var ofNetworks = list.Networks is { } networks ? signatures.CheckNetworks(networks, list.Name) : null;
@@ -99,13 +158,11 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
         }
         if (request.HasIfRevision)
             DemandRevision(intent, list.Name, request.IfRevision);
-        if (intent.FindConflict(list) is { } conflict)
+        DemandManifests(intent, list, request.IfManifestRevisions.Concat(batch.BaseRevisions));
+        if (intent.WithManifests(change.Manifests).FindConflict(list) is { } conflict)
             throw CallFault.Refused(conflict);
         GuardRoutes(intent, change, request.AllowStop);
-        if (
-            await new HordeAdmission(node, info, queries).TryAdmitAsync(list, intent, cancellationToken)
-            is not { } warnings
-        )
+        if (await new HordeAdmission(node, info, queries).TryAdmitAsync(change, cancellationToken) is not { } warnings)
             return null;
 
         if (change.ChangesNothing(signatures))
@@ -123,10 +180,13 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
                 Warnings = { warnings, dangling },
             };
         }
-        DemandNoObjection(intent, list, signatures, request.Flags);
+        DemandNoObjection(intent, change, signatures, request.Flags);
         if (intent.Lists.ContainsKey(list.Name))
             warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
-        return await TryCommitAsync(change, request.AllowStop, warnings, cancellationToken);
+        await batch.StageAsync(cancellationToken);
+        var own = change.ToTransaction(request.AllowStop, Now);
+        var whole = new InfoTransaction([.. own.Conditions, manifestsUnchanged], [.. own.Writes, .. batch.Writes]);
+        return await TryCommitAsync(change, whole, warnings, cancellationToken);
     }
 
     // Proctor checks again when it takes the change, so a list that passes here unchecked still stops nothing.
@@ -139,6 +199,7 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
         var query = new StopQuery
         {
             Lists = { change.ChangedDocuments.Select(Document.BytesOf) },
+            ListManifests = { change.Manifests.Select(Document.BytesOf) },
             DroppedServices = { change.Dropped },
         };
         if (allowsStop)
@@ -159,15 +220,12 @@ internal sealed class ListWriter(NodeContext node, IGroupInfo info, ProctorQueri
 
     private async Task<IntentReply?> TryCommitAsync(
         ListChange change,
-        bool allowsStop,
+        InfoTransaction transaction,
         List<string> warnings,
         CancellationToken cancellationToken
     )
     {
-        var outcome = await info.CommitAsync(
-            change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()),
-            cancellationToken
-        );
+        var outcome = await info.CommitAsync(transaction, cancellationToken);
         var dangling = change.After.FindDanglingNames(HordeNames.HordeOf(change.Name));
         return outcome.Succeeded
             ? new IntentReply

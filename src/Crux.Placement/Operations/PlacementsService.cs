@@ -6,6 +6,7 @@ using Crux.Picket;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Store;
+using Crux.Store.Manifests;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;
@@ -15,13 +16,14 @@ internal sealed class PlacementsService(
     NodeContext node,
     IGroupInfo info,
     IPicket picket,
+    ManifestSystem manifests,
     ProctorQueries queries,
     IntentReader reader,
     LogConnections logConnections
 ) : Placements.PlacementsBase
 {
     private readonly IntentWriter _intent = new(node, info, queries, reader);
-    private readonly ListWriter _lists = new(node, info, queries, reader);
+    private readonly ListWriter _lists = new(node, info, manifests, queries, reader);
     private readonly MoveWriter _moves = new(node, info, queries, reader);
 
     public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>

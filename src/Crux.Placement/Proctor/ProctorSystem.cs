@@ -29,6 +29,9 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     /// <summary>Above the report of a full node, and above all services of one list.</summary>
     private const int MaxMessageBytes = 16 << 20;
 
+    /// <summary>Above a list with 16 MiB of secrets, their padding and their manifests.</summary>
+    private const int MaxApplyBytes = 28 << 20;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a caller waits for a proctor that is about to start.</summary>
@@ -77,7 +80,8 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
             .AddSingleton(_queries)
             .AddSingleton(_logConnections)
             .AddGrpc()
-            .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+            .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes)
+            .AddServiceOptions<PlacementsService>(options => options.MaxReceiveMessageSize = MaxApplyBytes);
 
     public void MapOperatorServices(IEndpointRouteBuilder routes)
     {

@@ -24,6 +24,11 @@ public sealed class PlanPreview
     /// <exception cref="RefusalException">The list could not be applied.</exception>
     public PlanPreview(Situation situation, PreviewRequest request)
     {
+        // A horde's operator must not try manifests on the services of others.
+        var manifests = request
+            .ListManifests.Select(raw => new Document(raw.Memory))
+            .Where(it => it.Manifest is { } manifest && HordeNames.HordeOf(manifest.App) == request.List?.Horde);
+        situation = situation with { Catalog = situation.Catalog.WithManifests(manifests) };
         _situation = situation with { Restraint = Restraint.None };
         _request = request;
         _intent = situation.Intent;

@@ -23,7 +23,8 @@ public static class StopCheck
 
     private static StopReply OfServices(StopQuery query, Situation situation, PlanningTable table)
     {
-        var listed = query.Lists.SelectMany(raw => situation.Intent.Bound(new Document(raw.Memory).List));
+        var intent = situation.Intent.WithManifests(query.ListManifests.Select(raw => new Document(raw.Memory)));
+        var listed = query.Lists.SelectMany(raw => intent.Bound(new Document(raw.Memory).List));
         var reading = WithManifest(Document.Of(query.Manifest), situation.Catalog).ToList();
         var changed = listed.Concat(reading).Where(service => service.Problem is null).ToList();
         if (query.CoveredServices.Count > 0)

@@ -11,6 +11,9 @@ internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
     /// <summary>A write leaves a receipt, so that its retry takes no second effect. etcd deletes it after one to two times this long.</summary>
     private static readonly TimeSpan ReceiptTime = TimeSpan.FromMinutes(3);
 
+    /// <summary>More writes are nested in groups of this size. etcd takes 128 steps by default, and counts each group by itself.</summary>
+    private const int MaxStepsInGroup = 100;
+
     private static readonly ByteString Succeeded = ByteString.CopyFromUtf8("succeeded");
 
     private volatile Tuple<long, Instant>? _lease;
@@ -65,12 +68,15 @@ internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
                     (await etcd.GrantAsync(2 * ReceiptTime, cancellationToken)).Id,
                     clock.Now()
                 );
+            var steps = command.Writes.Select(write =>
+                write.HasValue
+                    ? layout.Put(write.Key, write.Value)
+                    : new EtcdStep { Delete = new() { Key = layout.KeyOf(write.Key) } }
+            );
             inner.Success.AddRange(
-                command.Writes.Select(write =>
-                    write.HasValue
-                        ? layout.Put(write.Key, write.Value)
-                        : new EtcdStep { Delete = new() { Key = layout.KeyOf(write.Key) } }
-                )
+                command.Writes.Count <= MaxStepsInGroup
+                    ? steps
+                    : steps.Chunk(MaxStepsInGroup).Select(group => new EtcdStep { Txn = new() { Success = { group } } })
             );
             inner.Success.Add(
                 new EtcdStep

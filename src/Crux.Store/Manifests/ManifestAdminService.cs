@@ -19,6 +19,9 @@ internal sealed class ManifestAdminService(ManifestSystem system) : ManifestAdmi
         return new ManifestOutcome { Succeeded = true };
     }
 
+    public override Task<SecretMatches> Compare(SignedCandidates request, ServerCallContext context) =>
+        system.Comparison.AskAsync(request, context.CancellationToken);
+
     public override Task<LayerReply> Explain(LayerRequest request, ServerCallContext context) =>
         ManifestRules.FindProblem(request.Key, "") is { } problem
             ? throw new GroupInfoException(InfoFault.Refused, $"The key is refused: {problem}.")

@@ -10,6 +10,9 @@ internal sealed class ManifestPeerService(ManifestSystem system) : ManifestPeer.
     public override Task<SecretReply> ReadSecrets(SecretRequest request, ServerCallContext context) =>
         system.Delivery.ServeAsync(PeerCaller.Of(context), request, context.CancellationToken);
 
+    public override Task<SecretMatches> CompareSecrets(SignedCandidates request, ServerCallContext context) =>
+        system.Comparison.ServeAsync(request, context.CancellationToken);
+
     public override async Task<ManifestOutcome> SpreadKeys(SecretKeys request, ServerCallContext context)
     {
         await system.Holder.SpreadAsync(PeerCaller.Of(context), request, context.CancellationToken);

@@ -20,65 +20,93 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
     /// <summary>Does not succeed if the manifest has changed since the operator read it.</summary>
     public async Task<ManifestOutcome> CommitAsync(ManifestChange change, CancellationToken cancellationToken)
     {
+        var manifest = await CheckAsync(change, cancellationToken);
+        var stored = await StoredManifests.ReadAsync(info, manifest.App, cancellationToken);
+        await DepositAsync(change.Secrets, cancellationToken);
+        var raw = manifest.Raw.ToArray();
+        var surplus = await FindSurplusAsync([(stored, manifest)], cancellationToken);
+        InfoWrite[] writes =
+        [
+            new(ManifestKeys.Current + manifest.App, raw),
+            new(StoredManifests.HistoryKeyOf(manifest), raw),
+            new(ManifestKeys.Lock, []),
+            .. stored.MissingHistory,
+            .. change.Secrets.Select(secret => WriteOf(manifest.App, secret)),
+            .. surplus.Take(MaxDeletes - change.Secrets.Count),
+        ];
+        var outcome = await info.CommitAsync(
+            new([new(ManifestKeys.Current + manifest.App, change.BaseRevision)], [.. writes.DistinctBy(it => it.Key)]),
+            cancellationToken
+        );
+        return new ManifestOutcome { Succeeded = outcome.Succeeded, Revision = outcome.Revision };
+    }
+
+    /// <summary>The change's manifest, once its signature and its new secrets are checked.</summary>
+    public async Task<Manifest> CheckAsync(ManifestChange change, CancellationToken cancellationToken)
+    {
         if (!Manifest.TryRead(change.Document.Memory, out var manifest))
             throw Refused("it is malformed");
         var app = manifest.App;
-        if (
-            manifest.FindProblem(
-                app,
-                node.Facts.FlockId,
-                await node.Operators.RolesAboutAsync(app, cancellationToken)
-            ) is
-            { } problem
-        )
+        var roles = await node.Operators.RolesAboutAsync(app, cancellationToken);
+        if (manifest.FindProblem(app, node.Facts.FlockId, roles) is { } problem)
             throw Refused($"{problem}. See 'crux operator list'");
         if (!change.Force)
             await DemandReadersKeptAsync(manifest, cancellationToken);
-        var (history, secrets) = await ListAsync(app, cancellationToken);
-        var (raw, historyKey) = (manifest.Raw.ToArray(), $"{ManifestKeys.HistoryOf(app)}{manifest.Version:D10}");
-        List<InfoWrite> writes = [new(ManifestKeys.Current + app, raw), new(historyKey, raw)];
         foreach (var secret in change.Secrets)
         {
             var reference = SecretCodec.ReferenceOf(secret);
             if (!manifest.Secrets.Values.Contains(reference) || SecretCodec.Open(app, reference, secret) is null)
                 throw Refused("its new secret does not belong to it");
-            writes.Add(new(ManifestKeys.SecretsOf(app) + reference, secret.Envelope.ToByteArray()));
         }
-        if (change.Secrets.Count > 0)
-            await holder.DepositAsync(
-                new SecretKeys { Keys = { change.Secrets.Select(secret => secret.Key) } },
-                cancellationToken
+        return manifest;
+    }
+
+    public async Task<ManifestBatch> CheckAsync(
+        IReadOnlyList<ManifestChange> changes,
+        CancellationToken cancellationToken
+    )
+    {
+        List<Manifest> manifests = [];
+        foreach (var change in changes)
+            manifests.Add(await CheckAsync(change, cancellationToken));
+        return manifests.DistinctBy(manifest => manifest.App).Count() == manifests.Count
+            ? new ManifestBatch(this, info, changes, manifests)
+            : throw Refused("the request has two for one application");
+    }
+
+    public static InfoWrite WriteOf(string app, OpenSecret secret) =>
+        new(ManifestKeys.SecretsOf(app) + SecretCodec.ReferenceOf(secret), secret.Envelope.ToByteArray());
+
+    /// <summary>Gives the keys of new secrets to the voters. That must come before a manifest names them.</summary>
+    public async Task DepositAsync(IReadOnlyCollection<OpenSecret> secrets, CancellationToken cancellationToken)
+    {
+        if (secrets.Count > 0)
+            await holder.DepositAsync(new() { Keys = { secrets.Select(secret => secret.Key) } }, cancellationToken);
+    }
+
+    /// <summary>The deletes of old versions, and of the secrets that neither a kept version nor anything else needs.</summary>
+    public async Task<List<InfoWrite>> FindSurplusAsync(
+        IEnumerable<(StoredManifests Stored, Manifest? Newest)> apps,
+        CancellationToken cancellationToken
+    )
+    {
+        List<string> keys = [];
+        HashSet<string>? needed = null;
+        foreach (var (stored, newest) in apps)
+        {
+            var (versions, secrets) = stored.FindSurplus(newest);
+            keys.AddRange(versions);
+            if (secrets.Count == 0)
+                continue;
+            needed ??=
+            [
+                .. (await Task.WhenAll(SecretUses.Select(read => read(cancellationToken)))).SelectMany(it => it),
+            ];
+            keys.AddRange(
+                secrets.Where(it => !needed.Contains(it)).Select(it => ManifestKeys.SecretsOf(stored.App) + it)
             );
-        var earlier = history
-            .Where(entry => string.CompareOrdinal(entry.Key, historyKey) < 0)
-            .TakeLast(ManifestRules.KeptVersions - 1)
-            .ToList();
-        var used = earlier
-            .SelectMany(entry => Manifest.TryRead(entry.Value, out var old) ? old.Secrets.Values : [])
-            .Concat(manifest.Secrets.Values)
-            .ToHashSet();
-        if (secrets.Any(entry => !used.Contains(entry.Key[ManifestKeys.SecretsOf(app).Length..])))
-            used.UnionWith(
-                (await Task.WhenAll(SecretUses.Select(read => read(cancellationToken)))).SelectMany(references =>
-                    references
-                )
-            );
-        var kept = used.Select(reference => ManifestKeys.SecretsOf(app) + reference)
-            .Concat(earlier.Select(entry => entry.Key))
-            .Append(historyKey);
-        writes.AddRange(
-            history
-                .Concat(secrets)
-                .Select(entry => entry.Key)
-                .Except(kept)
-                .Take(MaxDeletes - change.Secrets.Count)
-                .Select(key => new InfoWrite(key, null))
-        );
-        var outcome = await info.CommitAsync(
-            new([new(ManifestKeys.Current + app, change.BaseRevision)], writes),
-            cancellationToken
-        );
-        return new ManifestOutcome { Succeeded = outcome.Succeeded, Revision = outcome.Revision };
+        }
+        return keys.ConvertAll(key => new InfoWrite(key, null));
     }
 
     /// <summary>Deletes a manifest with its history and secrets. Does not succeed if there is none.</summary>
@@ -89,8 +117,7 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         var result = new ManifestOutcome();
         while (true)
         {
-            var current = await info.GetAsync(ManifestKeys.Current + app, cancellationToken);
-            var (history, secrets) = await ListAsync(app, cancellationToken);
+            var (_, current, history, secrets) = await StoredManifests.ReadAsync(info, app, cancellationToken);
             List<InfoWrite> deletes =
             [
                 .. history
@@ -104,7 +131,10 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
             if (deletes.Count == 0 || (result.Succeeded && current is not null))
                 return result;
             var outcome = await info.CommitAsync(
-                new([new(ManifestKeys.Current + app, current?.Revision ?? 0)], deletes),
+                new(
+                    [new(ManifestKeys.Current + app, current?.Revision ?? 0)],
+                    [.. deletes, new(ManifestKeys.Lock, [])]
+                ),
                 cancellationToken
             );
             (result.Succeeded, result.Revision) = (result.Succeeded || outcome.Succeeded, outcome.Revision);
@@ -131,13 +161,4 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
                 + $"Change its list first, or run 'crux secret allow {owner} --service {name} --remove --force'"
         );
     }
-
-    private async Task<(IReadOnlyList<InfoEntry> History, IReadOnlyList<InfoEntry> Secrets)> ListAsync(
-        string app,
-        CancellationToken cancellationToken
-    ) =>
-        (
-            (await info.ListAsync(ManifestKeys.HistoryOf(app), cancellationToken)).Entries,
-            (await info.ListAsync(ManifestKeys.SecretsOf(app), cancellationToken)).Entries
-        );
 }

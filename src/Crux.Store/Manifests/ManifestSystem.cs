@@ -19,6 +19,7 @@ public sealed class ManifestSystem : INodeSystem
         var peers = new ManifestPeers(context);
         Holder = new KeyHolderDriver(context, info, peers);
         Delivery = new SecretDelivery(context, info, peers, Holder);
+        Comparison = new SecretComparison(context, info, peers, Holder);
         Store = new ManifestStore(context, info, Holder);
         Mirror = new ManifestMirror(info, context.Clock);
         Readers = new SettingsReaders(context, peers);
@@ -64,6 +65,8 @@ public sealed class ManifestSystem : INodeSystem
 
     internal SecretDelivery Delivery { get; }
 
+    internal SecretComparison Comparison { get; }
+
     internal ManifestStore Store { get; }
 
     internal ManifestMirror Mirror { get; }
@@ -74,6 +77,11 @@ public sealed class ManifestSystem : INodeSystem
     /// <param name="references">Runs on any node. If it throws, the manifest is not changed.</param>
     public void KeepSecrets(Func<CancellationToken, Task<IEnumerable<string>>> references) =>
         Store.SecretUses.Add(references);
+
+    /// <summary>Checks new manifests that are to be committed together with something else. It writes nothing.</summary>
+    /// <exception cref="GroupInfoException">One of them is refused.</exception>
+    public Task<ManifestBatch> CheckAsync(IReadOnlyList<ManifestChange> changes, CancellationToken cancellationToken) =>
+        Store.CheckAsync(changes, cancellationToken);
 
     /// <summary>The texts of some secrets of a manifest whose signature the caller has checked. It asks the leader once, unless this node has read them before.</summary>
     /// <exception cref="SecretException">One of them does not exist or can't be read now.</exception>

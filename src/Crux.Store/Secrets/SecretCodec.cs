@@ -14,6 +14,9 @@ public static class SecretCodec
     /// <summary>The size of a secret's key.</summary>
     public const int KeyBytes = 32;
 
+    /// <summary>The kind of a signed <see cref="SecretCandidates"/>.</summary>
+    public const string CandidatesKind = "secret candidates v1";
+
     private const uint Format = 1;
     private const int TagBytes = 16;
 
@@ -45,6 +48,10 @@ public static class SecretCodec
     /// <summary>What a manifest holds in place of the secret.</summary>
     public static string ReferenceOf(OpenSecret secret) =>
         Convert.ToHexStringLower(SHA256.HashData(secret.Envelope.Span));
+
+    /// <summary>The digest of a <see cref="SecretCandidate"/>. It allows guessing, so it must never be stored.</summary>
+    public static ByteString DigestOf(string reference, string text) =>
+        ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes($"{reference}\n{text}")));
 
     /// <summary>The key of an encrypted secret; null unless it was encrypted for <paramref name="root"/>.</summary>
     public static ByteString? RecoverKey(ReadOnlySpan<byte> envelope, OperatorKey root)

@@ -28,7 +28,7 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
         HealthDesk: Show
         HordeDesk: Change GetAccess ListAudit ListPeers Read
         Info: Get List
-        ManifestAdmin: Commit Delete Explain
+        ManifestAdmin: Commit Compare Delete Explain
         MonitorDesk: GetOverview SetLevel Survey
         MusterDesk: List ListRetention Publish Remove SetRetention
         Operator: GetAuthority GetKeys GetStatus ListMembers ListServices

@@ -87,7 +87,8 @@ public sealed class ManifestCommandTests
 
         await crux.RunAsync("manifest delete shop4", "Add --force", ExitCode.Usage);
         await crux.RunAsync("manifest delete shop4 --force");
-        await crux.RunAsync("info list", "No keys");
+        var left = await crux.RunAsync("info list", "crux/manifests-lock");
+        Assert.Equal(2, left.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }
 
     private static async Task EditAsync(OperatorShell crux)

@@ -47,6 +47,18 @@ public abstract class ConformanceTests(KeeperSite site)
     }
 
     [Fact]
+    public async Task A_transaction_with_a_thousand_writes_has_one_revision()
+    {
+        var writes = Enumerable.Range(0, 1000).Select(index => new InfoWrite($"thousand/{index}", [1])).ToList();
+        Assert.False((await Flock.Info(1).CommitAsync(new([new("thousand/0", 1)], writes), Cancel)).Succeeded);
+        Assert.Empty((await Flock.Info(2).ListAsync("thousand/", Cancel)).Entries);
+
+        var outcome = await Flock.Info(1).CommitAsync(new([new("thousand/0", 0)], writes), Cancel);
+        var listing = await Flock.Info(2).ListAsync("thousand/", Cancel);
+        Assert.Equal(Enumerable.Repeat(outcome.Revision, 1000), listing.Entries.Select(entry => entry.Revision));
+    }
+
+    [Fact]
     public async Task A_transaction_applies_all_its_writes_or_none()
     {
         var (info, first) = (Flock.Info(2), (await Flock.Info(1).PutAsync("txn/a", "one")).Revision);

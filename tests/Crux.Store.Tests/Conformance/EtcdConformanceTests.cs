@@ -80,7 +80,10 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
                 Flock
                     .Info(1)
                     .CommitAsync(
-                        new([], [.. Enumerable.Range(0, 200).Select(i => new InfoWrite($"over/{i}", []))]),
+                        new(
+                            [.. Enumerable.Range(0, 200).Select(i => new InfoCondition($"over/{i}", 0))],
+                            [new("over", [])]
+                        ),
                         Cancel
                     )
             )

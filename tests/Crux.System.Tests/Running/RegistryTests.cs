@@ -56,7 +56,9 @@ public sealed class RegistryTests
 
         // A key that has never met the flock's root key does not sign what only the node vouches for.
         const string AsOther = $"CRUX__OPERATOR_KEY=ci.operator {Rest}";
-        var doubted = await registry.CountAsync($"crux operator add ci --role operate; {AsOther}");
+        var doubted = await registry.CountAsync(
+            $"crux operator key ci; crux operator add ci --role operate --key ci.operator.pub; {AsOther}"
+        );
         Assert.Equal(2, doubted.Pulls);
         var believe = Regex.Match(doubted.Output, @"--believe \w+").Value;
         Assert.Equal(0, (await registry.CountAsync($"{AsOther} {believe}; {AsOther}")).Pulls);

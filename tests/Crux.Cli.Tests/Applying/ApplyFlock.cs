@@ -1,0 +1,128 @@
+using System.Formats.Tar;
+using Crux.Cli.Tests.Manifests;
+using Crux.Contracts.Info;
+using Crux.Daemon;
+using Crux.Documents;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Node.Systems;
+using Crux.Node.Tests.Systems;
+using Crux.Operations;
+using Crux.Store;
+using Crux.Store.Manifests;
+using Crux.System.Tests.Lab;
+
+namespace Crux.Cli.Tests.Applying;
+
+/// <summary>One in-process node with all systems, shared by the tests of a class. Their services match no node, so no process starts.</summary>
+public sealed class ApplyFlock : IAsyncLifetime
+{
+    /// <summary>The lines that each service of a Compose file needs.</summary>
+    internal const string Nowhere = "image: app, x-crux: ['where name == \"none\"']";
+
+    private ManifestSystem _manifests = null!;
+
+    public ApplyFlock()
+    {
+        var mortal = new SystemEntry("manifests", (node, earlier) =>
+        {
+            Info.Store = earlier.Get<IGroupInfo>();
+            return _manifests = new ManifestSystem(node, Info);
+        });
+        Flock = new([
+            .. BuiltInSystems.List.Select(it => it.Name == mortal.Name ? mortal : it),
+            new("mortal", _ => Info),
+        ]);
+    }
+
+    internal MortalInfo Info { get; } = new();
+
+    internal SystemsFlock Flock { get; }
+
+    internal OperatorShell Root => field ??= new(Flock);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        await Flock.StartAsync(1);
+        await Flock.SealAsync();
+        await Root.RunAsync("lists");
+    }
+
+    public ValueTask DisposeAsync() => Flock.DisposeAsync();
+
+    internal string At(string name) => Path.Combine(Flock.Folder, name);
+
+    internal string Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(At(name))!);
+        File.WriteAllText(At(name), text);
+        return At(name);
+    }
+
+    /// <summary>Writes what a build of the service would give, and returns that image.</summary>
+    internal TestImage Build(string project, string service, string version)
+    {
+        var image = new TestImage(
+            At($"images/{project}-{service}-{version}"),
+            """{"Cmd":["/bin/sh"]}""",
+            [
+                [$"version = {project} {version}"],
+            ]
+        );
+        var archive = Write($"{project}/{project}-{service}.image.tar", "");
+        File.Delete(archive);
+        TarFile.CreateFromDirectory(image.Folder, archive, includeBaseDirectory: false);
+        return image;
+    }
+
+    /// <summary>Makes a key with <c>crux operator add</c>, and returns the option that names it.</summary>
+    internal async Task<string> AddOperatorAsync(string name, string role)
+    {
+        // That command writes to the current folder, which all tests share.
+        var made = $"{name}.operator";
+        File.Delete(made);
+        await Root.RunAsync($"operator add {name} --role {role}");
+        File.Move(made, At(made));
+        return $"--operator-key {At(made)}";
+    }
+
+    internal Task<InfoListing> ListAsync(string prefix) => Info.Store.ListAsync(prefix, Cancel);
+
+    internal async Task<IntentSnapshot> ReadIntentAsync() => IntentSnapshot.Of(await ListAsync(IntentKeys.All));
+
+    /// <summary>By service, what decides whether its instances are replaced.</summary>
+    internal async Task<Dictionary<string, string>> ReadDigestsAsync(string list)
+    {
+        var intent = await ReadIntentAsync();
+        return intent.Bound(intent.Lists[list]).ToDictionary(it => it.Name, it => it.Digest);
+    }
+
+    /// <summary>The texts that a new instance would get.</summary>
+    internal async Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(string service)
+    {
+        var manifest = new Document((await Info.GetAsync(ManifestKeys.Current + service, Cancel))!.Value).Manifest!;
+        _manifests.RunsApplication = (_, _) => true;
+        return await _manifests.ReadSecretsAsync(manifest, manifest.Secrets.Keys, Cancel);
+    }
+
+    /// <summary>The keys of lists, manifests and secrets that name a project, with their revisions.</summary>
+    internal async Task<List<(string Key, long Revision)>> ReadKeysAsync(string project) =>
+        [
+            .. (await ListAsync(IntentKeys.All))
+                .Entries.Where(it => it.Key.Contains($"/{project}", StringComparison.Ordinal))
+                .Where(it => !it.Key.StartsWith(IntentKeys.Rollouts, StringComparison.Ordinal))
+                .Where(it => !it.Key.StartsWith(IntentKeys.Jobs, StringComparison.Ordinal))
+                .Select(it => (it.Key, it.Revision)),
+        ];
+
+    /// <summary>Runs a command that must be refused, and checks that it has left no trace in the project.</summary>
+    internal async Task RefuseAsync(string project, string line, string part, int code = ExitCode.No)
+    {
+        var before = await ReadKeysAsync(project);
+        await Root.RunAsync(line, part, code);
+        Assert.Equal(before, await ReadKeysAsync(project));
+    }
+}
