@@ -28,6 +28,9 @@ public sealed class ListChange
     /// <summary>Null for a deletion.</summary>
     public AppliedList? List { get; }
 
+    /// <summary>The full name of the service whose count is all that changes; empty for an apply. See <see cref="Retries"/>.</summary>
+    public string Scaled { get; set; } = "";
+
     /// <summary>The intent with the change.</summary>
     public IntentSnapshot After { get; }
 
@@ -78,7 +81,10 @@ public sealed class ListChange
         && Manifests.Count == 0
         && _old.Body.Equals(List?.Body)
         && signatures.CheckList(_old) is null
-        && _old.Services.All(service => RunsAsListed(_before, _old, service.Name));
+        && (
+            Scaled.Length > 0
+            || (_old.Services.All(it => RunsAsListed(_before, _old, it.Name)) && !Retries.OfJobs(_before, List).Any())
+        );
 
     /// <param name="allowsStop">Whether instances of the covered services may stop without a replacement.</param>
     public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)
@@ -103,7 +109,14 @@ public sealed class ListChange
         var cleanups = RecordsOfDropped()
             .Concat(_old?.ReleaseImages(After.Services, now) ?? [])
             .Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
-        return new([new(IntentKeys.ListsLock, _before.ListsLock)], [.. writes, .. cleanups.Take(MaxCleanups)]);
+        var retries =
+            Scaled.Length > 0
+                ? Retries.KeepReverts(_before, List!, Scaled)
+                : new([], [.. Retries.OfJobs(_before, List)]);
+        return new(
+            [new(IntentKeys.ListsLock, _before.ListsLock), .. retries.Conditions],
+            [.. writes, .. retries.Writes, .. cleanups.Take(MaxCleanups)]
+        );
     }
 
     /// <summary>The services that <c>--allow-stop</c> covers: those that change, or all if none changes or is dropped.</summary>

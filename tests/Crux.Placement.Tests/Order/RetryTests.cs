@@ -1,0 +1,78 @@
+using Crux.Placement.Tests.Simulation;
+using static Crux.Placement.Tests.Order.Shop;
+
+namespace Crux.Placement.Tests.Order;
+
+public sealed class RetryTests
+{
+    // As 'crux scale' stores it.
+    private static void Scale(SimulatedFlock flock, Shop shop, bool withTable = true)
+    {
+        var change = SimulatedFlock.ChangeOf(flock.Proctor.Intent, SimulatedFlock.Body(shop.Text), withTable);
+        change.Scaled = "web1";
+        flock.Commit(change.ToTransaction(allowsStop: false, default).Writes);
+        flock.Run(30);
+    }
+
+    [Fact]
+    public void The_same_list_runs_a_failed_job_again_and_scaling_does_not()
+    {
+        var flock = new Shop().Start();
+        var changed = new Shop { Job = "/quit new", Web = "/web new" };
+        flock.Nodes.ForEach(node => node.Crashes.Add("job1"));
+        flock.Apply(changed.Text);
+        flock.Run(20);
+        flock.Nodes.ForEach(node => node.Crashes.Clear());
+
+        changed = changed with { WebCount = 3 };
+        Scale(flock, changed);
+        Assert.Equal((2, "2 stalled", 3), (JobOf(flock).Runs.Count, StateOf(flock, "web1"), flock.Serving("web1")));
+
+        flock.Apply(changed.Text);
+        flock.RunUntil(() => StateOf(flock, "web1") == "2 done");
+        Assert.Equal((3, "apply"), (JobOf(flock).Runs.Count, JobOf(flock).Runs[0].Cause));
+
+        var revision = flock.Proctor.Intent.Lists["shop"].Revision;
+        flock.Apply(changed.Text);
+        Assert.Equal(revision, flock.Proctor.Intent.Lists["shop"].Revision);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Scaling_leaves_another_service_reverted_and_the_next_apply_tries_it_again(bool withTable)
+    {
+        var flock = new Shop().Start();
+        var broken = new Shop { Db = "/crash" };
+        flock.Apply(broken.Text);
+        flock.Run(30);
+        var pids = flock.Pids("db1");
+
+        Scale(flock, broken with { WebCount = 4 }, withTable);
+        Assert.Equal(4, flock.Serving("web1"));
+        Scale(flock, broken with { WebCount = 0 }, withTable);
+        Assert.Equal((0, "2 reverted"), (flock.Serving("web1"), StateOf(flock, "db1")));
+        Assert.Equal(pids, flock.Pids("db1"));
+
+        flock.Apply((broken with { WebCount = 0 }).Text);
+        flock.Run(30);
+        Assert.Equal("3 reverted", StateOf(flock, "db1"));
+    }
+
+    [Fact]
+    public void A_service_is_scaled_and_stopped_while_one_that_it_comes_after_is_at_its_canary()
+    {
+        var shop = new Shop { DbLines = "update canary 1" };
+        var flock = shop.Start();
+        shop = shop with { Db = "/db new" };
+        flock.Apply(shop.Text);
+        flock.Run(20);
+
+        Scale(flock, shop with { WebCount = 4 });
+        Assert.Equal(4, flock.Serving("web1"));
+        Scale(flock, shop with { WebCount = 0 });
+
+        Assert.Equal(0, flock.Serving("web1"));
+        Assert.Contains("crux update promote db1", RolloutOf(flock, "db1").WaitsFor, StringComparison.Ordinal);
+    }
+}
