@@ -40,8 +40,15 @@ public sealed class BuildTests
     [Theory]
     [InlineData("web: {build: ., image: acme/shop, profiles: [dev]}, worker: {image: acme/shop}", "its profile is off")]
     [InlineData("worker: {image: acme/shop, pull_policy: never}", "forbids pulling")]
+    [InlineData("worker: {image: docker.io/acme/shop, pull_policy: never}", "forbids pulling")]
     public void An_image_that_is_meant_to_be_local_is_never_pulled(string services, string words) =>
         Translate($"services: {{{services}}}").Says(MessageKind.Error, words);
+
+    [Fact]
+    public void An_image_that_a_script_has_pulled_comes_from_the_registry_that_it_names() =>
+        Translate("services: {worker: {image: registry.example/shop, pull_policy: never}}")
+            .Has("image \"registry.example/shop\"")
+            .Says(MessageKind.Note, "from the registry that it names");
 
     [Fact]
     public void A_dockerfile_can_start_from_the_build_of_a_dependency()

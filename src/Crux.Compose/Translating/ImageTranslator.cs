@@ -26,7 +26,7 @@ internal static class ImageTranslator
                 "no image",
                 "It needs an 'image' of a registry, or 'build'. Add one, and set its variables."
             );
-        statement.Add(image, $"image {KhanText.Quote(FindSource(image, service, project))}");
+        statement.Add(image, $"image {KhanText.Quote(FindSource(image, statement, project))}");
         return [];
     }
 
@@ -39,7 +39,7 @@ internal static class ImageTranslator
             _ => null,
         };
 
-    private static string FindSource(Node image, Node service, ComposeProject project)
+    private static string FindSource(Node image, Statement statement, ComposeProject project)
     {
         var name = image.AsPlain("image");
         if (BuiltImages.FindBuilder(name, project.Name, project.Root["services"]!.Fields!) is { } builder)
@@ -51,7 +51,17 @@ internal static class ImageTranslator
                 "image is built",
                 $"'{absent}' builds {name}, and it is skipped or its profile is off. Let it run, or add 'build' here."
             );
-        if (service["pull_policy"]?.Text is "never" or "build")
+        var policy = statement.Service["pull_policy"];
+        // Such a project has a script that pulls. A short name may be a local build, and a stranger's in Docker's registry.
+        if (policy?.Text is "never" && NamesRegistry(name))
+        {
+            statement.Note(
+                policy,
+                "pull_policy",
+                "'crux apply' takes the image from the registry that it names, because Crux can't use Docker's copy."
+            );
+        }
+        else if (policy?.Text is "never" or "build")
         {
             var advice = "Add 'build', or push it to a registry and remove 'pull_policy'.";
             throw new ComposeException(
@@ -62,6 +72,11 @@ internal static class ImageTranslator
         }
         return name;
     }
+
+    private static bool NamesRegistry(string image) =>
+        image.Split('/') is [var host, _, ..]
+        && host.Contains('.', StringComparison.Ordinal)
+        && !host.EndsWith("docker.io", StringComparison.Ordinal);
 
     private static string ArchiveOf(string api) => $"./{api}.image.tar";
 

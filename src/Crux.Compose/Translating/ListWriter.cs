@@ -37,8 +37,14 @@ internal sealed class ListWriter
             }
             Write("}", place, statement.Name);
         }
+        // Last, so that a block which they leave open takes in no line of a service.
+        var own = ListStatements.Read(project);
+        if (own.Count > 0)
+            Write("", start, "");
+        foreach (var (line, place) in own)
+            Write(line, place, "");
         // For an error at the end of the text.
-        Origins.Add((start, ""));
+        Origins.Add((own.Count > 0 ? own[^1].Place : start, ""));
     }
 
     public string Text => _text.ToString();

@@ -31,9 +31,7 @@ internal sealed class ProjectKeys(MessageLog log)
 
     public void Check(Node root)
     {
-        foreach (
-            var (key, value) in root.Fields!.Where(field => field.Key == "x-crux" || IsUnknown(field.Key, OfProject))
-        )
+        foreach (var (key, value) in root.Fields!.Where(field => IsUnknown(field.Key, OfProject)))
             Refuse(
                 value,
                 "unknown key",

@@ -103,6 +103,7 @@ internal sealed class ProjectTranslator(
         Each(HealthTranslator.Translate);
         Each(DeployTranslator.Translate);
         Each(new KhanExtension(_statements, project.LeftOut).Translate);
+        Each(RouteTranslator.ReplaceWebPorts);
         Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
         new ProjectKeys(_log).Check(root);

@@ -20,6 +20,33 @@ internal static class RouteTranslator
         }
     }
 
+    /// <summary>Stops publishing the ports 80 and 443 of a service that has a route. The ingress has those on the nodes.</summary>
+    public static void ReplaceWebPorts(Statement statement)
+    {
+        var lines = statement.Lines;
+        if (!lines.Exists(line => line.Code.StartsWith("route ", StringComparison.OrdinalIgnoreCase)))
+            return;
+        foreach (var suffix in (string[])[" publish 443", " publish 80"])
+        {
+            var index = lines.FindIndex(line =>
+                line.Code.StartsWith("port tcp", StringComparison.Ordinal)
+                && line.Code.EndsWith(suffix, StringComparison.Ordinal)
+            );
+            if (index < 0)
+                continue;
+            var (code, _, place) = lines[index];
+            // A route that names no port leads to the first, which must be the one for plain HTTP.
+            var first = lines.FindIndex(line => line.Code.StartsWith("port ", StringComparison.Ordinal));
+            lines.RemoveAt(index);
+            lines.Insert(suffix == " publish 80" ? first : index, (code[..^suffix.Length], "", place));
+            statement.Note(
+                new Node(place),
+                "ports",
+                "The ports 80 and 443 are not published, because its route takes their place."
+            );
+        }
+    }
+
     public static void Translate(Statement statement)
     {
         var labels = new OrderedDictionary<string, Node>(StringComparer.OrdinalIgnoreCase);

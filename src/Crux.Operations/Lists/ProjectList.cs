@@ -50,7 +50,9 @@ internal sealed class ProjectList
     {
         var declared = resolved.Artifacts.ToDictionary(it => InstanceName.Parse(it.Instance).Api, it => it.Volumes);
 
-        foreach (var service in File.List.Services.Where(service => !service.Program.IsJob))
+        // A statement of the top-level 'x-crux' names its own volumes.
+        var translated = File.List.Services.Where(it => Translation.Origins[it.Line - 1].Service.Length > 0);
+        foreach (var service in translated.Where(service => !service.Program.IsJob))
         {
             var paths = declared[service.Name].ToList();
             // What a service has, it keeps, even if its new image declares less.

@@ -1,0 +1,31 @@
+using Crux.Compose.Reading;
+using Crux.Khan;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Reads the top-level <c>x-crux</c>: statements of khan, which are added to the list as they are.</summary>
+internal static class ListStatements
+{
+    /// <summary>Their lines, each with the place of its item. Khan checks them with the whole list.</summary>
+    public static List<(string Line, Place Place)> Read(ComposeProject project)
+    {
+        List<(string, Place)> lines = [];
+        if (project.Root["x-crux"] is not { } value)
+            return lines;
+        project.Log.Try("", () =>
+        {
+            var items = LongForms.ListOf(value).Items;
+            if (items?.TrueForAll(item => item.Text is not null) != true)
+                throw value.Wrong("x-crux", "a statement of khan, such as 'ingress on all', or a list of them");
+            var texts = items.ConvertAll(item => (Text: item.AsPlain("x-crux").Trim(), item.Place));
+            if (texts.Sum(it => (long)it.Text.Length) > KhanText.MaxBytes)
+                throw ComposeException.TooLarge(
+                    value.Place,
+                    $"A list has at most {KhanText.MaxBytes >> 10} KiB. Split it."
+                );
+            foreach (var (text, place) in texts)
+                lines.AddRange(text.ReplaceLineEndings("\n").Split('\n').Select(line => (line, place)));
+        });
+        return lines;
+    }
+}
