@@ -44,6 +44,9 @@ public static class IntentKeys
     /// <summary>Followed by a volume's id; the value is a <see cref="VolumeBinding"/>.</summary>
     public const string Volumes = Prefix + "volumes/";
 
+    /// <summary>Followed by a list's name; the value is a <see cref="Intent.ListVolumes"/>.</summary>
+    public const string ListVolumes = Prefix + "list-volumes/";
+
     /// <summary>Followed by an id like a volume's; the value is a <see cref="VolumeBinding"/> with a path.</summary>
     public const string Mounts = Prefix + "mounts/";
 

@@ -26,6 +26,9 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     /// <summary>Its <c>ingress</c> statement; null if it has none.</summary>
     public IngressSettings? Ingress { get; init; }
 
+    /// <summary>Its <c>volume</c> statements, in the order of the text.</summary>
+    public IReadOnlyList<NamedVolume> Volumes { get; init; } = [];
+
     /// <summary>What its <c>join</c> lines say.</summary>
     public ListNetworks Networks { get; init; } = ListNetworks.None;
 
@@ -61,6 +64,7 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
             {
                 Sets = names.Lines,
                 Networks = networks,
+                Volumes = statements.Volumes.Volumes,
                 Ingress = statements.Ingress.Settings,
             };
     }

@@ -28,6 +28,8 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     public IReadOnlyList<ListedService> WithMounts { get; } =
     [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
 
+    public bool HasNamedVolumes { get; } = Services.Any(it => it.Statement.Program.NamedVolumes.Count > 0);
+
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }
 

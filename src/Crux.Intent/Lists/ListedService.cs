@@ -175,6 +175,10 @@ public sealed record ListedService
     public IEnumerable<string> Lines =>
         [
             .. Statement.Lines,
+            .. Statement
+                .Program.NamedVolumes.Select(mount => mount.Volume.Lines)
+                .Where(HasSettings)
+                .SelectMany(lines => lines),
             .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"),
             .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}"),
             .. _spec.Folders.SelectMany(folder => ListedFolders.Describe(folder, HashOf)),
@@ -309,13 +313,16 @@ public sealed record ListedService
         (spec.Id, spec.Index) = (id, index);
         spec.After.AddRange(Statement.After.Select(it => it.Service));
         spec.PerNode = Statement.On is not null && !IsJob;
-        spec.StopFirst = Statement.Program.IsStopFirst || Statement.Program.StorageMounts.Any();
+        spec.StopFirst = Statement.StopsFirst;
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
         if (spec.Check is { PeriodMs: 0 })
             spec.Check.PeriodMs = DefaultCheckPeriodMs;
         return spec;
     }
+
+    // "volume NAME" alone says no more than the 'mount' line.
+    private static bool HasSettings(IReadOnlyList<string> volume) => volume.Count > 1 || volume[0].Count(' ') > 1;
 
     private static string HashOf(IMessage message) =>
         Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));

@@ -27,11 +27,12 @@ public static class ServiceTables
         var body = document.Parse(ListBody.Parser)!;
         var khan = KhanList.Read(body.Source);
         var setNames = khan.Sets.Keys.ToList();
+        var volumeIndexes = khan.Volumes.Index().ToDictionary(it => it.Item.Name, it => setNames.Count + it.Index);
         var table = new ServiceTable
         {
             Version = Version,
             List = document.Hash,
-            Sets = { khan.Sets.Values },
+            Sets = { khan.Sets.Values, khan.Volumes.Select(volume => string.Join('\n', volume.Lines)) },
         };
         table.Services.AddRange(
             khan.Services.Select(service => new SignedService
@@ -41,6 +42,7 @@ public static class ServiceTables
                 Sets =
                 {
                     service.Sets().OfType<NodeSet.Named>().Select(set => setNames.IndexOf(set.Name)).Distinct().Order(),
+                    service.Program.NamedVolumes.Select(mount => volumeIndexes[mount.Name]),
                 },
                 Templates = { service.Program.TemplateSources },
                 Folders = { service.Program.Folders.Select(folder => folder.Source).Distinct() },

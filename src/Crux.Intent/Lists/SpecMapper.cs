@@ -64,6 +64,7 @@ public sealed class SpecMapper(ManifestBinder binder)
             Exclusive = program.IsExclusive,
             Image = artifact.Exec == ListFormat.ImageExec,
             Volumes = { program.Volumes.Select(volume => ToSpec(volume.Name, volume.Path, program.Container)) },
+            NamedVolumes = { program.NamedVolumes.Select(ToSpec) },
             Files = { program.Files.Select(file => ToSpec(file, content: null)) },
             Uses =
             {
@@ -118,6 +119,16 @@ public sealed class SpecMapper(ManifestBinder binder)
             Name = volume.Name,
             Path = volume.Path,
             ReadOnly = volume.IsReadOnly,
+        };
+
+    // Without 'of', dean sets the owner that proctor has recorded. 'shared' changes no process, so it replaces none.
+    private static VolumeSpec ToSpec(VolumeMount mount) =>
+        new()
+        {
+            Name = mount.Name,
+            Path = mount.Path,
+            ReadOnly = mount.IsReadOnly,
+            Owner = mount.Volume.Origin is { } origin ? $"{origin}.0" : "",
         };
 
     private static FileSpec ToSpec(FileLine file, Template? content)

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Crux.Contracts.Info;
 using Crux.Contracts.Instances;
 using Crux.Documents;
 using Crux.Intent.Lists;
+using Crux.Intent.Volumes;
 
 namespace Crux.Intent.Snapshots;
 
@@ -36,6 +38,35 @@ public sealed record Catalog
     /// <summary>Like <see cref="Services"/>, but also with the versions in hordes that can't be trusted now. Their files and secrets must stay.</summary>
     public IEnumerable<ServiceVersions> Stored => Services.Values.Select(service => service.Untrusted ?? service);
 
+    /// <summary>By list, those that have been asked for.</summary>
+    private ConcurrentDictionary<string, ListStorage> Storage { get; init; } = [];
+
+    public ListStorage StorageOf(string list) =>
+        Storage.GetOrAdd(list, _ => StorageOf(Intent.Lists.GetValueOrDefault(list)));
+
+    /// <summary>The same for a list that need not be stored.</summary>
+    public ListStorage StorageOf(AppliedList? list) =>
+        ListStorage.Of(Intent, list, name => Services.GetValueOrDefault(name)?.Effective);
+
+    /// <summary>The named volumes that a folder moves with; null if it moves alone.</summary>
+    public VolumeGroup? GroupAt(string owner)
+    {
+        var api = VolumeId.In(owner, "any").Service ?? "";
+        return Intent
+            .ListsByFolder.GetValueOrDefault(api, [])
+            .Append(Services.GetValueOrDefault(api)?.Listed.List)
+            .OfType<string>()
+            .Select(list => StorageOf(list).GroupAt(owner))
+            .FirstOrDefault(group => group is not null);
+    }
+
+    /// <summary>The groups that have a named volume in a folder of this api.</summary>
+    public IEnumerable<VolumeGroup> GroupsAt(string api) =>
+        Intent
+            .ListsByFolder.GetValueOrDefault(api, [])
+            .SelectMany(list => StorageOf(list).Groups)
+            .Where(group => group.Uses.Any(use => use.Id.Service == api));
+
     /// <summary>The catalog after a change of group info. It looks only at the services that the change concerns.</summary>
     /// <param name="touched">Their names, which may include services that no list has; null if the change concerns all.</param>
     public Catalog After(InfoBatch batch, out SortedSet<string>? touched)
@@ -65,7 +96,7 @@ public sealed record Catalog
         // A sidecar's mounts bind its main service.
         var sidecars = listed
             .Values.Select(it => it?.Statement.Program)
-            .Where(it => it is { Beside: not null, HasStorage: true });
+            .Where(it => it is { Beside: not null } and ({ HasStorage: true } or { NamedVolumes.Count: > 0 }));
         names.UnionWith(sidecars.Select(it => it!.Beside!));
 
         var resolver = new VersionResolver(intent, Signatures);
@@ -77,8 +108,13 @@ public sealed record Catalog
             else
                 services.Remove(name);
         }
+        var next = this with { Intent = intent, Services = services.ToImmutable(), Storage = [] };
+        var recorded = batch
+            .Writes.Select(write => IntentKeys.Split(write.Key))
+            .Where(it => it.Folder == IntentKeys.ListVolumes);
+        names.UnionWith(recorded.SelectMany(it => next.StorageOf(it.Name).Groups).SelectMany(group => group.Names));
         touched = names;
-        return this with { Intent = intent, Services = services.ToImmutable() };
+        return next;
     }
 
     /// <summary>For trying a list that comes with new manifests: it is bound to these, and what runs stays as it is.</summary>

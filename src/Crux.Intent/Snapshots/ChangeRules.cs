@@ -19,28 +19,22 @@ public static class ChangeRules
     )
     {
         var objections = CheckDropped(intent.Lists.GetValueOrDefault(list.Name), list).ToList();
-        var storage = new StorageRules(intent, list);
+        var storage = new StorageRules(intent, list, findPresent);
         foreach (var service in intent.Bound(list))
         {
             var present = findPresent(service.Name);
             if (present is null || !present.Lines.SequenceEqual(service.Lines))
-                objections.AddRange(CheckChanged(service, present, storage));
+                objections.AddRange(CheckChanged(service, storage));
         }
         return objections;
     }
 
-    private static IEnumerable<Objection> CheckChanged(
-        ListedService service,
-        ListedService? present,
-        StorageRules storage
-    )
+    private static IEnumerable<Objection> CheckChanged(ListedService service, StorageRules storage)
     {
         var name = HordeNames.LocalOf(service.Name);
         Schedule?[] schedules = [service.Statement.Schedule, service.Statement.Program.Snapshots.Schedule];
         var unlikeCron = schedules.Select(schedule => schedule?.FindDifferenceFromCron()).OfType<string>();
-        return storage
-            .Check(service, present)
-            .Concat(unlikeCron.Select(text => new Objection(name, $"{name}: {text}")));
+        return storage.Check(service).Concat(unlikeCron.Select(text => new Objection(name, $"{name}: {text}")));
     }
 
     // A mistyped name and a file of the same name from another folder both look like a wish to stop services.

@@ -6,6 +6,7 @@ using Crux.Contracts.Instances;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
+using Crux.Intent.Volumes;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
@@ -54,6 +55,13 @@ public sealed record IntentSnapshot
 
     /// <summary>The ids of <see cref="Volumes"/> by service.</summary>
     public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } =
+        Maps.ByName<ImmutableSortedSet<string>>();
+
+    /// <summary>By list.</summary>
+    public ImmutableSortedDictionary<string, ListVolumes> ListVolumes { get; init; } = Maps.ByName<ListVolumes>();
+
+    /// <summary>By the api in a folder's name, the keys of <see cref="ListVolumes"/> that have a volume there.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> ListsByFolder { get; init; } =
         Maps.ByName<ImmutableSortedSet<string>>();
 
     /// <summary>The nodes of writable mounts, by ids like those of volumes.</summary>
@@ -240,6 +248,7 @@ public sealed record IntentSnapshot
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),
+            IntentKeys.ListVolumes => WithListVolumes(name, entry),
             IntentKeys.Mounts => this with { Mounts = Set(Mounts, name, entry, Parse<VolumeBinding>) },
             IntentKeys.LastImages => this with { LastImages = Set(LastImages, name, entry, Parse<LastImage>) },
             IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
@@ -279,13 +288,37 @@ public sealed record IntentSnapshot
     private IntentSnapshot WithVolume(string name, InfoEntry? entry)
     {
         var next = this with { Volumes = Set(Volumes, name, entry, Parse<VolumeBinding>) };
-        if (!VolumeId.TryParse(name, out var id))
-            return next;
-        var ids = VolumeIds.GetValueOrDefault(id.Service) ?? ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
-        ids = entry is null ? ids.Remove(name) : ids.Add(name);
-        return next with
+        return VolumeId.TryParse(name, out var id)
+            ? next with
+            {
+                VolumeIds = Index(VolumeIds, id.Service, name, isIn: entry is not null),
+            }
+            : next;
+    }
+
+    private IntentSnapshot WithListVolumes(string list, InfoEntry? entry)
+    {
+        var records = Set(ListVolumes, list, entry, Parse<ListVolumes>);
+        var index = ApisIn(ListVolumes).Aggregate(ListsByFolder, (sets, api) => Index(sets, api, list, isIn: false));
+        return this with
         {
-            VolumeIds = ids.IsEmpty ? VolumeIds.Remove(id.Service) : VolumeIds.SetItem(id.Service, ids),
+            ListVolumes = records,
+            ListsByFolder = ApisIn(records).Aggregate(index, (sets, api) => Index(sets, api, list, isIn: true)),
         };
+
+        IEnumerable<string> ApisIn(ImmutableSortedDictionary<string, ListVolumes> all) =>
+            (all.GetValueOrDefault(list)?.Volumes ?? []).Select(volume => volume.Id.Service).OfType<string>();
+    }
+
+    private static ImmutableSortedDictionary<string, ImmutableSortedSet<string>> Index(
+        ImmutableSortedDictionary<string, ImmutableSortedSet<string>> sets,
+        string key,
+        string value,
+        bool isIn
+    )
+    {
+        var set = sets.GetValueOrDefault(key) ?? ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+        set = isIn ? set.Add(value) : set.Remove(value);
+        return set.IsEmpty ? sets.Remove(key) : sets.SetItem(key, set);
     }
 }

@@ -1,11 +1,13 @@
 using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
+using Crux.Intent.Volumes;
 using Crux.Khan.Model;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>Finds the changes of a service that would start it on other data than it has, or give that data a second writer.</summary>
-public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
+/// <param name="findPresent">The version of a service that should run now; null for a new service.</param>
+public sealed class StorageRules(IntentSnapshot intent, AppliedList list, Func<string, ListedService?> findPresent)
 {
     private const string SwitchAdvice =
         $"Undo that change, or add {Objection.SwitchVolumes}; the present data is kept either way.";
@@ -18,9 +20,18 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
             .Select(it => (Id: VolumeId.TryParse(it.Key, out var id) ? id : default, it.Value.Path))
             .ToLookup(it => it.Id.Service);
 
-    /// <param name="present">Null if no list runs the service now.</param>
-    public IEnumerable<Objection> Check(ListedService service, ListedService? present)
+    private ListStorage Storage => field ??= ListStorage.Of(intent, list, findPresent);
+
+    private ListStorage EarlierStorage =>
+        field ??= ListStorage.Of(intent, intent.Lists.GetValueOrDefault(list.Name), findPresent);
+
+    /// <summary>The named volumes that the list would mount.</summary>
+    private HashSet<string> Mounted =>
+        field ??= [.. list.Services.SelectMany(it => Storage.IdsOf(it.Statement)).Select(id => $"{id}")];
+
+    public IEnumerable<Objection> Check(ListedService service)
     {
+        var present = findPresent(service.Name);
         var switched = present is null ? FindLeftBehind(service) : FindSwitch(present, service);
         Objection?[] found =
         [
@@ -29,7 +40,8 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
             service.Digest == present?.Digest ? null : CheckTwin(service) ?? CheckImageVolumes(service),
             present is null ? CheckImage(service) : null,
         ];
-        return found.OfType<Objection>();
+        var ofNamed = new NamedVolumeRules(intent, list, Storage).Check(service.Statement, findPresent);
+        return found.OfType<Objection>().Concat(ofNamed);
     }
 
     /// <summary>A job gets none, because it usually borrows a server's image for its tools.</summary>
@@ -54,17 +66,15 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
     private static Objection Object(ListedService service, string text, string flag = "") =>
         new(NameOf(service), text, flag);
 
-    private static bool IsSingle(Service service) =>
-        service.On is null && (service.Max <= 1 || service is { Count: Count.Number { Value: <= 1 }, Min: <= 1 });
-
     private string? FindSwitch(ListedService present, ListedService next)
     {
-        var before = StoragePlace.Of(present.Statement);
-        var after = StoragePlace.Of(next.Statement);
+        var before = StoragePlace.Of(present.Statement, EarlierStorage);
+        var after = StoragePlace.Of(next.Statement, Storage);
         foreach (var old in before.Where(place => place.MayHoldData))
         {
             var same = after.FindAll(place => place.Source == old.Source);
-            if (same.Count == 0 && !IsOfDroppedSidecar(old, present))
+            var isTakenOver = old.Target.Length == 0 && Mounted.Contains(old.Source);
+            if (same.Count == 0 && !isTakenOver && !IsOfDroppedSidecar(old, present))
                 return $"{NameOf(next)} would start without {old.Words}, which has its data.";
             if (same.Count > 0 && old.Target.Length > 0 && !same.Exists(place => place.Target == old.Target))
                 return $"{NameOf(next)} would no longer find {old.Words} at {old.Target}.";
@@ -92,23 +102,37 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         place.Target.Length == 0
         && (intent.Lists.GetValueOrDefault(list.Name)?.Services ?? [])
             .Where(it => it.Statement.Program.Beside == main.Name && list.Services.All(kept => kept.Name != it.Name))
-            .Any(sidecar => StoragePlace.Of(sidecar.Statement).Exists(theirs => theirs.Source == place.Source));
+            .Any(sidecar =>
+                StoragePlace.Of(sidecar.Statement, EarlierStorage).Exists(theirs => theirs.Source == place.Source)
+            );
 
     // After 'crux delete' only the bindings say what the service had.
     private string? FindLeftBehind(ListedService service)
     {
-        var stored = Stored[service.Name].ToList();
-        var volumes = service.Statement.Program.Volumes.Select(volume => volume.Name);
+        var program = service.Statement.Program;
+        var stored = StoredBy(service);
+        var volumes = program.Volumes.Select(volume => volume.Name);
         var wanted = volumes.Concat(intent.With(list).MountsOf(service).Select(mount => mount.Name)).ToHashSet();
-        var left = stored.FindAll(it => !wanted.Contains(it.Id.Name));
-        var hasAll = volumes
-            .Concat(service.Statement.Program.StorageMounts.Select(mount => mount.Name))
-            .All(name => stored.Exists(it => it.Id.Name == name));
+        var left = stored.FindAll(id =>
+            !Mounted.Contains($"{id}") && !(id.Service == service.Name && wanted.Contains(id.Name))
+        );
+        var hasAll =
+            volumes
+                .Concat(program.StorageMounts.Select(mount => mount.Name))
+                .All(name => stored.Exists(id => id.Name == name))
+            && Storage.IdsOf(service.Statement).All(id => intent.Volumes.ContainsKey($"{id}"));
         // Data that was given up earlier is no reason, as long as the service gets what it had last.
         return left.Count == 0 || (hasAll && left.Count < stored.Count)
             ? null
-            : $"{NameOf(service)} would start without {left[0].Id with { Service = NameOf(service) }}, which may hold its data.";
+            : $"{NameOf(service)} would start without {HordeNames.LocalOf($"{left[0]}")}, which may hold its data.";
     }
+
+    private List<VolumeId> StoredBy(ListedService service) =>
+        [
+            .. Stored[service.Name]
+                .Select(it => it.Id)
+                .Union(intent.WrittenBy(service.Name).Where(id => Stored[id.Service].Any(it => it.Id == id))),
+        ];
 
     private Objection? CheckGrowth(ListedService service, ListedService? present)
     {
@@ -118,11 +142,9 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var mayHaveData =
             stored.Count > 0 || present?.Statement is { Count: Count.Number { Value: 1 }, Program.HasStorage: true };
         var hasHadOne =
-            mayHaveData
-            && stored.TrueForAll(it => it.Id.Index == 0)
-            && (present is null || IsSingle(present.Statement));
+            mayHaveData && stored.TrueForAll(it => it.Id.Index == 0) && (present is null || present.Statement.IsSingle);
         // An envoy brings a new member up to date itself.
-        if (!hasHadOne || IsSingle(statement) || statement.Program.Envoy is not null)
+        if (!hasHadOne || statement.IsSingle || statement.Program.Envoy is not null)
             return null;
 
         var mount = intent.With(list).MountsOf(service).FirstOrDefault(it => it.IsStorage);
@@ -168,6 +190,6 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
         var text =
             $"{last.Image} now names another image than the one with which {NameOf(service)} wrote its data. "
             + $"Name the earlier version, or add {Objection.Pull} to upgrade.";
-        return Stored[service.Name].Any() ? Object(service, text, Objection.Pull) : null;
+        return StoredBy(service).Count > 0 ? Object(service, text, Objection.Pull) : null;
     }
 }

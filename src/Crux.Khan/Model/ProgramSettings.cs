@@ -75,11 +75,17 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
+    /// <summary>The volumes of its list that it mounts. They bind all its instances to their node.</summary>
+    public IReadOnlyList<VolumeMount> NamedVolumes { get; init; } = [];
+
     /// <summary>The mounts in which it may keep data that only its node has.</summary>
     public IEnumerable<MountLine> StorageMounts => Container.Mounts.Where(mount => mount.IsStorage);
 
     /// <summary>Whether it has a volume of its own or a writable mount, so that each instance stays with its data.</summary>
-    public bool HasStorage => Volumes.Count > 0 || (Container.Mounts.Count > 0 && StorageMounts.Any());
+    public bool HasStorage =>
+        Volumes.Count > 0
+        || (Container.Mounts.Count > 0 && StorageMounts.Any())
+        || (NamedVolumes.Count > 0 && NamedVolumes.Any(mount => mount.IsStorage));
 
     /// <summary>Whether the block says <c>stop-first</c>.</summary>
     public bool IsStopFirst { get; init; }
@@ -93,9 +99,11 @@ public sealed record ProgramSettings
     /// <summary>For a sidecar: the volumes of its main service that it sees.</summary>
     public IReadOnlyList<SharedVolume> SharedVolumes { get; init; } = [];
 
-    /// <summary>Its own volumes and the shared ones.</summary>
+    /// <summary>Its own volumes, those of its main service, and those of its list.</summary>
     public IEnumerable<(string Name, string Path)> AllVolumes =>
-        Volumes.Concat(SharedVolumes.Select(volume => (volume.Name, volume.Path)));
+        Volumes
+            .Concat(SharedVolumes.Select(volume => (volume.Name, volume.Path)))
+            .Concat(NamedVolumes.Select(volume => (volume.Name, volume.Path)));
 
     /// <summary>Files to render, each with the path of its template.</summary>
     public IReadOnlyList<FileLine> Files { get; init; } = [];

@@ -63,6 +63,16 @@ public sealed record Service
     /// <summary>Whether the number of its instances depends on the nodes, so that it can change with no change of the statement.</summary>
     public bool CountsNodes => On is not null || (Min < Max && Count.CountsNodes);
 
+    /// <summary>Whether it never asks for more than one instance.</summary>
+    public bool IsSingle => On is null && (Max <= 1 || this is { Count: Count.Number { Value: <= 1 }, Min: <= 1 });
+
+    /// <summary>Whether an instance must have exited before its replacement starts.</summary>
+    /// <remarks>Replicas that write to a named volume do so at the same time anyway, so they may overlap.</remarks>
+    public bool StopsFirst =>
+        Program.IsStopFirst
+        || Program.StorageMounts.Any()
+        || (IsSingle && Program.NamedVolumes.Any(mount => mount.IsStorage));
+
     /// <summary>The services whose placement this one's depends on.</summary>
     public IReadOnlyList<string> PlacedAfter()
     {

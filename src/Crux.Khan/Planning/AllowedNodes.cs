@@ -6,14 +6,16 @@ namespace Crux.Khan.Planning;
 /// <summary>The nodes that one statement's rules allow, and which rule removed each of the others.</summary>
 internal sealed class AllowedNodes
 {
+    public const string Draining = "draining";
+
     private readonly BitArray _allowed;
     private readonly List<(string Rule, BitArray Members)> _sets = [];
 
-    public AllowedNodes(Service service, int nodes, SetEvaluator sets)
+    public AllowedNodes(Service service, int nodes, SetEvaluator sets, bool despiteDrain = false)
     {
         _allowed = new(nodes, defaultValue: true);
-        if (!sets.Active.HasAllSet())
-            Restrict("draining", sets.Active);
+        if (!despiteDrain && !sets.Active.HasAllSet())
+            Restrict(Draining, sets.Active);
         if (service.Within is not null)
             Restrict(service.Within.Text, sets.Evaluate(service.Within));
         if (service.On is not null)
@@ -39,6 +41,15 @@ internal sealed class AllowedNodes
 
     /// <summary>The first rule that removed a node; null if it is allowed.</summary>
     public string? FindRule(int node) => _sets.Find(set => !set.Members[node]).Rule;
+
+    /// <summary>Leaves only the node of a service's named volumes.</summary>
+    public void RestrictTo(VolumeHome home, NodeTable nodes)
+    {
+        var only = new BitArray(nodes.Count);
+        if (home.Node is { } node && nodes.Has(node))
+            only[nodes.IndexOf(node)] = true;
+        Restrict(home.Node is { } wanted && !nodes.Has(wanted) ? $"{home.Rule}, which is away" : home.Rule, only);
+    }
 
     private void Restrict(string rule, BitArray members)
     {

@@ -10,6 +10,9 @@ internal sealed class NodeChoice(
     ExcludedNodes? excluded = null
 )
 {
+    /// <summary>Begins the rule for a node that has refused the service.</summary>
+    public const string Refused = "refused by the node: ";
+
     /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
     private const int MaxScans = 8;
 
@@ -31,7 +34,7 @@ internal sealed class NodeChoice(
         if (excluded?.FindBar(node) is { } apart)
             return apart;
         if (_refusals.Count > 0 && _refusals.TryGetValue(node, out var reason))
-            return $"refused by the node: {reason}";
+            return Refused + reason;
         var disk = nodes[node].Disk;
         return disk.IsFull ? "its disk is full"
             : disk.FreeBytes < input.Service.Program.DiskBytes ? "not enough free disk"

@@ -75,7 +75,11 @@ public sealed class PlanningTable
     public ServicePlan Plan(ServiceInput input)
     {
         var service = input.Service;
-        input = input with { Present = [.. input.Present.Where(slot => _nodes.Has(slot.Node))] };
+        input = input with
+        {
+            Present = [.. input.Present.Where(slot => _nodes.Has(slot.Node))],
+            Home = input.Home ?? ChooseHome(input),
+        };
         Reserve(service.Name, []);
         Declare(input);
         var excluded = new ExcludedNodes(service.Name, _separations, _nodes, NodesOf);
@@ -85,6 +89,22 @@ public sealed class PlanningTable
         var planned = plan.Slots.Select(slot => new Reservation(slot.Node, service.Program) { Index = slot.Index });
         Reserve(service.Name, planned.Concat(plan.Misplaced.Select(it => input.ReservationOf(it.Slot))));
         return plan;
+    }
+
+    /// <summary>The rule of a statement that leaves a node out, whatever room that has; null if none does.</summary>
+    internal string? FindRule(Service service, NodeId node) =>
+        new AllowedNodes(service, _nodes.Count, new(_nodes, NodesOf)).FindRule(_nodes.IndexOf(node));
+
+    private VolumeHome? ChooseHome(ServiceInput input)
+    {
+        if (input.FindGroup?.Invoke() is not { } users)
+            return null;
+        var group = new GroupPlanner(this, users);
+        var volume = input.Service.Program.NamedVolumes[0].Name;
+        var problem = "";
+        return (group.Planned ?? group.Choose([], ImmutableHashSet<NodeId>.Empty, out problem)) is { } node
+            ? new(node, $"the volume {volume} goes to {Find(node)!.Name}")
+            : new(null, $"no node can take all that share the volume {volume} ({problem})");
     }
 
     private IEnumerable<int> NodesOf(string service) => ReservedBy(service).Select(it => _nodes.IndexOf(it.Node));

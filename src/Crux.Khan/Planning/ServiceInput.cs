@@ -19,6 +19,12 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>Null if no service writes to what it mounts.</summary>
     public SharedPaths? SharedPaths { get; init; }
 
+    /// <summary>Null if it mounts no named volume, or if those have no node yet.</summary>
+    public VolumeHome? Home { get; init; }
+
+    /// <summary>While its named volumes have no node: gives all services that must run there, itself included.</summary>
+    public Func<IReadOnlyList<ServiceInput>>? FindGroup { get; init; }
+
     /// <summary>Indexes that get no other node even if their own no longer suits, because a move would interrupt them.</summary>
     public IReadOnlySet<int> Pinned { get; init; } = new HashSet<int>();
 
@@ -49,7 +55,8 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
                 ? Math.Clamp(number.Value, Service.Min, Service.Max)
                 : Service.Max;
             var stored = Bound.Select(it => it.Slot).Where(slot => Service.Program.HasStorage && slot.Index < count);
-            return [.. Present.Concat(stored).Select(slot => slot.Node)];
+            NodeId[] home = count > 0 && Home?.Node is { } node ? [node] : [];
+            return [.. Present.Concat(stored).Select(slot => slot.Node), .. home];
         }
     }
 

@@ -34,7 +34,9 @@ internal sealed class ServicePlanner
         _input = input;
         _service = input.Service;
         _nodes = nodes;
-        _allowed = new AllowedNodes(_service, nodes.Count, _sets);
+        _allowed = new AllowedNodes(_service, nodes.Count, _sets, input.Home?.DespiteDrain is true);
+        if (input.Home is { } home)
+            _allowed.RestrictTo(home, nodes);
         _excluded = excluded;
         _occupancy = new Occupancy(_service, nodes, _sets, excluded);
         _choice = new NodeChoice(

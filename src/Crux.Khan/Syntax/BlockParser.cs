@@ -150,6 +150,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "before" => new SnapshotParser(tokens, _values).ReadCommand(_program),
             "drain" => _network.Drain(_program),
             "ulimit" => new UlimitParser(tokens).Read(_program),
+            "mount" when tokens.Next.Kind == TokenKind.Word => _resources.Mount(_program),
             _ when _container.Reads(setting) => _container.Read(word, _program),
             "check" => _program with { Check = Check() },
             "env" => _program with { Environment = [.. _program.Environment, Variable()] },

@@ -45,20 +45,9 @@ internal sealed class ResourceParser(TokenReader tokens)
     public ProgramSettings Volume(ProgramSettings program)
     {
         const string Example = "volume data, or in a container: volume data at \"/var/lib/db\"";
-        var name = tokens.Expect(TokenKind.Word, "a name for the volume", Example);
-        if (!NameRules.Holds(name.Text) || name.Text.Contains('.', StringComparison.Ordinal))
-            throw new SyntaxException(
-                name,
-                $"{name.Quoted} can't be the name of a volume.",
-                $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first."
-            );
+        var name = VolumeName(Example);
         var isShared = TakeOwner(name, program);
-        var (token, path) = (tokens.AfterNext, tokens.TryTake("at") ? Path(Example) : "");
-        if (path is [not '/', ..])
-            throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
-        DemandNew(name, "volume", [.. program.AllVolumes], it =>
-            it.Name == name.Text || (path.Length > 0 && it.Path == path)
-        );
+        var path = VolumePath(name, program, Example);
         var isReadOnly = tokens.TryTake("read-only");
         if (isReadOnly && !isShared)
         {
@@ -69,11 +58,7 @@ internal sealed class ResourceParser(TokenReader tokens)
             program = program with { Container = container with { Words = [.. container.Words, "read-only"] } };
         }
         if (path.Length > 0 && tokens.TryTake("from"))
-        {
-            tokens.Expect("image", "volume data at \"/var/lib/db\" from image");
-            var container = program.Container with { FilledVolumes = [.. program.Container.FilledVolumes, name.Text] };
-            program = program with { Container = container with { Words = [.. container.Words, "from image"] } };
-        }
+            program = FromImage(name, program);
         return isShared
             ? program with
             {
@@ -83,6 +68,44 @@ internal sealed class ResourceParser(TokenReader tokens)
             {
                 Volumes = [.. program.Volumes, (name.Text, path)],
             };
+    }
+
+    /// <summary>Reads a <c>mount</c> line that names a volume of the list.</summary>
+    public ProgramSettings Mount(ProgramSettings program)
+    {
+        const string Example = "mount uploads at \"/srv/media\" shared";
+        var name = VolumeName(Example);
+        var mount = new VolumeMount(new(name.Text), VolumePath(name, program, Example));
+        while (tokens.Next.Kind == TokenKind.Word)
+        {
+            if (tokens.TryTake("read-only"))
+                mount = mount with { IsReadOnly = true };
+            else if (tokens.TryTake("shared"))
+                mount = mount with { IsShared = true };
+            else if (mount.Path.Length > 0 && tokens.TryTake("from"))
+                program = FromImage(name, program);
+            else
+                throw tokens.Unexpected(
+                    "'at', 'read-only', 'shared', 'from image' or the end of the line",
+                    Example,
+                    "at",
+                    "read-only",
+                    "shared"
+                );
+        }
+        return program with { NamedVolumes = [.. program.NamedVolumes, mount] };
+    }
+
+    public Token VolumeName(string example)
+    {
+        var name = tokens.Expect(TokenKind.Word, "a name for the volume", example);
+        return NameRules.Holds(name.Text) && !name.Text.Contains('.', StringComparison.Ordinal)
+            ? name
+            : throw new SyntaxException(
+                name,
+                $"{name.Quoted} can't be the name of a volume.",
+                $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first."
+            );
     }
 
     /// <param name="values">Notes the ports and volumes that the line's own text names.</param>
@@ -152,6 +175,25 @@ internal sealed class ResourceParser(TokenReader tokens)
             );
         if (earlier.Count == MaxOfAKind)
             throw new SyntaxException(at, $"A block has at most {MaxOfAKind} '{setting}' lines.", "Remove some.");
+    }
+
+    // Empty without 'at'.
+    private string VolumePath(Token name, ProgramSettings program, string example)
+    {
+        var (token, path) = (tokens.AfterNext, tokens.TryTake("at") ? Path(example) : "");
+        if (path is [not '/', ..])
+            throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {example}");
+        DemandNew(name, "volume", [.. program.AllVolumes], it =>
+            it.Name == name.Text || (path.Length > 0 && it.Path == path)
+        );
+        return path;
+    }
+
+    private ProgramSettings FromImage(Token name, ProgramSettings program)
+    {
+        tokens.Expect("image", "volume data at \"/var/lib/db\" from image");
+        var container = program.Container with { FilledVolumes = [.. program.Container.FilledVolumes, name.Text] };
+        return program with { Container = container with { Words = [.. container.Words, "from image"] } };
     }
 
     // Reads 'of SERVICE'. A volume of its own would tie a sidecar to a node that its main service may leave.

@@ -62,7 +62,7 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         var hasMounts =
             program.Container.Mounts.Any(mount => !mount.IsReadOnly)
             && (program.Beside is null || snapshots.IsUnwanted);
-        if (program.Volumes.Count == 0 && !hasMounts)
+        if (program.Volumes.Count + program.NamedVolumes.Count == 0 && !hasMounts)
             tokens.Report(
                 block,
                 "This block has a line about snapshots, and no volume or writable mount of its own.",

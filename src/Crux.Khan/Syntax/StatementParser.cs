@@ -22,6 +22,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         "beside",
     ];
 
+    /// <summary>The words with which a statement starts.</summary>
+    public static readonly string[] Words = ["run", "once", "every", "let", "ingress", "volume"];
+
     private readonly ValueParser _values = new(tokens);
     private readonly ExpressionParser _expressions = new(tokens, names);
 
@@ -29,6 +32,8 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     public HashSet<string> Confined { get; init; } = [];
 
     public IngressParser Ingress => field ??= new(tokens, _expressions);
+
+    public VolumeParser Volumes { get; } = new(tokens);
 
     /// <summary>The <c>run</c> statements whose first line could be read, each with the token of its name.</summary>
     public List<(Token Name, Service Service)> ReadAll()
@@ -39,6 +44,11 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             if (tokens.Next.Is("ingress"))
             {
                 Ingress.Read();
+                continue;
+            }
+            if (tokens.Next.Is("volume"))
+            {
+                Volumes.Read();
                 continue;
             }
             var (start, first) = (tokens.Position, tokens.Next);
@@ -81,7 +91,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
                     )
                 );
         }
-        return services;
+        return services.ConvertAll(it => (it.Item1, Volumes.Connect(it.Item1, it.Item2)));
     }
 
     private Service? Statement()
@@ -103,15 +113,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
                 "Move it to the end of its 'run' line."
             );
         if (!tokens.TryTake("let"))
-            throw tokens.Unexpected(
-                "'run', 'once', 'every' or 'let'",
-                RunExample,
-                "run",
-                "once",
-                "every",
-                "let",
-                "ingress"
-            );
+            throw tokens.Unexpected("'run', 'once', 'every' or 'let'", RunExample, Words);
         Let();
         return null;
     }

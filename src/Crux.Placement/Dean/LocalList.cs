@@ -47,6 +47,7 @@ public sealed class LocalList
                 statement.Program
                 is { IsJob: true }
                     or { Volumes.Count: > 0 }
+                    or { NamedVolumes.Count: > 0 }
                     or { Files.Count: > 0 }
                     or { Folders.Count: > 0 }
             )
