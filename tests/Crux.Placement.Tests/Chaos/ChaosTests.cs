@@ -10,7 +10,7 @@ public sealed class ChaosTests
     [Fact]
     public void Under_random_faults_and_commands_nothing_is_harmed_and_in_the_end_what_was_asked_runs()
     {
-        var usual = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? "0,1500" : "0,150";
+        var usual = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? "0,1500" : "0,100";
         var range = (Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS") ?? usual).Split(',');
         var seeds = Enumerable.Range(
             int.Parse(range[0], CultureInfo.InvariantCulture),

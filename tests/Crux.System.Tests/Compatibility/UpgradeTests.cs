@@ -36,6 +36,7 @@ public sealed class UpgradeTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task With_crux_update_fulcrum_nothing_is_restarted_or_lost_and_the_old_launchers_carry_on()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");

@@ -13,6 +13,7 @@ public sealed class FederationTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Two_flocks_call_under_both_sides_rules_fail_over_heal_and_part()
     {
         await using var flocks = await PeeredFlocks.CreateAsync(3, Cancel);

@@ -31,6 +31,7 @@ public sealed class ActionTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_script_and_a_browser_change_a_running_flock()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Snapshots need instances with uids of their own.");

@@ -19,6 +19,7 @@ public sealed class EtcdEnvoyTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task The_sample_forms_etcd_updates_its_leader_last_moves_a_member_replaces_a_lost_one_and_loses_no_write()
     {
         await using var flock = await RunningFlock.CreateAsync(4);

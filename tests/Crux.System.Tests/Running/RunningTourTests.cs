@@ -8,6 +8,7 @@ public sealed class RunningTourTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task The_tour_runs_programs_moves_them_and_leaves_a_flock_for_a_newcomer()
     {
         var cancel = TestContext.Current.CancellationToken;
