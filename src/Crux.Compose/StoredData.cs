@@ -12,6 +12,9 @@ public sealed record StoredData(
     IReadOnlyList<(string Service, string Path)> Mounts
 )
 {
+    /// <summary>The names of the named volumes that the flock has for the project, also after it was deleted.</summary>
+    public IReadOnlyList<string> NamedVolumes { get; init; } = [];
+
     /// <summary>Whether the operator allows other storage than that.</summary>
     public bool MaySwitch { get; init; }
 }

@@ -4,29 +4,31 @@ using Crux.Khan.Model;
 
 namespace Crux.Compose;
 
-/// <summary>Finds the data that a changed list would leave behind. In Compose a volume belongs to its project, and in Crux to a service.</summary>
+/// <summary>Finds the data that a changed list would leave behind.</summary>
 public static class VolumeChanges
 {
     /// <summary>For each volume that a renamed service would leave behind: the line of the new list, and a sentence.</summary>
-    /// <param name="existing">The flock's volumes, such as <c>shop-db.0.data</c>.</param>
+    /// <param name="existing">The flock's volumes that no list has as named ones, such as <c>shop-db.0.data</c>.</param>
+    /// <param name="named">The names of the named volumes that the flock has for the project.</param>
     /// <param name="others">The flock's other lists, whose names may start with this project's.</param>
     public static IEnumerable<(int Line, string Text)> FindUnused(
         string project,
         KhanList next,
         IReadOnlyList<string> existing,
+        IReadOnlyList<string> named,
         IEnumerable<KhanList> others
     )
     {
-        var named = others.Append(next).SelectMany(FirstVolumesOf).Select(volume => volume.Id);
-        var left = existing.Where(id => id.StartsWith($"{project}-", StringComparison.Ordinal)).Except(named).ToList();
-        foreach (
-            var (line, id, name) in FirstVolumesOf(next)
-                .DistinctBy(volume => volume.Id)
-                .ExceptBy(existing, volume => volume.Id)
-        )
+        var used = others.Append(next).SelectMany(list => FirstVolumesOf(list, existing)).Select(volume => volume.Id);
+        var left = existing.Where(id => id.StartsWith($"{project}-", StringComparison.Ordinal)).Except(used).ToList();
+        var empty = FirstVolumesOf(next, existing)
+            .ExceptBy(existing, volume => volume.Id)
+            .Where(volume => !named.Contains(volume.Name))
+            .DistinctBy(volume => volume.Name);
+        foreach (var (line, _, name) in empty)
         {
             if (left.Find(other => other.EndsWith($".0.{name}", StringComparison.Ordinal)) is { } earlier)
-                yield return (line, $"It would start with the empty volume {id}, while {earlier} may hold its data.");
+                yield return (line, $"Its volume {name} would start empty, while {earlier} may hold its data.");
         }
     }
 
@@ -36,15 +38,21 @@ public static class VolumeChanges
             .Program.AllVolumes.Where(volume => volume.Name == Names.OfVolume($"{nameInProject}:{volume.Path}"))
             .Select(volume => volume.Path);
 
-    private static IEnumerable<(string Service, (string Owner, string Name) Id, string Path)> VolumesOf(
-        Service service
-    ) =>
-        service.Program.AllVolumes.Select(volume =>
-            (service.Name, (service.Program.Beside ?? service.Name, volume.Name), volume.Path)
+    // A named volume takes over that of its origin, or of any service of the list.
+    private static IEnumerable<(int Line, string Id, string Name)> FirstVolumesOf(
+        KhanList list,
+        IReadOnlyList<string> existing
+    )
+    {
+        var stored = existing.ToHashSet();
+        var owners = list.Volumes.ToDictionary(
+            volume => volume.Name,
+            volume =>
+                volume.Origin ?? list.Services.FirstOrDefault(it => stored.Contains($"{it.Name}.0.{volume.Name}"))?.Name
         );
-
-    private static IEnumerable<(int Line, string Id, string Name)> FirstVolumesOf(KhanList list) =>
-        list.Services.SelectMany(service =>
-            VolumesOf(service).Select(it => (service.Line, $"{it.Id.Owner}.0.{it.Id.Name}", it.Id.Name))
-        );
+        return from service in list.Services
+            from volume in service.Program.AllVolumes
+            let owner = owners.GetValueOrDefault(volume.Name) ?? service.Program.Beside ?? service.Name
+            select (service.Line, $"{owner}.0.{volume.Name}", volume.Name);
+    }
 }

@@ -24,6 +24,7 @@ public sealed class MountRuleTests
     [InlineData("mount \"/srv/pg\" shared", "", "/srv/pg")]
     [InlineData("mount \"/srv/pg\"\nsnapshot never", "", "")]
     [InlineData("mount \"/srv/pg\"\nsnapshot every \"0 3 * * *\" keep 2", "/srv/pg", "")]
+    [InlineData("mount \"/srv/films\"\nmount up\nsnapshot every \"0 3 * * *\" keep 2", "", "/srv/films")]
     [InlineData("mount \"/srv/films\"\nvolume data\nsnapshot every \"0 3 * * *\" keep 2", "", "/srv/films")]
     public void A_writable_mount_is_saved_or_listed_as_unprotected_unless_it_needs_no_backup(
         string lines,
@@ -31,7 +32,7 @@ public sealed class MountRuleTests
         string unprotected
     )
     {
-        var catalog = CatalogOf($"run db1 {{\n{lines}\n}}");
+        var catalog = CatalogOf($"volume up\nrun db1 {{\n{lines}\n}}");
 
         Assert.Equal(saved, string.Join(' ', MountRules.SavedOf(catalog, "db1.0").Values));
         Assert.Equal(unprotected, string.Join(' ', MountRules.ListUnprotected(catalog).Select(mount => mount.Path)));
@@ -61,7 +62,7 @@ public sealed class MountRuleTests
         Assert.Equal(chosen, string.Join(' ', matched.Values.Select(mount => mount.Source)));
     }
 
-    private static Catalog CatalogOf(string text)
+    internal static Catalog CatalogOf(string text)
     {
         var list = KhanList.Read(text);
         Assert.Empty(list.Errors);
@@ -82,6 +83,9 @@ public sealed class MountRuleTests
         using var key = OperatorKey.Create();
         var signed = SignedDocument.Sign(key.Signer, ListFormat.Kind, FlockId, body.ToByteArray());
         var intent = IntentSnapshot.Of(new InfoListing([new InfoEntry(IntentKeys.Lists + "shop", signed, 1)], 1));
-        return new(intent, new Signatures(FlockId, _ => OperatorRole.Root));
+        var catalog = new Catalog(intent, new Signatures(FlockId, _ => OperatorRole.Root));
+        // As proctor does before any instance starts.
+        var volumes = new InfoWrite(IntentKeys.ListVolumes + "shop", catalog.StorageOf("shop").Record.ToByteArray());
+        return catalog.After(new InfoBatch(Revision: 2, Writes: [volumes]), out _);
     }
 }

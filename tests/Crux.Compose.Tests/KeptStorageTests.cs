@@ -35,7 +35,7 @@ public sealed class KeptStorageTests
     [Fact]
     public void A_folder_that_has_got_files_stays_a_volume()
     {
-        const string Line = "volume data at \"/d\"";
+        const string Line = "mount data at \"/d\"";
         var first = Translate(Project, new(null, [], [])).Has(Line);
 
         Translate(Project, Applied(first.Text), ("data/file", "x")).Has(Line);
@@ -58,7 +58,39 @@ public sealed class KeptStorageTests
     {
         Translate(External, new(null, [("blog-db", "pg")], []))
             .Says(MessageKind.Error, "the flock has none of that name");
-        Translate(External, new(null, [("shop-db", "pg")], [])).Has("volume pg at \"/d\" from image");
+        Translate(External, new(null, [("shop-db", "pg")], [])).Has("mount pg at \"/d\" from image");
+    }
+
+    [Theory]
+    [InlineData("backup", "volume files")]
+    [InlineData("archive", "volume files of shop-backup")]
+    public void What_a_main_service_kept_for_its_sidecar_becomes_a_named_volume_in_place(
+        string main,
+        string declaration
+    )
+    {
+        const string Released = """
+            run shop-backup { image "a"
+              volume files at "/files" from image
+              volume web-tmp }
+            run shop-web beside shop-backup { image "a"
+              volume files of shop-backup at "/files" from image
+              volume web-tmp of shop-backup at "/tmp" from image }
+            """;
+        var compose =
+            $"services: {{{main}: {{image: a, volumes: ['files:/files']}}, web: {{image: a, volumes: ['files:/files', /tmp]}}}}\nvolumes: {{files: }}";
+        var stored = new StoredData(
+            KhanList.Read(Released),
+            [("shop-backup", "files"), ("shop-backup", "web-tmp")],
+            []
+        );
+
+        var first = Translate(compose, stored).Has(declaration, "run shop-web", "mount web-tmp at \"/tmp\" from image");
+
+        Assert.Equal(
+            first.Text,
+            Translate(compose, Applied(first.Text) with { NamedVolumes = ["files", "web-tmp"] }).Text
+        );
     }
 
     private static StoredData Applied(string list) => new(KhanList.Read(list), [], []);

@@ -16,6 +16,7 @@ internal static class Outcome
             .. list
                 .Services.OrderBy(service => service.Line)
                 .SelectMany(service => service.Lines)
+                .Concat(list.Volumes.SelectMany(volume => volume.Lines))
                 .Select(line => line.Trim()),
         ];
     }

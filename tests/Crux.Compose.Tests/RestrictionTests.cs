@@ -54,7 +54,7 @@ public sealed class RestrictionTests
         TranslateWeb(keys).Says(MessageKind.Error, words);
 
     [Theory]
-    [InlineData("", "data:/d:ro", "volume data at \"/d\" read-only from image")]
+    [InlineData("", "data:/d:ro", "mount data at \"/d\" read-only from image")]
     [InlineData(
         "driver_opts: {type: none, o: 'bind,ro', device: /srv/d}",
         "data:/d",
@@ -65,7 +65,7 @@ public sealed class RestrictionTests
         "data:/d",
         "tmpfs \"/d\" 1MiB owner \"70:0\""
     )]
-    public void A_volume_keeps_its_restrictions_also_for_its_owner(string declared, string entry, string line) =>
+    public void A_volume_keeps_its_restrictions(string declared, string entry, string line) =>
         WithVolume(declared, entry).Has(line);
 
     [Theory]

@@ -14,8 +14,8 @@ public sealed class StorageTests
 
     [Theory]
     [InlineData("/data", "", "", "volume web-data at \"/data\" from image")]
-    [InlineData("./pg/data:/db", "", "", "volume pg-data at \"/db\"")]
-    [InlineData("./data:/db", "data/.gitkeep", "", "volume data at \"/db\"")]
+    [InlineData("./pg/data:/db", "", "", "mount pg-data at \"/db\"")]
+    [InlineData("./data:/db", "data/.gitkeep", "", "mount data at \"/db\"")]
     [InlineData("./data:/db", "data/table", "rows", "mount \"/srv/shop/data\" at \"/db\" snapshot")]
     [InlineData(
         "{type: bind, source: ./data, target: /db, x-crux: no-snapshot}",
@@ -45,7 +45,7 @@ public sealed class StorageTests
         "{type: bind, source: ./data, target: /db, x-crux: volume}",
         "data/table",
         "rows",
-        "volume data at \"/db\""
+        "mount data at \"/db\""
     )]
     [InlineData("{type: tmpfs, target: /run, tmpfs: {size: 1m}}", "", "", "tmpfs \"/run\" 1MiB noexec")]
     public void What_a_mount_becomes_depends_on_what_is_there(string entry, string file, string text, string line) =>
@@ -64,23 +64,65 @@ public sealed class StorageTests
     }
 
     [Fact]
-    public void Services_that_share_a_volume_run_together_with_networks_of_their_own()
-    {
-        var translation = Translate(Shared)
+    public void Named_volumes_belong_to_the_list_and_make_no_service_a_sidecar() =>
+        Translate(Shared)
             .Has(
-                "run shop-web beside shop-app after shop-app at most 30s",
-                "volume uploads of shop-app at \"/srv\" read-only from image",
-                "volume cache of shop-app at \"/cache\" from image",
-                "volume uploads at \"/up\" from image",
-                "volume cache"
+                "volume uploads",
+                "volume cache",
+                "run shop-web after shop-app at most 30s",
+                "mount uploads at \"/srv\" read-only from image",
+                "mount cache at \"/cache\" from image",
+                "mount uploads at \"/up\" from image"
             );
-        Assert.All(KhanList.Read(translation.Text).Services, service => Assert.True(service.Program.Network.IsPrivate));
-    }
 
     [Fact]
-    public void Replicas_are_not_given_separate_copies_of_a_named_volume() =>
-        Translate("services: {web: {image: a, scale: 2, volumes: ['data:/d']}}\nvolumes: {data: }")
-            .Says(MessageKind.Error, "not share one");
+    public void Replicas_and_jobs_mount_the_one_named_volume() =>
+        Translate(
+                """
+                services:
+                  web: {image: a, scale: 2, volumes: ['data:/d'], depends_on: {seed: {condition: service_completed_successfully}}}
+                  seed: {image: a, volumes: ['data:/s']}
+                volumes: {data: }
+                """
+            )
+            .Has(
+                "run shop-web x2 after shop-seed",
+                "once shop-seed",
+                "mount data at \"/d\" from image",
+                "mount data at \"/s\" from image"
+            );
+
+    [Theory]
+    [InlineData("'data:/d'", "shared", "mount data at \"/d\" shared from image")]
+    [InlineData("'data:/d:ro'", "shared", "mount data at \"/d\" read-only from image")]
+    [InlineData(
+        "{type: volume, source: data, target: /d, x-crux: shared}",
+        "",
+        "mount data at \"/d\" shared from image"
+    )]
+    [InlineData("{type: volume, source: data, target: /d, x-crux: no-snapshot}", "", "snapshot never")]
+    [InlineData("'data:/d'", "no-snapshot", "snapshot never")]
+    [InlineData("'data:/d'", "[shared, 'snapshot every \"0 3 * * *\" keep 5']", "snapshot every \"0 3 * * *\" keep 5")]
+    public void A_volume_or_one_entry_says_that_it_is_shared_or_how_it_is_saved(
+        string entry,
+        string declared,
+        string line
+    ) =>
+        Translate($"services: {{web: {{image: a, volumes: [{entry}]}}}}\nvolumes: {{data: {{x-crux: {declared}}}}}")
+            .Has(line);
+
+    [Theory]
+    [InlineData("shard")]
+    [InlineData("{copies: 2}")]
+    [InlineData("'snapshot never } run evil1 {'")]
+    public void Anything_else_on_a_volume_is_refused(string declared) =>
+        Translate($"services: {{web: {{image: a, volumes: ['data:/d']}}}}\nvolumes: {{data: {{x-crux: {declared}}}}}")
+            .Says(MessageKind.Error, "'x-crux' must be 'shared'");
+
+    [Fact]
+    public void A_service_on_every_node_has_a_volume_on_each() =>
+        Translate("services: {web: {image: a, deploy: {mode: global}, volumes: ['data:/d']}}\nvolumes: {data: }")
+            .Has("run shop-web on all", "volume data at \"/d\" from image");
 
     [Theory]
     [InlineData("shop-db.0.data", "", true)]
@@ -97,7 +139,7 @@ public sealed class StorageTests
             Translate("name: shop-eu\nservices: {db: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text
         );
 
-        var found = VolumeChanges.FindUnused("shop", next, [id, own], [other]).ToList();
+        var found = VolumeChanges.FindUnused("shop", next, [id, own], named: [], [other]).ToList();
 
         Assert.Equal(isFound ? 1 : 0, found.Count);
         Assert.All(found, change => Assert.Contains(id, change.Text));
@@ -113,12 +155,12 @@ public sealed class StorageTests
     }
 
     [Fact]
-    public void The_volume_of_an_image_changes_no_owner_and_each_replica_has_its_own()
+    public void Each_instance_has_the_volume_of_its_image_by_itself()
     {
         WithImageVolume(
                 "services: {app: {image: a, volumes: ['up:/u']}, web: {image: a, volumes: ['up:/u']}}\nvolumes: {up: }"
             )
-            .Has("run shop-web beside shop-app", "volume web-var-db of shop-app at \"/var/db\" from image");
+            .Has("run shop-web", "volume web-var-db at \"/var/db\" from image");
         WithImageVolume("services: {web: {image: a, scale: 2}}")
             .Has("run shop-web x2", "volume web-var-db at \"/var/db\" from image");
     }
@@ -135,11 +177,11 @@ public sealed class StorageTests
         TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");
 
     [Fact]
-    public void A_volume_can_name_its_owner() =>
+    public void A_volume_can_name_the_service_whose_data_it_takes_over() =>
         Translate(
                 "services: {a: {image: a, volumes: ['vol:/d']}, b: {image: a, volumes: ['vol:/d']}}\nvolumes: {vol: {x-crux: {owner: b}}}"
             )
-            .Has("run shop-a beside shop-b");
+            .Has("volume vol of shop-b");
 
     private static Translation WithImageVolume(string compose)
     {

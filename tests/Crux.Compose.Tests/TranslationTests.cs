@@ -36,6 +36,8 @@ public sealed class TranslationTests
             # From compose.yaml. Keep it in that folder as shop.khan.
             # Variables: DB_PASSWORD
 
+            volume data
+
             run shop-web after shop-migrate {
               image "registry.example/shop:2"
               like docker
@@ -67,7 +69,7 @@ public sealed class TranslationTests
               join default as db
               ports all
               env POSTGRES_PASSWORD = "${secret.POSTGRES_PASSWORD}"
-              volume data at "/var/lib/db" from image
+              mount data at "/var/lib/db" from image
               init off
               check exec "/bin/sh" "-c" "pg_isready" every 5s timeout 30s failures 3
               restart on-failure attempts 1 # restarted only once it has been up
@@ -81,7 +83,7 @@ public sealed class TranslationTests
             translation.Secrets.Select(it => (it.Api, it.Key, it.Value))
         );
         Assert.Equal(translation.Text, KhanFormatter.Format(translation.Text));
-        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[9]);
+        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[11]);
     }
 
     [Theory]

@@ -248,7 +248,7 @@ public sealed class MountTests
     {
         _flock.RunContainers(Database(1, "volume logs"));
 
-        Assert.Null(MoveRecords.TryRequest(_flock.Proctor.Intent, "web1.0", "n2", 0, out var problem));
+        Assert.Empty(MoveRequests.Try(_flock.Proctor.Catalog, "web1.0", "n2", 0, out var problem));
         Assert.Contains("also writes to /srv/data of n1", problem, StringComparison.Ordinal);
     }
 

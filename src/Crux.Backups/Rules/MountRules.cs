@@ -85,7 +85,8 @@ internal static class MountRules
     // A path that nobody has named may be terabytes of films, or a socket. A schedule without a volume can only mean the mounts.
     private static IEnumerable<MountLine> SavedOf(IntentSnapshot intent, ListedService service)
     {
-        var isImplied = service.Statement.Program is { Volumes.Count: 0, Snapshots.Schedule: not null };
+        var isImplied =
+            service.Statement.Program is { Volumes.Count: 0, NamedVolumes.Count: 0, Snapshots.Schedule: not null };
         var bound = intent.BindingMountsOf(service).Select(mount => mount.Source).ToList();
         return WritableOf(intent, service).Where(mount => bound.Contains(mount.Source) && (mount.IsSaved ?? isImplied));
     }

@@ -17,6 +17,9 @@ internal static class RestoreRules
             null when order.IsLost => null,
             null =>
                 $"The data of {order.Owner} is on {node}, which is away. If that node is gone for good, add --lost.",
+            { Users.Count: > 1 } =>
+                $"{string.Join(", ", present.Users.Select(HordeNames.LocalOf))} use the data of {order.Owner} on {node}. "
+                    + "Stop each with 'crux scale SERVICE 0' first, and apply their list afterwards. Or restore under another name with --as.",
             { InUse: true } =>
                 $"An instance uses the data of {order.Owner} on {node}. Stop it first, or restore under another name with --as.",
             { FilledPaths: [_, ..] } when !order.Overwrites =>

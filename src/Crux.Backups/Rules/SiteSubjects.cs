@@ -18,7 +18,7 @@ internal static class SiteSubjects
         var mounts = MountRules.BindingsOf(catalog.Intent).Where(it => it.Binding.Created).ToLookup(it => it.Id.Owner);
         foreach (var owner in volumes.Concat(mounts).Select(group => group.Key).Distinct())
         {
-            var settings = SettingsOf(catalog, owner);
+            var settings = new FolderSettings(catalog, owner).Merged;
             var saved = MountRules.SavedOf(catalog, owner);
             // Without a list, any of the mounts may have snapshots that a restore asks for.
             var held = volumes[owner]
@@ -55,9 +55,6 @@ internal static class SiteSubjects
     /// <summary>Null unless a list with a valid signature has the instance's service.</summary>
     public static ListedService? ServiceOf(Catalog catalog, string owner) =>
         catalog.Services.GetValueOrDefault(owner[..Math.Max(0, owner.LastIndexOf('.'))])?.Effective;
-
-    public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) =>
-        ServiceOf(catalog, owner)?.Statement.Program.Snapshots;
 
     /// <summary>Those of volumes.</summary>
     public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(

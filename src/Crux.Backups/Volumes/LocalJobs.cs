@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Contracts.Instances;
-using Crux.Khan.Model;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Launching;
 using Crux.Linux;
@@ -32,10 +31,12 @@ internal sealed class LocalJobs(NodeContext node, IGroupInfo info, PicketSystem 
     {
         picket.Link.Demand();
         await picket.Link.WhenAsync(1, cancellationToken);
+        var users = new SnapshotAccess(picket).UsersOf(storage).ToList();
         return new()
         {
             Names = { VolumesOf(storage.Owner).Select(it => it.Name) },
-            InUse = new SnapshotAccess(picket).IsInUse(storage),
+            InUse = users.Count > 0,
+            Users = { users },
         };
     }
 
@@ -87,7 +88,7 @@ internal sealed class LocalJobs(NodeContext node, IGroupInfo info, PicketSystem 
                 $"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'."
             );
 
-        var settings = SiteSubjects.SettingsOf(catalog, owner) ?? SnapshotSettings.Default;
+        var settings = new FolderSettings(catalog, owner);
         var volumes = ShellOn(
             new()
             {

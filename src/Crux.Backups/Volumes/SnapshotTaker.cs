@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 using Crux.Picket.Hosting;
@@ -29,11 +30,12 @@ internal sealed class SnapshotTaker(
 
     /// <summary>The snapshot has yet to get its receipt from the leader.</summary>
     /// <param name="flock">See <see cref="Snapshot.Flock"/>.</param>
-    public async Task<JobNews> TakeAsync(SnapshotSettings settings, string flock, CancellationToken cancellationToken)
+    public async Task<JobNews> TakeAsync(FolderSettings folder, string flock, CancellationToken cancellationToken)
     {
         _command = SnapshotList.DataCommand(_owner, flock);
-        if (settings.Command.Count > 0)
-            await RunCommandAsync(settings, cancellationToken);
+        var settings = folder.Merged ?? SnapshotSettings.Default;
+        foreach (var (service, own) in folder.Commands)
+            await RunCommandAsync(service, own, cancellationToken);
         var measured = await _volumes.TryRunAsync(VolumeScripts.Measure, writes: false, cancellationToken);
         _volumes = _volumes with
         {
@@ -164,11 +166,11 @@ internal sealed class SnapshotTaker(
         return saved;
     }
 
-    private async Task RunCommandAsync(SnapshotSettings settings, CancellationToken cancellationToken)
+    private async Task RunCommandAsync(string service, SnapshotSettings settings, CancellationToken cancellationToken)
     {
         tell(new() { Step = "Running 'before snapshot'" });
-        var id = _access.FindRunning(_owner)
-            ?? throw new BackupException("The instance does not run, so 'before snapshot' can't.");
+        var id = _access.FindRunning(service, _owner)
+            ?? throw new BackupException($"{service} does not run, so its 'before snapshot' can't.");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(settings.CommandLimit);
         byte[] errors = [];

@@ -69,11 +69,7 @@ internal static class VolumeCommand
                 (screen, _, volume) => WriteRemoved(screen, volume)
             );
 
-        var command = new TaughtCommand(
-            "volume",
-            "Lists, moves, backs up and deletes the volumes of instances.",
-            Traits.InHorde
-        )
+        var command = new TaughtCommand("volume", "Lists, moves, backs up and deletes volumes.", Traits.InHorde)
         {
             Subcommands = { list, VolumeMoveCommand.Create(terminal, options), remove },
             Examples = [("crux volume ls", "where the data is")],
@@ -86,7 +82,7 @@ internal static class VolumeCommand
 
     private static void Write(Terminal terminal, List<VolumeState> volumes)
     {
-        var table = new TextTable("VOLUME", "NODE", "STATE", "SIZE", "PATH");
+        var table = new TextTable("VOLUME", "NODE", "STATE", "SIZE", "PATH", "USED BY");
         foreach (var it in volumes.Select(VolumesJson.Volume.Of))
         {
             var state = new Cell(it.State, it.State == VolumeStates.InUse ? Tone.Good : Tone.Warn);
@@ -95,7 +91,8 @@ internal static class VolumeCommand
                 it.Node,
                 state,
                 it.Bytes is { } bytes ? DiskText.Size(bytes) : "-",
-                it.Path
+                it.Path,
+                it.Users.Count > 0 ? string.Join(", ", it.Users) : "-"
             );
         }
         if (volumes.Count == 0)

@@ -1,6 +1,7 @@
 namespace Crux.Compose.Translating;
 
-/// <summary>Puts services that share a volume or a network on one node: one of them owns the volumes, and the others run beside it.</summary>
+/// <summary>Makes sidecars of the services that share a network, or a volume that each instance has by itself.</summary>
+/// <param name="volumes">Those that are no named volumes of the list.</param>
 internal sealed class Colocation(IEnumerable<Statement> statements, IReadOnlyList<VolumeUse> volumes)
 {
     public void Group()
@@ -17,19 +18,6 @@ internal sealed class Colocation(IEnumerable<Statement> statements, IReadOnlyLis
         }
         foreach (var group in groups.Values.Distinct().Where(group => group.Count > 1))
             Join(group);
-        foreach (
-            var use in volumes.Where(use =>
-                use is { IsAnonymous: false, Service.Count: > 1 } && groups[use.Service].Count == 1
-            )
-        )
-        {
-            use.Service.Refuse(
-                use.At,
-                "replicas share a volume",
-                "Its replicas would each get a volume of their own, and not share one. "
-                    + "Run one replica, use an anonymous volume, or mount an absolute path of a shared file system."
-            );
-        }
     }
 
     private static bool WaitsForAny(Statement statement, List<Statement> group)
@@ -50,7 +38,7 @@ internal sealed class Colocation(IEnumerable<Statement> statements, IReadOnlyLis
         var demanded = group
             .Where(member => member.NetworkOwner != member)
             .Select(member => member.NetworkOwner)
-            .Concat(group.Where(member => uses.Exists(use => use.Owner?.Text == member.Name)))
+            .Concat(group.Where(member => uses.Exists(use => use.Options.Owner?.Text == member.Name)))
             .Distinct()
             .ToList();
         // The others start only once the main service has a process, so that must not wait for any of them.

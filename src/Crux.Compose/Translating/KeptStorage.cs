@@ -11,6 +11,7 @@ internal sealed class KeptStorage
     /// <summary>The paths of the node that the project writes to.</summary>
     private readonly List<string> _mounts;
 
+    private readonly IReadOnlySet<string> _apis;
     private readonly HashSet<string> _volumes;
     private readonly HashSet<string> _volumesOfPaths;
 
@@ -18,11 +19,13 @@ internal sealed class KeptStorage
     public KeptStorage(ComposeProject project, IReadOnlySet<string> apis)
     {
         _project = project;
+        _apis = apis;
         var stored = project.Stored ?? new(null, [], []);
         _applied = stored.Applied?.Services ?? [];
         _volumes = [.. stored.Volumes.Where(it => apis.Contains(it.Service)).Select(it => it.Name)];
         var programs = _applied.Select(service => service.Program).ToList();
-        _volumes.UnionWith(programs.SelectMany(program => program.Volumes).Select(volume => volume.Name));
+        var mounted = programs.SelectMany(program => program.AllVolumes).Select(volume => volume.Name).ToList();
+        _volumes.UnionWith(mounted.Concat(stored.NamedVolumes));
 
         // The list says what is in use. The flock also knows what was given up, so it counts only after 'crux delete'.
         if (stored.Applied is null)
@@ -41,14 +44,36 @@ internal sealed class KeptStorage
         ];
         // A named volume starts with what the image has, and one for a path does not.
         var named = programs.SelectMany(program => program.Container.FilledVolumes);
-        _volumesOfPaths =
-        [
-            .. programs.SelectMany(program => program.Volumes).Select(volume => volume.Name).Except(named),
-        ];
+        _volumesOfPaths = [.. mounted.Except(named)];
     }
 
     /// <summary>Whether the flock is known to lack a volume of this name.</summary>
     public bool Lacks(string volume) => _project.Stored is not null && !_volumes.Contains(volume);
+
+    /// <summary>Whether the project has a volume of this name that is not one of this service's own.</summary>
+    public bool IsStoredElsewhere(string volume, string api)
+    {
+        if (_project.Stored is not { } stored)
+            return false;
+        if (stored.Applied is { } applied)
+            return applied.Volumes.Any(it => it.Name == volume)
+                || _applied.Any(it => it.Name != api && it.Program.Volumes.Any(own => own.Name == volume));
+        var owners = stored
+            .Volumes.Where(it => it.Name == volume && _apis.Contains(it.Service))
+            .Select(it => it.Service)
+            .ToList();
+        return !owners.Contains(api) && (owners.Count > 0 || stored.NamedVolumes.Contains(volume));
+    }
+
+    /// <summary>The service whose volume a named one must take over; null if the flock finds the right one by itself.</summary>
+    public string? FindOrigin(string volume)
+    {
+        if (_project.Stored?.Applied?.Volumes.FirstOrDefault(it => it.Name == volume) is { } declared)
+            return declared.Origin;
+        var owner = _applied.FirstOrDefault(service => service.Program.Volumes.Any(it => it.Name == volume))?.Name;
+        var stored = (_project.Stored?.Volumes ?? []).Where(it => it.Name == volume && _apis.Contains(it.Service));
+        return stored.Select(it => it.Service).Distinct().ToList() is [var only] && only == owner ? null : owner;
+    }
 
     /// <summary>Whether a relative path has become the volume of this name before.</summary>
     public bool HasVolumeOfPath(string volume) => _volumesOfPaths.Contains(volume);

@@ -38,20 +38,20 @@ internal sealed class KhanExtension(
             statement.Try(() => Line(statement, item));
     }
 
+    /// <summary>A brace or a second line could end a block, and begin another statement.</summary>
+    public static bool IsOneLine(string line) =>
+        !line.Any(char.IsControl)
+        && !Lexer
+            .Split(line)
+            .Exists(token => token.Is("{") || token.Is("}") || token.Kind is TokenKind.Comment or TokenKind.OpenString);
+
     private void Line(Statement statement, Node item)
     {
         var line = item.AsPlain("x-crux").Trim();
         var tokens = Lexer.Split(line);
         var first = tokens[0];
         var isClause = Clauses.Any(first.Is);
-        // A brace or a second line could end the block, and begin another statement.
-        if (
-            line.Any(char.IsControl)
-            || tokens.Exists(token =>
-                token.Is("{") || token.Is("}") || token.Kind is TokenKind.Comment or TokenKind.OpenString
-            )
-            || !(isClause || BlockParser.Settings.Any(first.Is))
-        )
+        if (!IsOneLine(line) || !(isClause || BlockParser.Settings.Any(first.Is)))
             throw item.Wrong(
                 "x-crux",
                 "a list with one khan setting or clause in each item, such as 'apart node' or 'disk 10GiB'"

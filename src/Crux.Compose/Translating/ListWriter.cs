@@ -9,7 +9,12 @@ internal sealed class ListWriter
 
     private readonly StringBuilder _text = new();
 
-    public ListWriter(ComposeProject project, IEnumerable<Statement> statements)
+    /// <param name="volumes">The lines of the <c>volume</c> statements.</param>
+    public ListWriter(
+        ComposeProject project,
+        IReadOnlyList<(string Code, Place Place)> volumes,
+        IEnumerable<Statement> statements
+    )
     {
         var start = new Place(project.File, 1);
         Comment(
@@ -19,6 +24,10 @@ internal sealed class ListWriter
         );
         if (project.Variables.Comment is { } variables)
             Write(variables, start, "");
+        if (volumes.Count > 0)
+            Write("", start, "");
+        foreach (var (code, place) in volumes)
+            Write(code, place, "");
         foreach (var statement in statements)
         {
             var place = statement.Service.Place;

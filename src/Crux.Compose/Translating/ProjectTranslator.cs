@@ -17,6 +17,7 @@ internal sealed class ProjectTranslator(
     private readonly OrderedDictionary<string, Statement> _statements = [];
     private readonly ListBudget _budget = new();
     private readonly List<ImageBuild> _builds = [];
+    private readonly List<(string Code, Place Place)> _volumes = [];
 
     public Translation Translate()
     {
@@ -24,7 +25,7 @@ internal sealed class ProjectTranslator(
         // If a whole file could not be read, there is nothing more to say.
         if (!_log.HasEnded && (project.Root.Fields!.Count > 0 || !_log.HasErrors))
             _log.Run(TranslateServices);
-        var writer = new ListWriter(project, _statements.Values);
+        var writer = new ListWriter(project, _volumes, _statements.Values);
         if (!_log.HasEnded)
             _log.Run(() => CheckWithKhan(writer));
         List<Message> messages =
@@ -89,7 +90,7 @@ internal sealed class ProjectTranslator(
         Each(storage.Read);
         storage.Decide();
         new Colocation(_statements.Values, storage.Volumes).Group();
-        // After the grouping, so that an image can't change which service owns the shared volumes.
+        // After the grouping, so that an image can't change which service is the main one.
         Each(statement => storage.AddImageVolumes(statement, imageVolumes?.GetValueOrDefault(statement.Api) ?? []));
         Each(statement => _builds.AddRange(ImageTranslator.Translate(statement, project)));
         Each(ProcessTranslator.Translate);
@@ -98,6 +99,7 @@ internal sealed class ProjectTranslator(
         Each(RouteTranslator.Translate);
         Each(EnvironmentTranslator.Translate);
         Each(storage.Translate);
+        _log.Try("", () => _volumes.AddRange(storage.Declarations));
         Each(new GrantTranslator(project, files).Translate);
         Each(ContainerTranslator.Translate);
         Each(HealthTranslator.Translate);

@@ -19,8 +19,13 @@ internal sealed class StorageTranslator(
     private readonly ShippedFiles _shipped = new(project, files);
     private readonly KeptStorage _kept = new(project, statements.Values.Select(statement => statement.Api).ToHashSet());
 
-    /// <summary>After <see cref="Decide"/>: the entries that become volumes.</summary>
-    public List<VolumeUse> Volumes => _uses.FindAll(use => use.Volume is not null);
+    /// <summary>After <see cref="Decide"/>: the entries that become a volume of each instance.</summary>
+    public List<VolumeUse> Volumes => _uses.FindAll(use => use is { Volume: not null, IsOfList: false });
+
+    /// <summary>After <see cref="Decide"/>: the <c>volume</c> statements of the list, line by line.</summary>
+    public IEnumerable<(string Code, Place Place)> Declarations => Lines.Declare(_uses);
+
+    private VolumeLines Lines => new(project, _kept);
 
     public void Read(Statement statement) => statement.WithEach("volumes", entry =>
         {
@@ -97,8 +102,12 @@ internal sealed class StorageTranslator(
             if (first.IsExternal)
                 CheckExternal(first, name);
             names.Add(name);
+            var isOfList = Lines.AreOfList([.. uses], name);
             foreach (var use in uses)
+            {
                 use.Volume = name;
+                use.IsOfList = isOfList;
+            }
         }
     }
 
@@ -116,14 +125,14 @@ internal sealed class StorageTranslator(
             var source = $"{statement.Name}:{path}";
             var name = Names.OfVolume(source);
             name = _uses.Exists(use => use.Volume == name) ? $"{name}-{Names.HashOf(source)}" : name;
-            _uses.Add(
-                new(statement, statement.Service, source, path, IsReadOnly: false)
-                {
-                    IsAnonymous = true,
-                    IsFilled = true,
-                    Volume = name,
-                }
-            );
+            var use = new VolumeUse(statement, statement.Service, source, path, IsReadOnly: false)
+            {
+                IsAnonymous = true,
+                IsFilled = true,
+                Volume = name,
+            };
+            use.IsOfList = Lines.AreOfList([use], name);
+            _uses.Add(use);
         }
     }
 
@@ -133,39 +142,12 @@ internal sealed class StorageTranslator(
         foreach (var use in own)
             statement.Try(() => Translate(use, own));
         var kept = _uses.Where(use =>
-            use.Service.Main == statement && use.Volume is not null && !own.Exists(it => it.Volume == use.Volume)
+            use is { Volume: not null, IsOfList: false }
+            && use.Service.Main == statement
+            && !own.Exists(it => it.Volume == use.Volume)
         );
         foreach (var use in kept.DistinctBy(use => use.Volume))
             statement.Add(use.At, $"volume {use.Volume}", $"kept for {use.Service.Name}");
-    }
-
-    private static void Volume(VolumeUse use, List<VolumeUse> own)
-    {
-        var statement = use.Service;
-        if (own.Find(other => other.Volume == use.Volume) != use)
-            throw new ComposeException(
-                use.At.Place,
-                "volume mounted twice",
-                "A service can mount a volume at one path only. Use two volumes, or a link in the image."
-            );
-        if (ShippedFiles.ChoiceOf(use) == "no-snapshot")
-            throw new ComposeException(
-                use.At.Place,
-                "volume without snapshots",
-                "A snapshot holds all volumes of a service. For none, give the service: x-crux: [snapshot never]"
-            );
-        if (use.Relative is not null)
-            statement.Note(
-                use.At,
-                "bind as volume",
-                $"{use.Relative} is a volume on a node, because it held no files when the project was first applied."
-            );
-        var owner = statement.Main is { } main ? $" of {main.Api}" : "";
-        var access = use.IsReadOnly ? " read-only" : "";
-        statement.Add(
-            use.At,
-            $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}"
-        );
     }
 
     private void Absolute(VolumeUse use)
@@ -231,7 +213,7 @@ internal sealed class StorageTranslator(
     {
         if (use.Volume is not null)
         {
-            Volume(use, own);
+            VolumeLines.Add(use, own);
         }
         else if (use.Source.Length == 0)
         {
@@ -318,7 +300,7 @@ internal sealed class StorageTranslator(
     private bool IsVolume(List<VolumeUse> uses, string name, bool overlaps)
     {
         if (uses.Select(ShippedFiles.ChoiceOf).FirstOrDefault(choice => choice is not null) is { } chosen)
-            return chosen == "volume";
+            return chosen == "volume" || (chosen is "shared" or "no-snapshot" && _kept.HasVolumeOfPath(name));
         if (uses.Exists(use => use.IsKeptMount || IsLost(use)))
             return false;
         if (uses.TrueForAll(use => use.Relative is not null) && _kept.HasVolumeOfPath(name))
@@ -359,7 +341,7 @@ internal sealed class StorageTranslator(
                 "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path."
             );
         var isExternal = declared["external"] is { } external && (external.Text is null || external.AsFlag("external"));
-        return use with { Owner = declared["x-crux"]?["owner"], IsExternal = isExternal };
+        return use with { Options = VolumeOptions.Read(declared["x-crux"]), IsExternal = isExternal };
     }
 
     private void Borrow(Statement statement, Node item)

@@ -27,6 +27,8 @@ internal sealed record VolumeUse(Statement Service, Node At, string Source, stri
     /// <summary>Whether it is a named volume that must exist already.</summary>
     public bool IsExternal { get; init; }
 
-    /// <summary>The service that <c>x-crux</c> names as the volume's owner.</summary>
-    public Node? Owner { get; init; }
+    /// <summary>Whether it becomes a named volume of the list. Otherwise each instance has its own.</summary>
+    public bool IsOfList { get; set; }
+
+    public VolumeOptions Options { get; init; } = VolumeOptions.None;
 }

@@ -34,7 +34,13 @@ public static class PlacementScopes
         if (call.IsGuest)
             state.Hold?.Reason = "An operator of the flock can see why with 'crux hold'.";
         foreach (var volume in state.Volumes)
+        {
             volume.Id = HordeNames.LocalOf(volume.Id);
+            volume.List = HordeNames.LocalOf(volume.List);
+            volume.Group = HordeNames.LocalOf(volume.Group);
+            for (var place = 0; place < volume.Users.Count; place++)
+                volume.Users[place] = HordeNames.LocalOf(volume.Users[place]);
+        }
         call.Localize(state);
     }
 

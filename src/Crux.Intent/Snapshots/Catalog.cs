@@ -4,7 +4,6 @@ using Crux.Contracts.Info;
 using Crux.Contracts.Instances;
 using Crux.Documents;
 using Crux.Intent.Lists;
-using Crux.Intent.Volumes;
 
 namespace Crux.Intent.Snapshots;
 
@@ -122,6 +121,7 @@ public sealed record Catalog
         this with
         {
             Intent = Intent.WithManifests(manifests),
+            Storage = [],
         };
 
     /// <summary>A document that a service's request or any rollout has.</summary>

@@ -6,7 +6,6 @@ using Crux.Contracts.Instances;
 using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
-using Crux.Intent.Volumes;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;

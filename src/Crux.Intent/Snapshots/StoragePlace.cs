@@ -1,5 +1,4 @@
 using Crux.Contracts.Instances;
-using Crux.Intent.Volumes;
 using Crux.Khan.Model;
 
 namespace Crux.Intent.Snapshots;

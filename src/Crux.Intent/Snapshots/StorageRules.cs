@@ -1,6 +1,5 @@
 using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
-using Crux.Intent.Volumes;
 using Crux.Khan.Model;
 
 namespace Crux.Intent.Snapshots;

@@ -11,10 +11,10 @@ internal sealed class AllowedNodes
     private readonly BitArray _allowed;
     private readonly List<(string Rule, BitArray Members)> _sets = [];
 
-    public AllowedNodes(Service service, int nodes, SetEvaluator sets, bool despiteDrain = false)
+    public AllowedNodes(Service service, int nodes, SetEvaluator sets)
     {
         _allowed = new(nodes, defaultValue: true);
-        if (!despiteDrain && !sets.Active.HasAllSet())
+        if (!sets.Active.HasAllSet())
             Restrict(Draining, sets.Active);
         if (service.Within is not null)
             Restrict(service.Within.Text, sets.Evaluate(service.Within));
@@ -49,6 +49,9 @@ internal sealed class AllowedNodes
         if (home.Node is { } node && nodes.Has(node))
             only[nodes.IndexOf(node)] = true;
         Restrict(home.Node is { } wanted && !nodes.Has(wanted) ? $"{home.Rule}, which is away" : home.Rule, only);
+        // No set has a draining node, so that node itself checks what the service needs.
+        if (home.DespiteDrain)
+            _allowed.Or(new BitArray(nodes.Active).Not().And(only));
     }
 
     private void Restrict(string rule, BitArray members)

@@ -34,7 +34,7 @@ internal sealed class ServicePlanner
         _input = input;
         _service = input.Service;
         _nodes = nodes;
-        _allowed = new AllowedNodes(_service, nodes.Count, _sets, input.Home?.DespiteDrain is true);
+        _allowed = new AllowedNodes(_service, nodes.Count, _sets);
         if (input.Home is { } home)
             _allowed.RestrictTo(home, nodes);
         _excluded = excluded;

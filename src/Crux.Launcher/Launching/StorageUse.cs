@@ -6,11 +6,11 @@ namespace Crux.Launcher.Launching;
 /// <param name="Owner">"API.INDEX".</param>
 public sealed record StorageUse(string Owner, IReadOnlyCollection<string> Paths)
 {
-    /// <summary>The folders of an instance's volumes. With only writable mounts, its own name.</summary>
+    /// <summary>The folders of an instance's volumes. Its writable mounts go by its own name, unless it has volumes of its main instance.</summary>
     public static IEnumerable<string> OwnersOf(InstanceSpec spec) =>
-        spec.AllVolumes.Any() ? spec.VolumeOwners
-        : spec.WrittenPaths().Any() ? [spec.SlotName]
-        : [];
+        spec.WrittenPaths().Any() && spec.Beside is not { Volumes.Count: > 0 }
+            ? spec.VolumeOwners.Union([spec.SlotName])
+            : spec.VolumeOwners;
 
     /// <summary>What a copy will replace.</summary>
     public static StorageUse Of(IncomingCopy copy) =>

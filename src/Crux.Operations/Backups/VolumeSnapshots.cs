@@ -1,13 +1,14 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
-using Crux.Contracts.Instances;
 using Crux.Operations.Services;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
 using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Operations.Backups;
 
-/// <summary>Takes, lists and restores snapshots. Each has all volumes of one instance.</summary>
+/// <summary>Takes, lists and restores snapshots. Each has all volumes of one folder.</summary>
 public static class VolumeSnapshots
 {
     public static async Task<Outcome<List<Snapshot>>> TakeAsync(
@@ -17,7 +18,8 @@ public static class VolumeSnapshots
     )
     {
         var client = new BackupClient(session, cancellationToken);
-        var taken = (await client.RunAsync(new() { Snapshot = OwnerOf(volume) })).Snapshot;
+        var owner = OwnerOf(volume, await VolumeNames.ReadAsync(session, cancellationToken));
+        var taken = (await client.RunAsync(new() { Snapshot = owner })).Snapshot;
         return new([taken], taken.MissingFiles == 0 ? ExitCode.Ok : ExitCode.No);
     }
 
@@ -28,7 +30,8 @@ public static class VolumeSnapshots
     )
     {
         var client = new BackupClient(session, cancellationToken);
-        var snapshots = await client.ListAsync(volume is null ? "" : OwnerOf(volume));
+        var owner = volume is null ? "" : OwnerOf(volume, await VolumeNames.ReadAsync(session, cancellationToken));
+        var snapshots = await client.ListAsync(owner);
         return snapshots.FindAll(it => it.Subject != BackupKeys.Site);
     }
 
@@ -38,8 +41,65 @@ public static class VolumeSnapshots
         CancellationToken cancellationToken
     )
     {
+        var volumes = await VolumeNames.ReadAsync(session, cancellationToken);
+        var subject = OwnerOf(recovery.Volume, volumes);
+        var owner = OwnerOf(recovery.Owner ?? recovery.Volume, volumes);
+        var result = await RestoreAsync(session, recovery, subject, owner, cancellationToken);
+        if (!recovery.IsLost || subject != owner)
+            return result;
+
+        // Their services start only when all that they mount is on one node.
         var client = new BackupClient(session, cancellationToken);
-        var (subject, owner) = (OwnerOf(recovery.Volume), OwnerOf(recovery.Owner ?? recovery.Volume));
+        foreach (var lost in ListLostWith(owner, volumes))
+        {
+            if (recovery.SnapshotId is not null || (await client.ListAsync(lost.Key)).Count == 0)
+            {
+                var commands = lost.Select(it => $"'crux volume rm {it.Id} --lost'").Distinct();
+                session.Warn(
+                    $"Its services also wait for {lost.Key}. Restore that too, or let it start empty with {string.Join(" and ", commands)}."
+                );
+                continue;
+            }
+            var other = await RestoreAsync(
+                session,
+                recovery with
+                {
+                    Node = result.Value.Node,
+                },
+                lost.Key,
+                lost.Key,
+                cancellationToken
+            );
+            session.Warn(
+                $"Its services also need {lost.Key}, so that got {BackupText.Describe(other.Value.Snapshot)}."
+            );
+            result = other.ExitCode == ExitCode.Ok ? result : new(result.Value, other.ExitCode);
+        }
+        return result;
+    }
+
+    // The other folders of its group whose node is away.
+    private static IEnumerable<IGrouping<string, VolumeState>> ListLostWith(
+        string owner,
+        IReadOnlyCollection<VolumeState> volumes
+    )
+    {
+        var group = volumes.FirstOrDefault(it => VolumeNames.Parse(it).Owner == owner)?.Group ?? "";
+        return volumes
+            .Where(it => group.Length > 0 && it.Group == group && it.State == VolumeStates.Unknown)
+            .GroupBy(it => VolumeNames.Parse(it).Owner)
+            .Where(it => it.Key != owner);
+    }
+
+    private static async Task<Outcome<RecoveredVolumes>> RestoreAsync(
+        Session session,
+        VolumeRecovery recovery,
+        string subject,
+        string owner,
+        CancellationToken cancellationToken
+    )
+    {
+        var client = new BackupClient(session, cancellationToken);
         using var key = OperatorOrders.Read(session.KeyPath);
         await client.GetFlockIdAsync();
         var state = await client.GetStateAsync();
@@ -76,13 +136,12 @@ public static class VolumeSnapshots
         return new(new(snapshot, owner, node.Name), result.IsPartial ? ExitCode.No : ExitCode.Ok);
     }
 
-    private static string OwnerOf(string text) =>
-        VolumeId.TryParse(text, out var id) || VolumeId.TryParse($"{text}.any", out id)
-            ? id.Owner
-            : throw new Failure(
-                ExitCode.Usage,
-                $"'{text}' names no volume. Write one such as db1.0.data; 'crux volume ls' lists them."
-            );
+    private static string OwnerOf(string text, IReadOnlyCollection<VolumeState> volumes) =>
+        VolumeNames.OwnerOf(text, volumes)
+        ?? throw new Failure(
+            ExitCode.Usage,
+            $"'{text}' names no volume. Write one such as db1.0.data; 'crux volume ls' lists them."
+        );
 
     // restic writes only to the copy, so its failure has replaced nothing. Any other may come after the copy was renamed.
     private static bool LeavesOutcomeOpen(RpcException problem, bool hasBegun) =>

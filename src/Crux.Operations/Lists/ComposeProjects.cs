@@ -149,7 +149,7 @@ public static class ComposeProjects
         var next = list.File.List;
         if (state.Unavailable.Length > 0 && next.Services.Any(service => service.Program.AllVolumes.Any()))
             client.Session.Warn($"The flock's volumes could not be compared with the project's. {state.Unavailable}");
-        if (!VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, []).Any())
+        if (!VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, state.Stored.NamedVolumes, []).Any())
             return [];
 
         // The lists decide, and not the volume's state: the instance of a deleted list may still be stopping.
@@ -163,6 +163,6 @@ public static class ComposeProjects
             others.AddRange(
                 (await client.GetListsAsync(other.Name, cancellationToken)).Select(it => KhanList.Read(it.Source))
             );
-        return [.. VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, others)];
+        return [.. VolumeChanges.FindUnused(list.File.Name, next, state.VolumeIds, state.Stored.NamedVolumes, others)];
     }
 }

@@ -8,6 +8,7 @@ namespace Crux.Operations.Lists;
 
 /// <summary>What the flock has of a project.</summary>
 /// <param name="Source">The text of its applied list; empty if it has none.</param>
+/// <param name="VolumeIds">The flock's volumes that no list has as named ones.</param>
 /// <param name="Unavailable">Why its volumes are unknown; empty if they are known.</param>
 internal sealed record ProjectState(
     StoredData Stored,
@@ -30,12 +31,13 @@ internal sealed record ProjectState(
             cancellationToken
         );
         var all = state
-            .Volumes.Select(it => (Id: VolumeId.TryParse(it.Id, out var id) ? id : default, it.Mount))
+            .Volumes.Select(it => (Id: VolumeId.TryParse(it.Id, out var id) ? id : default, it.Mount, it.List))
             .ToList();
-        var volumes = all.Where(it => it.Mount.Length == 0).Select(it => it.Id).ToList();
+        var volumes = all.Where(it => it is { Mount: "", List: "" }).Select(it => it.Id).ToList();
         var mounts = all.Where(it => it.Mount.Length > 0).Select(it => (it.Id.Service, it.Mount));
         var stored = new StoredData(applied, [.. volumes.Select(id => (id.Service, id.Name))], [.. mounts])
         {
+            NamedVolumes = [.. all.Where(it => it.List == name).Select(it => it.Id.Name)],
             MaySwitch = overrides.SwitchVolumes,
         };
         return new(stored, source ?? "", volumes.ConvertAll(id => id.ToString()), state.Unavailable);

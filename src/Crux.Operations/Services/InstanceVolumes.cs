@@ -28,7 +28,9 @@ public static class InstanceVolumes
     )
     {
         var client = new PlacementClient(session);
-        var (id, volume) = (removal.Id, removal.Choose((await ReadAsync(client, cancellationToken)).Volumes));
+        var volumes = (await ReadAsync(client, cancellationToken)).Volumes;
+        var id = VolumeNames.IdOf(removal.Id, volumes);
+        var volume = (removal with { Id = id }).Choose(volumes);
         if (volume.Path.Length > 0)
             await SignedCall.RunAsync(
                 client,

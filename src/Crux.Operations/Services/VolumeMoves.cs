@@ -32,6 +32,8 @@ public static class VolumeMoves
             MovePhase.Cutover when IsInLastPass(move) =>
                 $"is stopped, and its last changes go to {move.To}: {copied} in all",
             MovePhase.Cutover => $"is copied to {move.To}: {copied}",
+            MovePhase.Starting when move.Services.Count > 1 =>
+                $"is on {move.To}, where not all its services are back yet",
             MovePhase.Starting => $"is on {move.To}, where its instance does not serve yet",
             MovePhase.Done when GapMsOf(move) is { } gap => string.Create(
                 CultureInfo.InvariantCulture,
@@ -117,7 +119,10 @@ public static class VolumeMoves
         if (record.Phase == MovePhase.Undone)
             return verdict with { Problem = $"{verdict.Progress}." };
         var crashed = state.Instances.FirstOrDefault(it =>
-            $"{it.Name}.{it.Status.Index}" == OwnerOf(id)
+            (
+                $"{it.Name}.{it.Status.Index}" == OwnerOf(id)
+                || record.Services.Select(HordeNames.LocalOf).Contains(it.Name)
+            )
             && it.NodeId == record.ToId
             && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }
         );
@@ -127,7 +132,7 @@ public static class VolumeMoves
             {
                 Crashed = crashed,
                 Problem =
-                    $"{OwnerOf(id)} does not stay up on {record.To}: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'. "
+                    $"{crashed.Name}.{crashed.Status.Index} does not stay up on {record.To}: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'. "
                     + $"To go back, run 'crux volume move {id} --to {record.From}'.",
             };
     }

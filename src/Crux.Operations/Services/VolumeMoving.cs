@@ -14,9 +14,10 @@ public static class VolumeMoving
     {
         var client = new PlacementClient(session);
 
+        var volumes = await VolumeNames.ReadAsync(session, cancellationToken);
         var request = new MoveRequest
         {
-            Volume = move.Volume,
+            Volume = VolumeNames.IdOf(move.Volume, volumes),
             To = move.To ?? "",
             Cancel = move.Cancels,
         };
@@ -26,9 +27,12 @@ public static class VolumeMoving
         var done = request.Cancel
             ? $"Undoing the move of {request.Volume}."
             : $"Moving {request.Volume}{(request.To.Length > 0 ? $" to {request.To}" : "")}. 'crux volume ls' shows how far it is.";
+        // All services that mount a named volume go along.
+        var list = volumes.FirstOrDefault(it => it.Id == request.Volume)?.List ?? "";
         var watched = new StateRequest
         {
-            Service = string.Join('.', request.Volume.Split('.')[..^2]),
+            Service = list.Length > 0 ? "" : string.Join('.', request.Volume.Split('.')[..^2]),
+            List = list,
             IncludeVolumes = true,
         };
         if (!request.Cancel)

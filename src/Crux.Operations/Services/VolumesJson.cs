@@ -11,6 +11,8 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
     public const string Moving = "moving",
         Moved = "moved";
 
+    /// <param name="List">For a named volume, the list that it belongs to; otherwise null.</param>
+    /// <param name="Users">The services and jobs that mount a named volume.</param>
     public sealed record Volume(
         string Id,
         string Node,
@@ -18,7 +20,9 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
         string Path,
         long? Bytes,
         string? ExpiresAt,
-        Move? Move
+        Move? Move,
+        string? List,
+        IReadOnlyList<string> Users
     )
     {
         public static Volume Of(VolumeState it) =>
@@ -29,7 +33,9 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
                 it.Mount.Length > 0 ? it.Mount : it.Path,
                 it.HasBytes ? it.Bytes : null,
                 it.ExpiresUnixMs > 0 ? Words.At(it.ExpiresUnixMs) : null,
-                it.Move is null ? null : Move.Of(it.Move)
+                it.Move is null ? null : Move.Of(it.Move),
+                it.List.Length > 0 ? it.List : null,
+                [.. it.Users]
             );
 
         // Proctor keeps to the words that an earlier crux acts on.

@@ -176,7 +176,9 @@ public static class FlockViews
         if (state.Unavailable.Length > 0)
             throw new Failure(ExitCode.Refused, state.Unavailable);
         var own = state.Volumes.Where(it =>
-            filter.Service.Length == 0 || it.Id.StartsWith($"{filter.Service}.", StringComparison.Ordinal)
+            filter.Service.Length == 0
+            || it.Users.Contains(filter.Service)
+            || (it.Users.Count == 0 && it.Id.StartsWith($"{filter.Service}.", StringComparison.Ordinal))
         );
         return new([.. own.Select(VolumesJson.Volume.Of)]);
     }

@@ -22,13 +22,19 @@ public sealed class SnapshotAccess(PicketSystem picket)
     /// <summary>Of the disk that holds the volumes and the incoming copies; all 0 if it is unknown.</summary>
     public DiskRoom Room => DiskRoom.Of(LauncherSite.VolumesIn(picket.Link.Folder));
 
-    /// <summary>Whether an instance has any of it.</summary>
-    public bool IsInUse(StorageUse storage) =>
-        picket.Last.Instances.Any(view => view.State.Phase != InstancePhase.Stopped && storage.IsUsedBy(view.Spec));
+    /// <summary>The services that have an instance with any of it.</summary>
+    public IEnumerable<string> UsersOf(StorageUse storage) =>
+        picket
+            .Last.Instances.Where(view => view.State.Phase != InstancePhase.Stopped && storage.IsUsedBy(view.Spec))
+            .Select(view => InstanceName.Parse(view.Spec.Instance).Api)
+            .Distinct();
 
-    /// <summary>The id of the instance of that api and index; null if its process does not run.</summary>
-    public string? FindRunning(string owner) =>
-        picket.Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && view.Spec.SlotName == owner)?.Spec.Id;
+    /// <summary>The id of an instance of a service that has a folder's volumes; null if no such process runs.</summary>
+    public string? FindRunning(string service, string owner) =>
+        picket
+            .Last.Instances.Where(view => view.State.Pid != 0 && InstanceName.Parse(view.Spec.Instance).Api == service)
+            .FirstOrDefault(view => view.Spec.SlotName == owner || view.Spec.VolumeOwners.Contains(owner))
+            ?.Spec.Id;
 
     /// <summary>Does some work while no instance runs that can write there.</summary>
     /// <exception cref="InstanceRefusedException">One may have run meanwhile, so the result is of no use.</exception>

@@ -16,7 +16,7 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
     /// <summary>How often a change is tried again when proctor has changed the move at the same time.</summary>
     private const int MaxAttempts = 8;
 
-    /// <summary>Moves in one transaction. It suits etcd's defaults.</summary>
+    /// <summary>A transaction takes no further group of moves beyond these. It suits etcd's defaults.</summary>
     private const int MaxWrites = 50;
 
     private long NowUnixMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -26,7 +26,7 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
         if (!request.Cancel)
             await DemandProctorAsync(cancellationToken);
         return await WriteAsync(
-            intent => IsRepeated(request, intent) ? [] : [ChangeOf(request, intent)],
+            catalog => IsRepeated(request, catalog.Intent) ? [] : [ChangeOf(request, catalog)],
             cancellationToken
         );
     }
@@ -46,16 +46,9 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
         var staying = new SortedSet<string>(StringComparer.Ordinal);
         // A move that proctor has undone meanwhile is not asked for again.
         var asked = new HashSet<string>();
-        for (
-            var batch = new List<(string Owner, InfoTransaction Change)>();
-            ;
-            asked.UnionWith(batch.Select(it => it.Owner))
-        )
+        for (var batch = new List<string>(); ; asked.UnionWith(batch))
         {
-            var written = await WriteAsync(
-                intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change),
-                cancellationToken
-            );
+            var written = await WriteAsync(catalog => ListRequests(catalog, batch), cancellationToken);
             if (!written.Changed)
                 break;
             reply.MergeFrom(written);
@@ -73,8 +66,11 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
             );
         return reply;
 
-        IEnumerable<(string, InfoTransaction)> ListRequests(IntentSnapshot intent)
+        List<InfoTransaction> ListRequests(Catalog catalog, List<string> batch)
         {
+            var intent = catalog.Intent;
+            var changes = new List<InfoTransaction>();
+            batch.Clear();
             var tied = intent
                 .Services.Where(service => service.Statement.On is not null)
                 .Select(service => service.Name)
@@ -87,9 +83,16 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
             staying.UnionWith(ids.Where(id => tied.Contains(id.Service)).Select(id => id.ToString()));
             foreach (var owner in ids.Where(id => !tied.Contains(id.Service)).Select(id => id.Owner).Except(asked))
             {
-                if (MoveRecords.TryRequest(intent, owner, to: "", NowUnixMs, out _) is { } move)
-                    yield return (owner, MoveRecords.Store(intent, owner, new(move) { ForDrain = true }));
+                if (batch.Count >= MaxWrites || batch.Contains(owner))
+                    continue;
+                var moves = MoveRequests.Try(catalog, owner, to: "", NowUnixMs, out _);
+                foreach (var move in moves.Values)
+                    move.ForDrain = true;
+                batch.AddRange(moves.Keys);
+                if (moves.Count > 0)
+                    changes.Add(MoveRequests.Store(intent, moves));
             }
+            return changes;
         }
     }
 
@@ -102,16 +105,17 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
         && (move.CanUndo() || move.Phase == MovePhase.Starting)
         && (request.To.Length == 0 || request.To == move.To);
 
-    private InfoTransaction ChangeOf(MoveRequest request, IntentSnapshot intent)
+    private InfoTransaction ChangeOf(MoveRequest request, Catalog catalog)
     {
+        var intent = catalog.Intent;
         if (!VolumeId.TryParse(request.Volume, out var id) || !intent.Volumes.ContainsKey(request.Volume))
             throw CallFault.Refused(
                 $"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them."
             );
         if (!request.Cancel)
         {
-            var move = MoveRecords.TryRequest(intent, id.Owner, request.To, NowUnixMs, out var problem);
-            return MoveRecords.Store(intent, id.Owner, move ?? throw CallFault.Refused(problem));
+            var moves = MoveRequests.Try(catalog, id.Owner, request.To, NowUnixMs, out var problem);
+            return moves.Count > 0 ? MoveRequests.Store(intent, moves) : throw CallFault.Refused(problem);
         }
         return intent.Moves.GetValueOrDefault(id.Owner) switch
         {
@@ -128,20 +132,16 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
     }
 
     private async Task<IntentReply> WriteAsync(
-        Func<IntentSnapshot, List<InfoTransaction>> decide,
+        Func<Catalog, List<InfoTransaction>> decide,
         CancellationToken cancellationToken
     )
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var changes = decide(await reader.ReadAsync(cancellationToken));
+            var changes = decide(await reader.ReadCatalogAsync(cancellationToken));
             if (changes.Count == 0)
                 return new IntentReply();
-            var all = new InfoTransaction(
-                [.. changes.SelectMany(it => it.Conditions)],
-                [.. changes.SelectMany(it => it.Writes)]
-            );
-            if (await info.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
+            if (await info.CommitAsync(MoveRequests.Join(changes), cancellationToken) is { Succeeded: true } outcome)
                 return new IntentReply { Changed = true, Revision = outcome.Revision };
         }
         throw CallFault.Refused("The move kept changing, so nothing was written. Try again.");

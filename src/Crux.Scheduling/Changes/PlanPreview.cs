@@ -45,6 +45,7 @@ public sealed class PlanPreview
         var others = _before.Values.Where(service => service.List != list.Name);
         _after = _intent.Bound(list).UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
         _intent = _intent.With(list);
+        _situation = _situation with { TriedList = list };
     }
 
     private string Horde => _request.List?.Horde ?? _request.Horde;

@@ -14,6 +14,8 @@ namespace Crux.Scheduling.Changes;
 /// <summary>What proctor knows at one step, and the planner's input that follows from it.</summary>
 public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refusals, Instant Now, long NowUnixMs)
 {
+    private readonly Lazy<ListStorage>? _triedStorage;
+
     public IReadOnlyList<Absence> Absent { get; init; } = [];
 
     /// <summary>New nodes that take over the drain of a gone namesake, until group info has that.</summary>
@@ -29,6 +31,17 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     /// <summary>Other hordes than the stored ones, for trying a change.</summary>
     public HordeBook? TriedHordes { get; init; }
 
+    /// <summary>For a preview: the list that takes the place of the stored one.</summary>
+    public AppliedList? TriedList
+    {
+        get;
+        init
+        {
+            field = value;
+            _triedStorage = new(() => Catalog.StorageOf(value));
+        }
+    }
+
     /// <summary>For a preview: the list that is tried, if it has or had the <c>ingress</c> statement.</summary>
     public AppliedList? TriedIngress { get; init; }
 
@@ -42,6 +55,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     /// <summary>The services that a list, a node or a binding knows of.</summary>
     public IEnumerable<string> Names => Catalog.Services.Keys.Union(Book.Services).Union(Intent.VolumeIds.Keys);
+
+    public StorageFacts Storage => new(Catalog, Book, Absent, StorageOf, InputFor) { TriedList = TriedList };
 
     private HordeMap Hordes => (TriedHordes ?? Intent.Hordes).Map;
 
@@ -98,10 +113,13 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     public MountBook MountsOf(ListedService service) => new(service, Catalog, Book);
 
+    public ListStorage StorageOf(ListedService service) =>
+        service.List == TriedList?.Name ? _triedStorage!.Value : Catalog.StorageOf(service.List);
+
     public ServiceInput InputFor(ListedService service)
     {
         var instances = Book.InstancesOf(service.Name).Where(it => Stopped?.Contains(it.Slot) != true).ToList();
-        return InputFor(service, instances, VolumesOf(service.Name), MountsOf(service));
+        return InputFor(service, instances, VolumesOf(service.Name), MountsOf(service), new(service, Storage));
     }
 
     /// <param name="instances">The newest first.</param>
@@ -109,7 +127,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         ListedService service,
         IReadOnlyList<PlacedInstance> instances,
         VolumeBook volumes,
-        MountBook mounts
+        MountBook mounts,
+        NamedVolumeBook named
     )
     {
         var health = Health[service.Name];
@@ -134,7 +153,10 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             .Where(it => IsPinned(it, service) && !health.Moving.Contains(it.Slot))
             .ToList();
         var candidates = pinned.Count > 0 ? pinned : preferred;
-        return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
+        var input = new ServiceInput(
+            Confine(StatementOf(service, named)),
+            [.. candidates.Select(instance => instance.Slot)]
+        )
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
             Refusals =
@@ -149,6 +171,7 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
         };
+        return named.Restrict(input);
     }
 
     /// <summary>A statement with the nodes and the quota of its horde.</summary>
@@ -236,21 +259,25 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         && !Intent.Drains.ContainsKey(instance.Node);
 
     // A sidecar's data must not be left behind either, nor get a second writer while its main instance is replaced.
-    private Service WithMountsOfSidecars(ListedService service)
+    private Service WithMountsOfSidecars(ListedService service, NamedVolumeBook named)
     {
         var program = service.Statement.Program;
         var mounts = Intent.MountsOf(service);
-        return mounts.Count == program.Container.Mounts.Count
-            ? service.Statement
-            : service.Statement with
+        if (mounts.Count == program.Container.Mounts.Count && !named.OfSidecars.Any())
+            return service.Statement;
+        return service.Statement with
+        {
+            Program = program with
             {
-                Program = program with { Container = program.Container with { Mounts = mounts } },
-            };
+                Container = program.Container with { Mounts = mounts },
+                NamedVolumes = [.. program.NamedVolumes, .. named.OfSidecars],
+            },
+        };
     }
 
-    private Service StatementOf(ListedService service)
+    private Service StatementOf(ListedService service, NamedVolumeBook named)
     {
-        var statement = WithMountsOfSidecars(service);
+        var statement = WithMountsOfSidecars(service, named);
         if (IsIdle(service))
             return statement with { On = null, Min = 0, Max = 0 };
         var least = service.IsJob ? JobCalendar.LeastOf(service, Intent, Absent) : 0;

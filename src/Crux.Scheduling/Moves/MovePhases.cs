@@ -24,14 +24,23 @@ internal sealed class MovePhases(
     /// <summary>Why it stays in its phase; empty if it only needs time.</summary>
     public string WaitsFor { get; private set; } = "";
 
+    /// <summary>The services that go along because they mount a named volume; null if none does.</summary>
+    public MovingGroup? Group { get; init; }
+
+    /// <summary>The node that another folder of the group has chosen; null to choose one.</summary>
+    public NodeId? Target { get; init; }
+
     private NodeId From => MoveRecords.NodeOf(_move.FromId);
 
     private NodeId To => MoveRecords.NodeOf(_move.ToId);
 
-    private TargetChoice Choice => new(name, index, situation, table, moves);
+    private TargetChoice Choice => new(name, index, situation, table, moves, Group);
 
-    /// <summary>Whether the index should have an instance that keeps running.</summary>
-    private bool IsWanted => plan is { Service.Program: { IsJob: false, Volumes.Count: > 0 } } && index < plan.Wanted;
+    /// <summary>Whether the index should have an instance that keeps running, and that is no part of the group.</summary>
+    private bool IsWanted =>
+        plan is { Service.Program: { IsJob: false, Volumes.Count: > 0 } }
+        && index < plan.Wanted
+        && Group?.Contains(name) is not true;
 
     /// <summary>The record as it should be now.</summary>
     public VolumeMove Next()
@@ -60,6 +69,9 @@ internal sealed class MovePhases(
             return $"Its volumes are no longer on {_move.From}.";
         if (_move.ForDrain && !hasStopped && !situation.Intent.Drains.ContainsKey(From))
             return $"{_move.From} is no longer draining.";
+        // A folder that stayed behind would keep a service from starting on either node.
+        if (Group?.IsCarriedBy(_move) is false)
+            return "The services that use it have got other volumes meanwhile.";
         if (_move.Phase == MovePhase.Requested)
             return null;
         if (!bindings.Select(it => it.Name).SequenceEqual(_move.Volumes))
@@ -78,7 +90,7 @@ internal sealed class MovePhases(
         var ahead = moves.Records.Where(it =>
             it.Key != index && it.Value.IsUnderWay() && (it.Value.Phase != MovePhase.Requested || it.Key < index)
         );
-        if (ahead.Select(it => moves.OwnerOf(it.Key)).FirstOrDefault() is { } other)
+        if (Group is null && ahead.Select(it => moves.OwnerOf(it.Key)).FirstOrDefault() is { } other)
             return Wait($"the move of {other}");
         if (FindDelay() is { } delay)
             return Wait(delay);
@@ -107,6 +119,7 @@ internal sealed class MovePhases(
             return Wait($"{_move.From} to measure its volumes");
 
         var next = new VolumeMove(_move) { Phase = MovePhase.Copying, Bytes = copies.Sum(copy => copy.Bytes) };
+        next.To = Target?.ToString() ?? next.To;
         if (Choice.Choose(next, out var problem) is not { } target)
             return _move.Undo(problem);
         // Above every id that a copy of these volumes has, whatever the leaders' clocks say.
@@ -143,11 +156,13 @@ internal sealed class MovePhases(
             return Wait($"the update of {name} to end");
         if (Choice.FindProblem(situation.Book.Nodes[To], _move) is { } problem)
             return _move.Undo(problem);
-        return new VolumeMove(_move)
-        {
-            Phase = MovePhase.Cutover,
-            WasRunning = IsWanted && (_move.WasRunning || moves.IsAssigned(index)),
-        };
+        if (Group?.FindDelay(To) is { } busy)
+            return Wait(busy);
+
+        var next = new VolumeMove(_move) { Phase = MovePhase.Cutover };
+        next.Services.AddRange([.. Group?.Running.Except(_move.Services) ?? []]);
+        next.WasRunning = next.Services.Count > 0 || (IsWanted && (_move.WasRunning || moves.IsAssigned(index)));
+        return next;
     }
 
     private VolumeMove CutOver(MoveProgress? progress)
@@ -167,6 +182,10 @@ internal sealed class MovePhases(
         }
         if (!moves.IsAssigned(index))
             return new VolumeMove(_move) { StoppedUnixMs = stopped };
+        if (Group is not null && moves.IsConnected(To))
+            return Choice.FindProblem(situation.Book.Nodes[To], _move) is { } problem
+                ? _move.Undo(problem)
+                : Wait($"{moves.InstancesAt(index).First().Assignment.Service} to stop");
         if (plan is null or { Service.Program.IsJob: true })
             return Wait("its instance to end");
         if (!moves.IsConnected(To))
@@ -188,11 +207,14 @@ internal sealed class MovePhases(
         // On any node, because a restored record may be older than a later move.
         var isBack = moves
             .InstancesAt(index)
+            .Where(it => it.Assignment.Service == name)
             .Any(it => it.IsReady || (phase == MovePhase.Undone && it.Report is { Started: true }));
         if (_move.WasRunning && IsWanted ? !isBack : phase == MovePhase.Done && !moves.IsUsableOn(home, index))
             return Wait(
                 moves.IsConnected(home) ? "" : $"{(phase == MovePhase.Done ? _move.To : _move.From)}, which is away"
             );
+        if (Group?.FindMissing(_move, mustServe: phase == MovePhase.Done) is { } missing)
+            return Wait($"{missing} to start again");
         return new VolumeMove(_move) { Phase = phase, EndedUnixMs = situation.NowUnixMs };
     }
 

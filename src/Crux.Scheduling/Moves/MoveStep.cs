@@ -4,7 +4,6 @@ using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Volumes;
-using Google.Protobuf;
 
 namespace Crux.Scheduling.Moves;
 
@@ -32,8 +31,8 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
 
     public Instant Due { get; private set; } = Instant.Never;
 
-    /// <param name="plan">Null if no list runs the service.</param>
-    public void Run(PlanningTable table, ServicePlan? plan)
+    /// <param name="planOf">The last plan of a service; null if it has none.</param>
+    public void Run(PlanningTable table, Func<string, ServicePlan?> planOf)
     {
         var incoming = situation.Book.IncomingOf(name).ToList();
         var seals = situation.Book.SealsOf(name).ToList();
@@ -44,12 +43,16 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
         if (situation.Restraint is Restraint.Starting or Restraint.StoreInDoubt)
             return;
 
+        var decisions = new MoveDecisions(situation, table, planOf);
         foreach (var (index, move) in moves.Records.Where(it => it.Value.Version == MoveRecords.Version))
         {
-            var phases = new MovePhases(name, index, situation, table, moves, plan);
-            var next = phases.Next();
-            WaitsFor[moves.OwnerOf(index)] = phases.WaitsFor;
-            Store(index, move, move.CanUndo() ? next : WithExpiries(index, next));
+            var owner = moves.OwnerOf(index);
+            (var records, WaitsFor[owner]) = decisions.Next(owner, moves);
+            if (!move.CanUndo())
+                records[owner] = WithExpiries(index, records[owner]);
+            var changed = records.Where(it => !it.Value.Equals(situation.Intent.Moves[it.Key])).ToList();
+            if (changed.Count > 0)
+                Changes.Add(MoveRequests.Join(changed.Select(it => decisions.Store(it.Key, it.Value))));
             if (move.Phase is MovePhase.Copying or MovePhase.Cutover && !moves.IsRestored(index))
                 AskForCopy(index, move);
         }
@@ -62,28 +65,6 @@ internal sealed class MoveStep(string name, Situation situation, MoveBook moves)
     // What a later release has recorded may need any copy.
     private bool IsKnown(int index) =>
         moves.Records.GetValueOrDefault(index) is null or { Version: MoveRecords.Version };
-
-    private void Store(int index, VolumeMove move, VolumeMove next)
-    {
-        if (next.Equals(move))
-            return;
-        var owner = moves.OwnerOf(index);
-        var binding = new VolumeBinding
-        {
-            Version = VolumeBook.Version,
-            NodeId = move.ToId,
-            Node = move.To,
-            Created = true,
-            MoveId = move.Id,
-        };
-        // With the phase, in one transaction: from then on the new copy is the one that counts.
-        var switched = (move.Phase, next.Phase) is (MovePhase.Cutover, MovePhase.Starting) ? move.Volumes : [];
-        var writes = switched.Select(volume => new InfoWrite(
-            $"{IntentKeys.Volumes}{owner}.{volume}",
-            binding.ToByteArray()
-        ));
-        Changes.Add(MoveRecords.Store(situation.Intent, owner, next, writes));
-    }
 
     private VolumeMove WithExpiries(int index, VolumeMove move)
     {

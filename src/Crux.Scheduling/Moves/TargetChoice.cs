@@ -8,13 +8,22 @@ using Crux.Scheduling.Volumes;
 namespace Crux.Scheduling.Moves;
 
 /// <summary>Finds a node for the volumes of one instance, or says why a node can't take them.</summary>
-internal sealed class TargetChoice(string name, int index, Situation situation, PlanningTable table, MoveBook moves)
+/// <param name="group">The services that go along because they mount a named volume; null if none does.</param>
+internal sealed class TargetChoice(
+    string name,
+    int index,
+    Situation situation,
+    PlanningTable table,
+    MoveBook moves,
+    MovingGroup? group
+)
 {
-    /// <summary>Null if no statement has these volumes any more.</summary>
-    private readonly ListedService? _service = situation.Catalog.Services.GetValueOrDefault(name)?.Effective
-        is { Statement.Program.Volumes.Count: > 0 } listed
-        ? listed
-        : null;
+    /// <summary>Null if no statement has volumes of its own here any more, or if the service is planned with its group.</summary>
+    private readonly ListedService? _service =
+        situation.Catalog.Services.GetValueOrDefault(name)?.Effective is { Statement.Program.Volumes.Count: > 0 } listed
+        && group?.Contains(name) is not true
+            ? listed
+            : null;
 
     /// <summary>Why a node can neither send nor receive volumes, in sentences; null if it can.</summary>
     public static string? FindInability(NodeRecord node) =>
@@ -40,8 +49,15 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
             .Where(it => it.Reason is not null)
             .ToList();
         var rules = barred.Select(it => it.Reason);
+        // Volumes may have a disk of their own, so too little room only makes a node the last resort.
+        var tight = nodes.Where(node => node.Disk.FreeBytes < move.Bytes).Select(node => node.Id).ToHashSet();
         NodeId? chosen;
-        if (_service is null)
+        if (group is not null)
+        {
+            chosen = group.PlannerIn(table).Choose(barred, tight, out var reasons);
+            rules = [reasons];
+        }
+        else if (_service is null)
         {
             chosen = nodes
                 .ExceptBy(barred.Select(it => it.Node), node => node.Id)
@@ -50,8 +66,6 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
         }
         else
         {
-            // Volumes may have a disk of their own, so too little room only makes a node the last resort.
-            var tight = nodes.Where(node => node.Disk.FreeBytes < move.Bytes).Select(node => node.Id).ToHashSet();
             var plan = table.Copy().Plan(InputWithout() with { Refusals = barred, Avoided = tight });
             chosen = plan.Slots.Where(slot => slot.Index == index).Select(slot => (NodeId?)slot.Node).FirstOrDefault();
             rules = plan.Rules.Where(it => it.Removed > 0).Select(it => it.Rule);
@@ -64,7 +78,7 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
 
     /// <summary>In sentences; null if the node can take the instance, and no other of its service loses its place by that.</summary>
     public string? FindProblem(NodeRecord node, VolumeMove move) =>
-        (FindBar(node, move) ?? FindRule(node.Id)) is { } reason
+        (FindBar(node, move) ?? group?.PlannerIn(table).FindObstacle(node.Id) ?? FindRule(node.Id)) is { } reason
             ? $"{node.Inventory.Name} can't take it: {reason.TrimEnd('.')}."
             : null;
 

@@ -9,6 +9,9 @@ namespace Crux.Scheduling.Nodes;
 public sealed class NodeBook
 {
     private NameIndex<(NodeId Node, string Id)> _instances = new();
+
+    /// <summary>By the api in a folder's name, the instances that have a named volume there.</summary>
+    private NameIndex<(NodeId Node, string Id)> _mounters = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
     private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(),
         _incoming = new();
@@ -47,6 +50,15 @@ public sealed class NodeBook
                     .OrderByDescending(instance => new UInt128(instance.Assignment.Epoch, instance.Assignment.Serial)),
             ]
         );
+
+    /// <summary>The instances that may have a volume in the folders of an api: its own, and those that mount one.</summary>
+    public IEnumerable<InstanceRecord> UsersOf(string api) =>
+        _mounters[api].IsEmpty ? RecordsOf(api) : RecordsOf(api).Union(MountersOf(api));
+
+    /// <summary>Those of them that are assigned.</summary>
+    public IEnumerable<PlacedInstance> AssignedUsersOf(string api) =>
+        InstancesOf(api)
+            .Concat(MountersOf(api).Where(it => it.Assignment is not null && it.Service != api).Select(Place));
 
     /// <summary>The volumes of a service that nodes have reported.</summary>
     public IEnumerable<(string Id, NodeId Node, string Path)> VolumesOf(string service) => _volumes[service];
@@ -191,6 +203,14 @@ public sealed class NodeBook
 
     private static IEnumerable<string> CalledIn(DeanReport? report) => report?.Followed.AsEnumerable() ?? [];
 
+    private static IEnumerable<string> FoldersOf(InstanceRecord? record) =>
+        (record?.Assignment ?? record?.Origin) is { NamedVolumes.Count: > 0 } assignment
+            ? assignment.NamedIds.Select(id => id.Service)
+            : [];
+
+    private IEnumerable<InstanceRecord> MountersOf(string api) =>
+        _mounters[api].Select(it => Nodes[it.Node].Instances[it.Id]);
+
     private void NoteConnection(NodeRecord node, ISet<string> touched)
     {
         touched.UnionWith(Concerns(node));
@@ -227,6 +247,16 @@ public sealed class NodeBook
         {
             _instances = known is null ? _instances : _instances.Remove(known.Service, key);
             _instances = exists ? _instances.Add(record.Service, key) : _instances;
+        }
+        foreach (var api in FoldersOf(known))
+        {
+            _mounters = _mounters.Remove(api, key);
+            touched?.Add(api);
+        }
+        foreach (var api in FoldersOf(exists ? record : null))
+        {
+            _mounters = _mounters.Add(api, key);
+            touched?.Add(api);
         }
         Nodes = Nodes.SetItem(node.Id, node with { Instances = instances });
         if (record.Service.Length > 0)

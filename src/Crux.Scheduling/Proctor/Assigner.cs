@@ -93,6 +93,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             MemoryBytes = program.MemoryBytes,
             DiskBytes = program.DiskBytes,
             Volumes = { program.Volumes.Select(volume => volume.Name) },
+            NamedVolumes = { facts.Named.IdsOf(service).Select(id => $"{id}") },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,

@@ -40,6 +40,7 @@ internal static class Garbage
                     .LastImages.Keys.Where(name => !KeepsLastImage(name, catalog))
                     .Select(name => IntentKeys.LastImages + name)
             )
+            .Concat(FindUnusedListVolumes(intent).Select(list => IntentKeys.ListVolumes + list))
             .Concat(FindInheritedMounts(catalog).Select(id => IntentKeys.Mounts + id))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
@@ -62,9 +63,19 @@ internal static class Garbage
             (HordeNames.HordeOf(mount.Key), VolumeBook.NodeOf(mount.Value), mount.Value.Path);
     }
 
+    private static IEnumerable<string> FindUnusedListVolumes(IntentSnapshot intent) =>
+        intent
+            .ListVolumes.Where(it => !intent.Lists.ContainsKey(it.Key) && it.Value.Version == ListStorage.Version)
+            .Where(it => !it.Value.Volumes.Any(volume => intent.Volumes.ContainsKey($"{volume.Id}")))
+            .Select(it => it.Key);
+
     private static bool KeepsLastImage(string service, Catalog catalog) =>
         !catalog.Services.ContainsKey(service)
-        && (catalog.Intent.VolumeIds.ContainsKey(service) || MountRecords.Of(catalog.Intent, service).Any());
+        && (
+            catalog.Intent.VolumeIds.ContainsKey(service)
+            || MountRecords.Of(catalog.Intent, service).Any()
+            || catalog.Intent.WrittenBy(service).Any(id => catalog.Intent.Volumes.ContainsKey($"{id}"))
+        );
 
     // Its reverts stay, so that the same list does not bring a bad build back.
     private static InfoTransaction RemoveRollout(string name, IntentSnapshot intent)

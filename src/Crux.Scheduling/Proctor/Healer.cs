@@ -16,6 +16,7 @@ internal sealed class Healer
     /// <summary>Why the instances of a service never move to get away from a crash, as a clause; null if they may.</summary>
     public static string? FindTie(ListedService service, IntentSnapshot intent) =>
         service.Statement.Program.Volumes.Count > 0 ? "its volume is on that node"
+        : service.Statement.Program.NamedVolumes is [var named, ..] ? $"the volume {named.Name} is on that node"
         : intent.BindingMountsOf(service) is [var mount, ..] ? $"its data in {mount.Source} is on that node"
         : service.Statement.Program.Network.Ports.FirstOrDefault(port => port.Published > 0) is { } port
             ? $"clients know its port {port.Published} on that node"

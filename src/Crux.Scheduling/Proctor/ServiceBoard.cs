@@ -19,6 +19,7 @@ internal sealed class ServiceBoard
     private const int MaxDepth = 64;
 
     private readonly Dependents _dependents = new();
+    private readonly GroupWatch _groups = new();
     private readonly ServiceStepper _stepper;
     private readonly ShareComposer _shares;
     private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal),
@@ -180,6 +181,7 @@ internal sealed class ServiceBoard
         var nowApart = table.ApartFrom(name);
         if (hasMoved || !apart.SequenceEqual(nowApart) || !occupied.SequenceEqual(table.OccupiedBy(name)))
             Queue.Touch(apart.Union(nowApart));
+        Queue.Touch(_groups.Note(name, situation, table));
         // A sidecar follows each single instance, so any step may concern it.
         Queue.Touch(_dependents.SidecarsOf(name));
     }

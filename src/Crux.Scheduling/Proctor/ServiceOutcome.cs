@@ -91,7 +91,8 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     public bool HasRequest => Versions is { HasRequest: true, Untrusted: null };
 
     /// <summary>Whether it may wait for an absent node, as jobs and volumes do.</summary>
-    public bool ReadsAbsentNodes => Plan is null or { Service.Program: { IsJob: true } or { HasStorage: true } };
+    public bool ReadsAbsentNodes =>
+        Plan is null or { Service.Program: { IsJob: true } or { HasStorage: true } or { NamedVolumes.Count: > 0 } };
 
     /// <summary>Whether it could use room that another service frees.</summary>
     public bool LacksRoom => Plan is { Unplaced: > 0 } or { Misplaced.Count: > 0 };

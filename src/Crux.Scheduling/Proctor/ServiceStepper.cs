@@ -12,6 +12,7 @@ using Crux.Scheduling.Moves;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Rollouts;
 using Crux.Scheduling.Services;
+using Crux.Scheduling.Volumes;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;
@@ -48,11 +49,15 @@ internal sealed class ServiceStepper(
         instances = pairs?.Reconciled ?? instances;
         var volumes = situation.VolumesOf(name);
         var mounts = versions?.Effective is { } effective ? situation.MountsOf(effective) : null;
+        var named = versions?.Effective is { } mounting ? new NamedVolumeBook(mounting, situation.Storage) : null;
         var health = situation.Health[name] = _healer.Look(name, versions, instances, situation);
         var outcome = versions?.Effective is { } service
             ? StepPlanned(FactsOf(versions, service), situation, table)
             : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
         outcome = StepMoves(outcome, new MoveStep(name, situation, volumes.Moves), table);
+        foreach (var group in situation.Catalog.GroupsAt(name))
+            new GroupBook(group, situation.Storage).Bind(name, volumes, table);
+        InfoWrite[] bindings = [.. named?.Writes ?? [], .. volumes.Writes(), .. mounts?.Writes() ?? []];
 
         var assigned = situation.Book.InstancesOf(name);
         var isStopping = situation
@@ -81,14 +86,14 @@ internal sealed class ServiceStepper(
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,
-            Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes().Concat(mounts?.Writes() ?? []) : []],
+            Writes = [.. outcome.Writes, .. mayBind ? bindings : []],
             Due = Instant.Min(Instant.Min(outcome.Due, health.Due), timers),
         };
 
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
         {
             var plan = table.Plan(
-                situation.InputFor(service, instances, volumes, mounts!) with
+                situation.InputFor(service, instances, volumes, mounts!, named!) with
                 {
                     MaxRebalanceMoves = moves,
                 }
@@ -108,6 +113,7 @@ internal sealed class ServiceStepper(
                 Excluded = situation.OccupantsAmong(table.ApartFrom(name)),
                 Volumes = volumes,
                 Mounts = mounts!,
+                Named = named!,
                 Pairs = pairs,
                 Health = health,
                 FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
@@ -126,9 +132,9 @@ internal sealed class ServiceStepper(
         }
     }
 
-    private static ServiceOutcome StepMoves(ServiceOutcome outcome, MoveStep step, PlanningTable table)
+    private ServiceOutcome StepMoves(ServiceOutcome outcome, MoveStep step, PlanningTable table)
     {
-        step.Run(table, outcome.Plan);
+        step.Run(table, name => name == outcome.Name ? outcome.Plan : outcomeOf(name)?.Plan);
         if (step.Due == Instant.Never && step.Changes.Count == 0)
             return outcome;
         var duties = new SortedDictionary<NodeId, Duties>(outcome.Duties.ToDictionary());
@@ -252,7 +258,7 @@ internal sealed class ServiceStepper(
             StopsLast = step.StopsLast,
             Due =
                 facts.Order.Wait == OrderWait.Change ? Instant.Min(outcome.Due, situation.Now + StartOrder.LookPeriod)
-                : step.StopsLast || facts.Mounts.AwaitsWriter || awaitsOccupant
+                : step.StopsLast || facts.Mounts.AwaitsWriter || facts.Named.AwaitsWriter || awaitsOccupant
                     ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
                 : outcome.Due,
             Movable = ListMovable(facts),

@@ -1,4 +1,6 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -83,7 +85,9 @@ public static class StateView
             var outcome = snapshot.Outcomes.GetValueOrDefault(name);
             foreach (var volume in situation.VolumesOf(name).Describe())
             {
-                var own = outcome?.MovesWaitFor.GetValueOrDefault(volume.Id[..volume.Id.LastIndexOf('.')]) ?? "";
+                var id = VolumeId.TryParse(volume.Id, out var parsed) ? parsed : default;
+                AddUsers(volume, id, situation.Catalog);
+                var own = FindWaitOfMove(id.Owner, volume.Move?.Record, snapshot);
                 // In these phases it is the instance that waits.
                 var isOfService =
                     own.Length == 0
@@ -94,6 +98,30 @@ public static class StateView
         }
         foreach (var mount in MountRecords.Describe(situation.Intent, situation.Book))
             yield return mount;
+    }
+
+    private static void AddUsers(VolumeState volume, VolumeId id, Catalog catalog)
+    {
+        var group = catalog.GroupAt(id.Owner);
+        var users = (group?.Uses ?? []).Where(use => use.Id == id).Select(use => use.Service.Name);
+        volume.Users.AddRange(users.Distinct().Order(StringComparer.Ordinal));
+        volume.Group = group?.Owners[0] ?? "";
+        // After 'crux delete' only the record knows, and a list of another name may have taken the volume over since.
+        volume.List = volume.Users is [var user, ..]
+            ? catalog.Services[user].Listed.List
+            : catalog
+                .Intent.NamedVolumesAt(id.Service)
+                .Where(it => it.Volume.Id == id)
+                .Select(it => it.List)
+                .FirstOrDefault("");
+    }
+
+    // The first folder of a group decides for all, until they have switched.
+    private static string FindWaitOfMove(string owner, VolumeMove? move, ProctorSnapshot snapshot)
+    {
+        var decider = move is { Together: [var first, ..] } && move.CanUndo() ? first : owner;
+        var outcome = snapshot.Outcomes.GetValueOrDefault(decider[..decider.LastIndexOf('.')]);
+        return outcome?.MovesWaitFor.GetValueOrDefault(decider) ?? "";
     }
 
     private static IEnumerable<AbsentNode> DescribeAbsent(ProctorSnapshot snapshot, string list)

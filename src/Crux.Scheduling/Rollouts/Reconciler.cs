@@ -1,9 +1,12 @@
+using Crux.Contracts.Instances;
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Rollouts;
 
@@ -20,8 +23,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     );
 
     // Two processes must never write to one mount, unless its line says 'shared'.
-    private readonly bool _stopsFirst =
-        facts.Plan.Service.Program.IsStopFirst || facts.Plan.Service.Program.StorageMounts.Any();
+    private readonly bool _stopsFirst = facts.Plan.Service.StopsFirst;
 
     // An instance that was refused and has no other node is as unavailable as one that is starting.
     private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
@@ -35,6 +37,11 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
 
     public void Run()
     {
+        if (facts.Named.Move is { Phase: MovePhase.Cutover } move)
+        {
+            StopFor(move);
+            return;
+        }
         var missing = new List<Slot>();
         foreach (var slot in Plan.Slots)
         {
@@ -55,7 +62,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
                 .Order()
         )
             RetireUnplanned(index, misplaced.GetValueOrDefault(index));
-        Stops.AddRange(facts.Instances.Where(facts.Volumes.IsOnOrphan).Except(Stops).ToList());
+        Stops.AddRange(facts.Instances.Where(facts.IsOnOrphan).Except(Stops).ToList());
         FollowMoves();
         if (wave?.AwaitsOthers == true)
             WaitsFor = facts.Order.Unmet!;
@@ -63,8 +70,23 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             WaitsFor = envoy.WaitsFor;
     }
 
+    // All users of a group stop at once, whatever they come after: the last pass begins only when none is left.
+    private void StopFor(VolumeMove move)
+    {
+        var moves = facts.Volumes.Moves;
+        var mayStop =
+            moves.IsConnected(MoveRecords.NodeOf(move.FromId)) && moves.IsConnected(MoveRecords.NodeOf(move.ToId));
+        Stops.AddRange(facts.Instances.Where(it => mayStop && facts.Envoy?.PermitsStop(it.Assignment.Index) != false));
+        WaitsFor = $"its volumes to reach {move.To}";
+    }
+
     private void FollowMoves()
     {
+        if (facts.Named.Destination is { } next && facts.Instances.Count > 0 && facts.Volumes.Moves.IsConnected(next))
+            Prepares.Add(next);
+        // The folder of its name may hold only named volumes, which need not even be its own.
+        if (Plan.Service.Program.Volumes.Count == 0 || facts.Named.IsTied)
+            return;
         // Until its bindings name the new node, an instance would start there with an empty volume.
         Starts.RemoveAll(start => facts.Volumes.Moves.FindCutover(start.Slot.Index) is not null);
         // A draining node has no slot, and gets its instance back all the same.
@@ -85,7 +107,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     // An index that has instances and no slot. Without a misplacement, a lower fixed count has given it up.
     private void RetireUnplanned(int index, Misplacement? misplacement)
     {
-        var best = facts.At(index).Where(it => !facts.Volumes.IsOnOrphan(it)).MinBy(it => (it.Stage, !it.IsServing));
+        var best = facts.At(index).Where(it => !facts.IsOnOrphan(it)).MinBy(it => (it.Stage, !it.IsServing));
         if (_gaps > 0 && misplacement is null && best is { IsServing: true } && !facts.HasStorage(best))
         {
             _gaps--;
@@ -231,9 +253,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         _stopsFirst
         || old.Assignment.Exclusive
         || Plan.Service.Program.IsExclusive
-        || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
+        || (Plan.Service.Program.Volumes.Count > 0 && old.Assignment.VolumeIds.Any(id => IsIn(id, replacement)))
         || (old.Assignment.Beside.Length > 0 && old.Assignment.Beside == facts.Pairs?.MainAt(replacement))
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
+
+    // One instance at a time runs under the uids of a folder.
+    private static bool IsIn(VolumeId id, Slot slot) => (id.Service, id.Index) == (slot.Service, slot.Index);
 
     // In a rollout, callers are moved away first.
     private bool CanStop(PlacedInstance old) =>

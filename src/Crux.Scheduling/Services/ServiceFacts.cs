@@ -41,6 +41,8 @@ public sealed record ServiceFacts(
 
     public required MountBook Mounts { get; init; }
 
+    public required NamedVolumeBook Named { get; init; }
+
     public required ServiceHealth Health { get; init; }
 
     /// <summary>See <see cref="StopSequence.FindUser"/>.</summary>
@@ -120,28 +122,18 @@ public sealed record ServiceFacts(
     public string? ClaimStorage(Slot slot, ListedService version)
     {
         var ofMounts = Mounts.Claim(slot);
-        return Volumes.Claim(slot, version) ?? ofMounts;
+        return Volumes.Claim(slot, version) ?? Named.FindWait(slot, version) ?? ofMounts;
     }
 
     /// <summary>Whether an instance may have data on its node.</summary>
     public bool HasStorage(PlacedInstance instance) =>
-        instance.Assignment.Volumes.Count > 0 || Plan.Service.Program.StorageMounts.Any();
+        instance.Assignment.Volumes.Count > 0 || Named.IsTied || Plan.Service.Program.StorageMounts.Any();
+
+    /// <summary>Whether an instance runs on a copy that is no longer its volume.</summary>
+    public bool IsOnOrphan(PlacedInstance instance) => Volumes.IsOnOrphan(instance) || Named.IsOnOrphan(instance);
 
     /// <summary>Why a new instance might not start on a node after an old one has stopped; null if the node is ready.</summary>
-    public string? FindUnready(NodeId node)
-    {
-        var name = Nodes[node].Inventory.Name;
-        if (Signatures.CheckService(Service) is { } unsigned)
-            return $"a valid signature, because {unsigned}";
-        if (Nodes[node].AwaySince is not null)
-            return $"{name}, which is away";
-        if (!Holds(node))
-            return $"{name} to fetch its files. {FetchResult(node)}".TrimEnd();
-        var isPrepared = Nodes[node].Report.Prepared.GetValueOrDefault(PrepareKeyOf(Service)) == "";
-        return isPrepared ? null
-            : Service.IsImage ? $"{name} to unpack its image"
-            : $"{name} to confirm that it can start it";
-    }
+    public string? FindUnready(NodeId node) => NodeReadiness.FindObstacle(Service, Nodes[node], Signatures);
 
     /// <summary>The key of a version in <see cref="Duties.Prepare"/>.</summary>
     public static string PrepareKeyOf(ListedService service) => $"{service.Name}/{service.Digest}";
@@ -150,10 +142,7 @@ public sealed record ServiceFacts(
     public bool Holds(NodeId node) => Nodes[node].AwaySince is null && FetchResult(node) == "";
 
     /// <summary>See <see cref="DeanReport.Fetched"/>; null while the node is fetching.</summary>
-    public string? FetchResult(NodeId node) =>
-        Service
-            .Checksums.Select(sum => Nodes[node].Report.Fetched.GetValueOrDefault(sum))
-            .FirstOrDefault(result => result != "", "");
+    public string? FetchResult(NodeId node) => NodeReadiness.FetchResult(Service, Nodes[node]);
 
     public RolloutFailure Blame(PlacedInstance instance, string problem) =>
         new(

@@ -33,7 +33,8 @@ public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook boo
     public bool IsAssigned(int index) => InstancesAt(index).Any();
 
     public IEnumerable<PlacedInstance> InstancesAt(int index) =>
-        book.InstancesOf(service).Where(it => it.Assignment.Index == index && it.Assignment.Volumes.Count > 0);
+        book.AssignedUsersOf(service)
+            .Where(it => it.Assignment.VolumeIds.Any(id => id.Index == index && id.Service == service));
 
     /// <summary>The volumes of an index that a node has reported last.</summary>
     public List<VolumeStatus> CopiesOn(NodeId node, int index) =>

@@ -40,7 +40,7 @@ public static class MoveRecords
 
     /// <summary>A new move; null with the reason if there can be none now.</summary>
     /// <param name="to">A node's name or id; empty to let proctor choose.</param>
-    public static VolumeMove? TryRequest(
+    internal static VolumeMove? TryRequest(
         IntentSnapshot intent,
         string owner,
         string to,
@@ -74,6 +74,7 @@ public static class MoveRecords
                 To = to,
                 RequestedUnixMs = nowUnixMs,
                 WasRunning = last is { Phase: MovePhase.Starting, WasRunning: true },
+                Services = { last is { Phase: MovePhase.Starting } ? last.Services : [] },
                 OldCopies = { last?.OldCopies ?? [] },
             };
     }

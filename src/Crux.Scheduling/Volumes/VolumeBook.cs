@@ -25,7 +25,7 @@ public sealed class VolumeBook
     private readonly Dictionary<VolumeId, VolumeBinding> _bindings = [];
     private readonly Dictionary<(VolumeId Id, NodeId Node), string> _paths = [];
     private readonly ILookup<VolumeId, NodeId> _copies;
-    private readonly Dictionary<int, (NodeId Node, string Rule)> _homes = [];
+    private readonly Dictionary<int, (NodeId Node, string Name, string Rule)> _homes = [];
     private readonly HashSet<(VolumeId Id, NodeId Node)> _wanted = [];
 
     public VolumeBook(string service, IntentSnapshot intent, NodeBook book, IReadOnlyList<Absence> absent)
@@ -57,7 +57,7 @@ public sealed class VolumeBook
         static VolumeId Parse(string text) => VolumeId.TryParse(text, out var id) ? id : default;
 
         void AddHome(VolumeId id, NodeId node, string name) =>
-            _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
+            _homes.TryAdd(id.Index, (node, name, $"the volume {id} binds it to {name}"));
     }
 
     public MoveBook Moves { get; }
@@ -83,13 +83,28 @@ public sealed class VolumeBook
                 is { Version: MoveRecords.Version, WasRunning: true, Phase: MovePhase.Starting or MovePhase.Undoing }
         select new Slot(_service, it.Key, _homes[it.Key].Node);
 
-    /// <summary>The service's assignments that may have a process, by index. Those that are being stopped are included.</summary>
-    private ILookup<int, (NodeId Node, Assignment Assignment)> Live =>
-        field ??= _book
-            .RecordsOf(_service)
-            .Select(record => (record.Node, Assignment: record.Assignment ?? (record.HasExited ? null : record.Origin)))
-            .Where(it => it.Assignment is not null)
-            .ToLookup(it => it.Assignment!.Index, it => (it.Node, it.Assignment!));
+    /// <summary>By volume, the assignments that may have a process with it. Those that are being stopped are included.</summary>
+    private ILookup<VolumeId, (NodeId Node, Assignment Assignment)> Live =>
+        field ??= (
+            from record in _book.UsersOf(_service)
+            let assignment = record.Assignment ?? (record.HasExited ? null : record.Origin)
+            from id in assignment?.VolumeIds ?? []
+            select (Id: id, User: (record.Node, assignment))
+        ).ToLookup(it => it.Id, it => it.User);
+
+    /// <summary>Changes whenever something does that the users of its named volumes may wait for.</summary>
+    public string Fingerprint =>
+        string.Join(
+            ' ',
+            [
+                .. _bindings.Keys.Select(id => $"{id}={_intent.RevisionOf(IntentKeys.Volumes + id)}"),
+                .. _bindings.Values.Select(binding => $"{IsConnected(NodeOf(binding))}"),
+                .. _paths.Keys.Select(it => $"{it}{IsConnected(it.Node)}"),
+                .. Moves.Records.Keys.Select(index => $"{_intent.RevisionOf(IntentKeys.Moves + Moves.OwnerOf(index))}"),
+                .. _book.SealsOf(_service).Select(it => $"{it}"),
+                .. _book.IncomingOf(_service).Select(it => $"{it.Node}{it.Index}{it.Copy.Stage}"),
+            ]
+        );
 
     /// <summary>A binding that can't be read is on no known node, so its instance does not start.</summary>
     public static NodeId NodeOf(VolumeBinding binding) =>
@@ -98,6 +113,30 @@ public sealed class VolumeBook
     /// <summary>Whether an instance runs on a copy that is no longer its volume. It must stop, or two copies would be live.</summary>
     public bool IsOnOrphan(PlacedInstance instance) =>
         instance.Assignment.Volumes.Count > 0 && !IsHome(instance.Assignment.Index, instance.Node);
+
+    /// <summary>Where the volumes in a folder are, or will be after the cutover that is under way; null if they have no node.</summary>
+    public (NodeId Node, string Name)? FindHome(int index) =>
+        Moves.FindCutover(index) is { } move ? (MoveRecords.NodeOf(move.ToId), move.To)
+        : _homes.TryGetValue(index, out var home) ? (home.Node, home.Name)
+        : null;
+
+    public bool IsHome(int index, NodeId node) => !_homes.TryGetValue(index, out var home) || home.Node == node;
+
+    /// <summary>Whether a folder may hold data, so that its node is no longer a matter of choice.</summary>
+    public bool MayHaveData(int index) =>
+        _copies.Any(it => it.Key.Index == index)
+        || _bindings.Any(it =>
+            it.Key.Index == index && (it.Value.Created || !IsConnected(NodeOf(it.Value)) || Live.Contains(it.Key))
+        );
+
+    public bool IsBound(VolumeId id) => _bindings.ContainsKey(id);
+
+    /// <summary>Has a named volume bound to a node, unless it has one.</summary>
+    public void Want(VolumeId id, NodeId node) => _wanted.Add((id, node));
+
+    /// <summary>What an instance with a named volume waits for; null if it may start.</summary>
+    public string? FindWait(VolumeId id, NodeId node) =>
+        FindDoubt(id) ?? Moves.FindObstacle(id.Index, node) ?? FindObstacle(id, node);
 
     /// <summary>Asks for the volumes of an instance. Returns what it waits for; null if it may start.</summary>
     public string? Claim(Slot slot, ListedService service)
@@ -178,15 +217,12 @@ public sealed class VolumeBook
     /// <summary>Whether this store wrote the binding, so that it can't be older than the data.</summary>
     private bool IsConfirmed(VolumeId id) => _bindings.ContainsKey(id) && !_intent.IsRestored(IntentKeys.Volumes + id);
 
-    private bool IsHome(int index, NodeId node) => !_homes.TryGetValue(index, out var home) || home.Node == node;
-
-    private bool IsUsed(VolumeId id, NodeId node) =>
-        Live[id.Index].Any(it => it.Node == node && it.Assignment.Volumes.Contains(id.Name));
+    private bool IsUsed(VolumeId id, NodeId node) => Live[id].Any(it => it.Node == node);
 
     /// <summary>The node of the newest instance that uses a copy; null if none does.</summary>
     private NodeId? FindUser(VolumeId id) =>
-        Live[id.Index]
-            .Where(it => it.Assignment.Volumes.Contains(id.Name) && _paths.ContainsKey((id, it.Node)))
+        Live[id]
+            .Where(it => _paths.ContainsKey((id, it.Node)))
             .OrderByDescending(it => (it.Assignment.Epoch, it.Assignment.Serial))
             .Select(it => (NodeId?)it.Node)
             .FirstOrDefault();

@@ -35,8 +35,11 @@ internal sealed class MovingFlock
     public void Request(string to = "", int index = 0, bool forDrain = false)
     {
         var intent = IntentSnapshot.Of(Flock.Store.List());
-        if (MoveRecords.TryRequest(intent, $"web1.{index}", to, 0, out _) is { } move)
-            Flock.Commit(MoveRecords.Store(intent, $"web1.{index}", new(move) { ForDrain = forDrain }).Writes);
+        var moves = MoveRequests.Try(new(intent, SimulatedFlock.Signatures), $"web1.{index}", to, 0, out _);
+        foreach (var move in moves.Values)
+            move.ForDrain = forDrain;
+        if (moves.Count > 0)
+            Flock.Commit(MoveRequests.Store(intent, moves).Writes);
     }
 
     public void Cancel(int index = 0)

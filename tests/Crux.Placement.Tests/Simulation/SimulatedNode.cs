@@ -109,6 +109,10 @@ internal sealed class SimulatedNode(int number)
             .Values.Where(it => it.Status.Phase != InstancePhase.Stopped)
             .Select(it => (it.Status, it.Spec.Command[0].Parts[0].Literal));
 
+    /// <summary>Those of the instances that have not been stopped.</summary>
+    public IEnumerable<InstanceSpec> Specs =>
+        _processes.Values.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => it.Spec);
+
     public void PowerOff()
     {
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
@@ -271,7 +275,7 @@ internal sealed class SimulatedNode(int number)
                 ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal)
                     ? "No such program."
                     : Refusal;
-            if (spec.Volumes.Count > 0 && Disk.Seals.ContainsKey(SimulatedVolumes.OwnerOf(spec.Instance, spec.Index)))
+            if (spec.VolumeOwners.Any(Disk.Seals.ContainsKey))
                 refusal = "Its volumes are sealed.";
             if (refusal.Length == 0)
                 _processes[spec.Id] = (
@@ -289,11 +293,9 @@ internal sealed class SimulatedNode(int number)
             {
                 _processes[spec.Id].Status.Beside = spec.Beside?.Id ?? "";
                 _processes[spec.Id].Status.WrittenPaths.AddRange(spec.WrittenPaths());
+                _processes[spec.Id].Status.WrittenVolumes.AddRange(spec.WrittenVolumes.Select(id => $"{id}"));
             }
-            Volumes.UnionWith(
-                spec.Volumes.Where(_ => refusal.Length == 0)
-                    .Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}")
-            );
+            Volumes.UnionWith(spec.AllVolumes.Where(_ => refusal.Length == 0).Select(volume => $"{spec.IdOf(volume)}"));
             Dean.Started(spec.Id, refusal, now);
         }
         foreach (var spec in Dean.WithNewFiles)

@@ -105,7 +105,7 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
             return;
         if (isLast && from.Seals.GetValueOrDefault(duty.Owner) != duty.Id)
         {
-            if (!source.Programs.Any(it => OwnerOf(it.Status.Instance, it.Status.Index) == duty.Owner))
+            if (!source.Specs.Any(spec => spec.VolumeOwners.Contains(duty.Owner)))
                 from.Seals[duty.Owner] = duty.Id;
             return;
         }

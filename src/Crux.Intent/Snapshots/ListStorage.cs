@@ -1,9 +1,8 @@
 using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
-using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>The named volumes of one list: which stored volume each name means, and which services they tie together. Immutable.</summary>
 public sealed class ListStorage

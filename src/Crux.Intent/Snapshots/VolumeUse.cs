@@ -1,7 +1,7 @@
 using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>A <c>mount</c> line of one service, with the volume that it means.</summary>
 public sealed record VolumeUse(Service Service, VolumeMount Mount, VolumeId Id)

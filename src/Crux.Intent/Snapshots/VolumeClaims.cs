@@ -1,7 +1,6 @@
 using Crux.Contracts.Instances;
-using Crux.Intent.Snapshots;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>Reads which lists have which stored volumes as named ones.</summary>
 public static class VolumeClaims

@@ -1,8 +1,7 @@
 using Crux.Contracts.Instances;
-using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>Chooses the folder of each named volume of a list. Data that exists stays where it is, and is never copied.</summary>
 /// <param name="listed">The list's statements.</param>

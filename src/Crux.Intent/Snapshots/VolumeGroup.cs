@@ -1,6 +1,6 @@
 using Crux.Contracts.Instances;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>Named volumes that services join by mounting them. They are on one node with those services, and move together.</summary>
 public sealed record VolumeGroup(IReadOnlyList<VolumeUse> Uses)

@@ -1,9 +1,8 @@
 using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
-using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 
-namespace Crux.Intent.Volumes;
+namespace Crux.Intent.Snapshots;
 
 /// <summary>Finds the changes that would give a named volume a second writer, or that no node could run.</summary>
 /// <param name="storage">Of the list as it would be.</param>
@@ -52,7 +51,7 @@ internal sealed class NamedVolumeRules(IntentSnapshot intent, AppliedList list, 
         return Object(
             use.Main,
             $"Several instances of {NameOf(name)} would write to the volume {use.Mount.Name} at once, which destroys a database. "
-                + "If that is safe here, as for uploads, add 'shared' to its 'mount' line. In a Compose file, give the volume 'x-crux: shared'."
+                + "If that is safe here, as for uploads, add 'shared' to its 'mount' line. In a Compose file, give the volume, or the entry in its long form, 'x-crux: shared'."
         );
     }
 
@@ -74,7 +73,7 @@ internal sealed class NamedVolumeRules(IntentSnapshot intent, AppliedList list, 
         // A mistyped name would start the service with nothing.
         var isMissing = use.Mount.Volume.Origin is not null && !intent.Volumes.ContainsKey($"{use.Id}");
         var isNew = intent.NamedVolumesAt(use.Id.Service).All(it => it.Volume.Id != use.Id);
-        return isMissing && isNew && intent.Services.All(it => it.Name != use.Id.Service)
+        return isMissing && isNew && list.Services.All(it => it.Name != use.Id.Service)
             ? Object(
                 use.Service.Name,
                 $"The flock has no volume {NameOf($"{use.Id}")}; see 'crux volume ls'. To start with an empty one, add {Objection.SwitchVolumes}.",
