@@ -21,6 +21,7 @@ nav:
       - guides/from-kubernetes.md
       - guides/ingress.md
       - guides/deploy-from-ci.md
+      - guides/instances.md
       - guides/rotate-a-secret.md
       - guides/postgresql.md
       - guides/backup.md

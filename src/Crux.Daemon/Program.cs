@@ -8,7 +8,12 @@ using Crux.Daemon.Overlay;
 using Crux.Daemon.Packaging;
 using Crux.Daemon.Run;
 using Crux.Daemon.Tour;
+using Crux.Launcher.Commands;
 using Crux.Plumbing;
+
+// Only the launcher starts this, so it has no help.
+if (args is [CopyProgram.Verb, var copy])
+    return CopyProgram.Run(copy);
 
 var root = new RootCommand(
     """

@@ -8,10 +8,19 @@ public readonly record struct FileStatus(ushort TypeAndMode, uint User, uint Gro
         PipeType = 0x1000,
         DirectoryType = 0x4000,
         RegularType = 0x8000,
-        LinkType = 0xA000;
+        LinkType = 0xA000,
+        SocketType = 0xC000;
 
     /// <summary>The same for all names of one file, and for no other file.</summary>
     public (long Device, long Inode) Identity { get; init; }
+
+    /// <summary>How many names it has.</summary>
+    public uint Links { get; init; }
+
+    /// <summary>Whether it is mounted at its path. Linux tells since 5.8.</summary>
+    public bool IsMounted { get; init; }
+
+    public bool IsSocket => (TypeAndMode & TypeMask) == SocketType;
 
     public bool IsPipe => (TypeAndMode & TypeMask) == PipeType;
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Linux;
@@ -10,7 +9,8 @@ public static unsafe class MountTree
     /// <summary>The <c>RESOLVE_</c> flags of <c>openat2</c>.</summary>
     public const long NoMagicLinks = 2,
         NoLinks = 4,
-        Beneath = 8;
+        Beneath = 8,
+        InRoot = 0x10;
 
     private const int OpenTree = 428,
         MoveMount = 429,
@@ -34,7 +34,7 @@ public static unsafe class MountTree
     public static SafeFileHandle? TryOpen(SafeFileHandle? directory, string path, long resolve, out int error)
     {
         var how = stackalloc long[] { Libc.PathOnly | Libc.CloseOnExec, 0, resolve };
-        fixed (byte* name = Encoding.UTF8.GetBytes(path + '\0'))
+        fixed (byte* name = RawPath.Encode(path))
         {
             var number = Libc.Syscall(
                 OpenAt2,

@@ -14,11 +14,14 @@ public static unsafe partial class RawFiles
     private const int NoFollow = 0x100;
     private const uint EveryRight = 0x1FF;
 
-    /// <summary>Null if nothing is there. It does not follow a link at the end of the path.</summary>
-    public static FileStatus? Inspect(string path)
+    /// <summary>Null if nothing is there. By default it does not follow a link at the end of the path.</summary>
+    public static FileStatus? Inspect(string path, bool followLast = false)
     {
-        const int WantBasics = 0x7FF;
-        const int UserField = 5,
+        const int WantBasics = 0x7FF,
+            MountRoot = 0x2000;
+        const int AttributesField = 1,
+            LinksField = 4,
+            UserField = 5,
             GroupField = 6,
             ModeField = 7,
             InodeField = 4,
@@ -26,7 +29,7 @@ public static unsafe partial class RawFiles
             SizeField = 5,
             ModifiedField = 14;
         var status = stackalloc long[32];
-        var result = Statx(Libc.CurrentDirectory, path, NoFollow, WantBasics, status);
+        var result = Statx(Libc.CurrentDirectory, path, followLast ? 0 : NoFollow, WantBasics, status);
         if (result < 0 && Marshal.GetLastPInvokeError() is Missing or NotDirectory)
             return null;
         Libc.Demand(result, $"inspect {path}");
@@ -37,6 +40,8 @@ public static unsafe partial class RawFiles
         return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified)
         {
             Identity = (status[DeviceField], status[InodeField]),
+            Links = words[LinksField],
+            IsMounted = (status[AttributesField] & MountRoot) != 0,
         };
     }
 

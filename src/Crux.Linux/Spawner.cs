@@ -47,7 +47,9 @@ public static unsafe partial class Spawner
             // The first terminal that the leader of a new session opens becomes its controlling terminal.
             if (streams.Terminal is { } terminal)
                 Demand(AddOpen(actions, 0, terminal, Libc.ReadWrite, 0));
-            CloseOthers(actions);
+            if (streams.Extra is { } extra)
+                Demand(AddDup(actions, extra.Number(), 3));
+            CloseFrom(actions, streams.Extra is null ? 3 : 4);
             new Span<long>(signals, OpaqueWords).Clear();
             Demand(SetMask(attributes, signals));
             new Span<long>(signals, OpaqueWords).Fill(-1);
@@ -71,11 +73,11 @@ public static unsafe partial class Spawner
         }
     }
 
-    private static void CloseOthers(long* actions)
+    private static void CloseFrom(long* actions, int first)
     {
         try
         {
-            _ = AddCloseFrom(actions, 3);
+            _ = AddCloseFrom(actions, first);
         }
         catch (EntryPointNotFoundException)
         {

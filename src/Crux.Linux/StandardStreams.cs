@@ -9,4 +9,7 @@ public sealed record StandardStreams(SafeFileHandle Output, SafeFileHandle? Erro
 {
     /// <summary>The path of the process's controlling terminal, which then is its input too; null for none.</summary>
     public string? Terminal { get; init; }
+
+    /// <summary>What it gets as descriptor 3; null for nothing.</summary>
+    public SafeFileHandle? Extra { get; init; }
 }

@@ -1,5 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
+using Crux.Launcher.Protocol;
 using Crux.Machines.Registry;
 
 namespace Crux.Picket;
@@ -18,7 +19,7 @@ public interface IPicket
     IEnumerable<string> ContainerAttributes { get; }
 
     /// <summary>
-    /// All instances, now and after each change; a slow reader skips to the newest. The first list comes when the instances of an earlier daemon have been adopted.
+    /// All instances but the one-off ones, now and after each change; a slow reader skips to the newest. The first list comes when the instances of an earlier daemon have been adopted.
     /// After a reboot of the machine none of them runs until <see cref="StartAsync"/> is called again.
     /// </summary>
     IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken);
@@ -41,22 +42,14 @@ public interface IPicket
     /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
     Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken);
 
-    /// <summary>Runs a command inside an instance. The last item has its exit code. The command is killed if the caller stops reading, or if <paramref name="input"/> fails.</summary>
-    /// <exception cref="InstanceRefusedException">The instance does not run.</exception>
-    IAsyncEnumerable<ExecOutput> ExecAsync(
-        string id,
-        IEnumerable<string> command,
-        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
-        CancellationToken cancellationToken
-    );
-
-    /// <summary>The same on a pseudo-terminal. The command is also killed when <paramref name="input"/> ends.</summary>
+    /// <summary>Runs a command in an instance. The last item has its exit code.</summary>
+    /// <remarks>The command is ended if the caller stops reading, if <paramref name="input"/> fails, or if that ends on a terminal.</remarks>
+    /// <param name="start">For a one-off command: starts its instance. The first item follows that, and is empty.</param>
     /// <exception cref="InstanceRefusedException">The instance does not run, or the launcher is too old.</exception>
-    IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id,
-        IEnumerable<string> command,
-        TerminalSpec terminal,
+    IAsyncEnumerable<ExecOutput> ExecAsync(
+        ExecCall command,
         IAsyncEnumerable<TerminalInput> input,
+        Func<CancellationToken, Task>? start,
         CancellationToken cancellationToken
     );
 

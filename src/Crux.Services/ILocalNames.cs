@@ -11,4 +11,7 @@ public interface ILocalNames
 
     /// <summary>Why the calling process may not be called <paramref name="name"/>, and what to do; null where it may.</summary>
     string? FindProblem(ServerCallContext context, string name);
+
+    /// <summary>The same for a process that wants to get calls under that name.</summary>
+    string? FindServingProblem(ServerCallContext context, string name) => FindProblem(context, name);
 }

@@ -96,7 +96,8 @@ public sealed class TranslationTests
         "port udp53 = 53 udp publish 5353"
     )]
     [InlineData("expose: [9000]", "port tcp9000 = 9000")]
-    [InlineData("entrypoint: /run.sh -v\ncommand: [a b]", "exec \"/run.sh\" \"-v\" \"a b\"")]
+    [InlineData("entrypoint: /run.sh -v\ncommand: [a b]", "entrypoint \"/run.sh\" \"-v\"")]
+    [InlineData("entrypoint: /run.sh -v\ncommand: [a b]", "args \"a b\"")]
     [InlineData("entrypoint: ''\ncommand: serve", "exec \"serve\"")]
     [InlineData("user: 1000:1000", "user \"1000:1000\"")]
     [InlineData("working_dir: /srv", "workdir \"/srv\"")]

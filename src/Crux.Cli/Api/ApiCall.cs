@@ -39,6 +39,8 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
 
         if (route.Kind == RouteKind.Terminal)
             await TerminalSocket.ServeAsync(context, given, reply, GuardAsync, cancellationToken);
+        else if (route.Kind == RouteKind.Archive)
+            await CopyAsync(reply, GuardAsync, cancellationToken);
         else if (route.IsStream(given))
             await StreamAsync(reply, GuardAsync, cancellationToken);
         else
@@ -130,6 +132,23 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
             await ApiResponse.SendAsync(context, StatusOf(reply), last);
         else
             lines.Write(null);
+    }
+
+    private async Task CopyAsync(
+        ApiReply reply,
+        Func<CancellationToken, Task<int>> run,
+        CancellationToken cancellationToken
+    )
+    {
+        var response = context.Response;
+        response.ContentType = ApiRoute.ArchiveType;
+        reply.Bodies = (context.Request.Body, response.BodyWriter.AsStream());
+        var code = await run(cancellationToken);
+        if (!response.HasStarted)
+            await SendAsync(reply, code);
+        // The status has been sent, and the caller must not take a part of the archive for the whole.
+        else if (code != ExitCode.Ok)
+            context.Abort();
     }
 
     private Task SendAsync(ApiReply reply, int code)

@@ -19,6 +19,9 @@ internal sealed class ApiReply(ApiRoute route, RequestFolder folder, string inpu
 
     public IRemoteTerminal? RemoteTerminal { get; set; }
 
+    /// <summary>For a route of archives: the request's body and the response's.</summary>
+    public (Stream Input, Stream Output)? Bodies { get; set; }
+
     public ErrorJson? Error => _answer.Error;
 
     public bool IsProgram => true;
@@ -68,7 +71,9 @@ internal sealed class ApiReply(ApiRoute route, RequestFolder folder, string inpu
 
     public Task<bool> ConfirmAsync(string question, CancellationToken cancellationToken) => Task.FromResult(false);
 
-    public Stream OpenInput() => new MemoryStream(Encoding.UTF8.GetBytes(input));
+    public Stream OpenInput() => Bodies?.Input ?? new MemoryStream(Encoding.UTF8.GetBytes(input));
+
+    public Stream OpenOutput() => Bodies?.Output ?? Stream.Null;
 
     // The variables of this process stay hidden: Compose would put them into a list, and PATH would find a builder.
     public string? Variable(string name) => null;

@@ -8,6 +8,8 @@ namespace Crux.Cli.Api;
 /// <param name="Command">It has the parameters, and the binding to the operation.</param>
 internal sealed record ApiRoute(string Method, string Path, string Verb, TaughtCommand Command, RouteKind Kind)
 {
+    public const string ArchiveType = "application/x-tar";
+
     public string Summary { get; init; } = Command.Description ?? "";
 
     public IReadOnlyList<ApiParameter> Parameters { get; init; } = [];

@@ -14,6 +14,8 @@ internal static class ApiRoutes
         "api",
         "dashboard",
         "connect",
+        "cp",
+        "node consent",
         "completion",
         "context",
         "help",
@@ -45,8 +47,12 @@ internal static class ApiRoutes
         new("POST", "/services/{service}/scale", "scale"),
         new("POST", "/services/{service}/exec", "exec"),
         new("GET", "/services/{service}/terminal", "exec", RouteKind.Terminal),
+        new("GET", "/services/{service}/files", "cp", RouteKind.Archive),
+        new("PUT", "/services/{service}/files", "cp", RouteKind.Archive),
         new("GET", "/lists", "lists"),
         new("GET", "/lists/{list}", "lists"),
+        new("GET", "/lists/{list}/instances", "ps"),
+        new("GET", "/lists/{list}/logs", "logs"),
         new("POST", "/lists/{list}/plan", "plan", RouteKind.List),
         new("PUT", "/lists/{list}", "apply", RouteKind.List),
         new("DELETE", "/lists/{list}", "delete"),
@@ -139,15 +145,27 @@ internal static class ApiRoutes
                 new("rows", ParameterKind.Whole, "The terminal's height at the start"),
                 new("columns", ParameterKind.Whole, "Its width"),
             ],
+            RouteKind.Archive =>
+            [
+                new("service", ParameterKind.Text, "One instance, or a service for its first"),
+                new("path", ParameterKind.Text, "A file or a folder in the instance; for PUT, a folder that exists")
+                {
+                    IsRequired = true,
+                },
+                .. own.Where(it => it.Name == "node" || it.Name == (route.Method == "PUT" ? "archive" : "followLink")),
+            ],
             _ when !route.HasJsonBody => plain,
             _ when route.Verb is "plan" or "apply" or "import" or "khan check" => [.. own, ApiParameter.Files],
             _ when route.Verb is "exec" or "secret set" => [.. own, ApiParameter.Input],
             _ => own,
         };
-        var summary =
-            route.Kind == RouteKind.Terminal
-                ? "Runs a command on a terminal inside an instance, over a WebSocket."
-                : command.Description;
+        var summary = route switch
+        {
+            { Kind: RouteKind.Terminal } => "Runs a command on a terminal inside an instance, over a WebSocket.",
+            { Kind: RouteKind.Archive, Method: "PUT" } => "Unpacks a tar archive into a folder of a running instance.",
+            { Kind: RouteKind.Archive } => "Gets a file or a folder of a running instance as a tar archive.",
+            _ => command.Description,
+        };
         return route with { Summary = summary ?? "", Parameters = [.. parameters] };
     }
 

@@ -87,10 +87,14 @@ internal sealed class ApiServer(ApiTarget target, IReadOnlyList<ApiRoute> routes
 
     private static async Task<RequestValues> ReadAsync(HttpContext context, ApiRoute route)
     {
-        var isUpload = route.Kind == RouteKind.Upload;
-        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = isUpload
-            ? MaxUploadBytes
-            : MaxJsonBytes;
+        var isUpload = route.Kind is RouteKind.Upload or RouteKind.Archive;
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = route.Kind switch
+        {
+            RouteKind.Upload => MaxUploadBytes,
+            // It only passes through.
+            RouteKind.Archive => null,
+            _ => MaxJsonBytes,
+        };
         using var body = new MemoryStream();
         if (!isUpload)
             await context.Request.Body.CopyToAsync(body, context.RequestAborted);

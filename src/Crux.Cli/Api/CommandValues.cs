@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Crux.Cli.Running;
+using Crux.Operations.Copying;
 using Crux.Operations.Lists;
 
 namespace Crux.Cli.Api;
@@ -44,7 +45,7 @@ internal sealed class CommandValues : Values
             // For a view, an empty filter means all.
             if (route.Kind == RouteKind.View)
                 texts.RemoveAll(text => text.Length == 0);
-            if (parameter.Symbol is Option && texts.Contains(""))
+            if (parameter.Symbol is Option { Name: not "--entrypoint" } && texts.Contains(""))
                 throw ApiFault.BadRequest($"'{parameter.Name}' is empty. Give it a value, or leave it out.");
             if (parameter.Symbol is Argument && texts.Count > 0 && skipped is not null)
                 throw ApiFault.BadRequest($"'{parameter.Name}' needs '{skipped}' too.");
@@ -143,6 +144,14 @@ internal sealed class CommandValues : Values
             ];
             if (isCompose)
                 Set("--project-name", name);
+        }
+
+        if (route.Kind == RouteKind.Archive)
+        {
+            var inside = $"{given.TextOf("service")}:{given.TextOf("path")}";
+            var isInward = route.Method == "PUT";
+            _texts[command.Arguments[0]] = [isInward ? CopyOrder.Stream : inside];
+            _texts[command.Arguments[1]] = [isInward ? inside : CopyOrder.Stream];
         }
 
         if (route.Kind == RouteKind.Terminal)

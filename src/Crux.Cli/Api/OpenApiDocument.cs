@@ -23,6 +23,8 @@ internal sealed class OpenApiDocument
     private static JsonObject Content(string type, JsonObject schema) =>
         new() { [type] = new JsonObject { ["schema"] = schema } };
 
+    private static JsonObject Bytes(string type) => Content(type, new() { ["type"] = "string", ["format"] = "binary" });
+
     private static JsonObject SchemaOf(ApiParameter parameter)
     {
         var one = parameter.Kind switch
@@ -148,14 +150,10 @@ internal sealed class OpenApiDocument
         };
         if (route.HasJsonBody)
             operation["requestBody"] = BodyOf(others);
-        if (route.Kind == RouteKind.Upload)
+        if (route is { Kind: RouteKind.Upload } or { Kind: RouteKind.Archive, Method: "PUT" })
         {
-            var bytes = new JsonObject { ["type"] = "string", ["format"] = "binary" };
-            operation["requestBody"] = new JsonObject
-            {
-                ["required"] = true,
-                ["content"] = Content("application/octet-stream", bytes),
-            };
+            var type = route.Kind == RouteKind.Upload ? "application/octet-stream" : ApiRoute.ArchiveType;
+            operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Bytes(type) };
         }
         return operation;
     }
@@ -168,6 +166,8 @@ internal sealed class OpenApiDocument
                 ["description"] =
                     "Binary messages are keys and output. Send {\"rows\", \"columns\"} as text; the last message is {\"exitCode\", \"error\"}.",
             };
+        if (route is { Kind: RouteKind.Archive, Method: "GET" })
+            return new() { ["description"] = "The files.", ["content"] = Bytes(ApiRoute.ArchiveType) };
         if (route.Kind == RouteKind.View)
             return new()
             {

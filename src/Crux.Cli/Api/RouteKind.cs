@@ -12,6 +12,9 @@ internal enum RouteKind
     /// <summary>The body is the command's file.</summary>
     Upload,
 
+    /// <summary>The body of a PUT, or of the answer to a GET, is a tar archive.</summary>
+    Archive,
+
     /// <summary>A WebSocket.</summary>
     Terminal,
 

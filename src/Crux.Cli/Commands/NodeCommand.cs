@@ -21,6 +21,7 @@ internal static class NodeCommand
         ChangeCommands.CreateDrain(terminal, options),
         ChangeCommands.CreateUndrain(terminal, options),
         HoldCommand.CreateForget(terminal, options),
+        NodeConsentCommand.Create(terminal, options),
         NodeDiskCommand.Create(terminal, options),
         NodeSafeToStopCommand.Create(terminal, options),
         NodeIdentityCommand.Create(terminal, options),

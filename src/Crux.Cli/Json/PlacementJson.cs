@@ -8,6 +8,8 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(ChangeJson))]
 [JsonSerializable(typeof(ConnectJson))]
 [JsonSerializable(typeof(ExecJson))]
+[JsonSerializable(typeof(Operations.Consents.ConsentJson))]
+[JsonSerializable(typeof(Operations.Copying.CopyJson))]
 [JsonSerializable(typeof(ExplanationJson))]
 [JsonSerializable(typeof(HoldJson))]
 [JsonSerializable(typeof(JobsJson))]

@@ -28,16 +28,18 @@ internal sealed class ExecTerminal(bool hasKeys, string? type) : IExecTerminal, 
     private PosixSignalRegistration? _resizes;
     private RawMode? _raw;
 
-    /// <summary>Call it when the node has answered, so that Ctrl-C works until then. Returns what the command starts with.</summary>
     public TerminalSpec Begin()
     {
         _resizes = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => Post(new() { Resize = Measure() }));
-        if (hasKeys)
-        {
-            _raw = new RawMode();
-            new Thread(ReadKeys) { IsBackground = true }.Start();
-        }
         return new TerminalSpec(Measure()) { Type = string.IsNullOrEmpty(type) ? "xterm" : type };
+    }
+
+    public void Listen()
+    {
+        if (!hasKeys || _raw is not null)
+            return;
+        _raw = new RawMode();
+        new Thread(ReadKeys) { IsBackground = true }.Start();
     }
 
     /// <summary>Empty when the terminal has hung up.</summary>

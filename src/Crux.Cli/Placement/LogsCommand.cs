@@ -5,12 +5,13 @@ using Crux.Cli.Text;
 using Crux.Ingress;
 using Crux.Operations;
 using Crux.Operations.Ingress;
+using Crux.Operations.Lists;
 using Crux.Operations.Services;
 using Crux.Placement;
 
 namespace Crux.Cli.Placement;
 
-/// <summary><c>crux logs</c>: the output of a service's instances, wherever they run.</summary>
+/// <summary><c>crux logs</c>: the output of the instances of a service or a list, wherever they run.</summary>
 internal static class LogsCommand
 {
     private const int DefaultTail = 100;
@@ -19,9 +20,11 @@ internal static class LogsCommand
     {
         var name = new Argument<string>("SERVICE")
         {
-            Description = "A service, or one instance as 'crux ps' shows it: web1, web1.0",
+            Description =
+                "A service, or one instance as 'crux ps' shows it: web1, web1.0. Or a list, by its name or its Compose or khan file",
         };
         name.Arity = ArgumentArity.ZeroOrOne;
+        var list = new ListOption();
         var access = new Option<bool>("--access")
         {
             Description = "Show the requests that the ingress has served instead; SERVICE is then optional",
@@ -47,15 +50,16 @@ internal static class LogsCommand
         var times = new Option<bool>("--timestamps", "-t") { Description = "Show when each line was written" };
         var command = new TaughtCommand(
             "logs",
-            "Shows the output of a service's instances, from any node.",
+            "Shows the output of a service or of a whole list, from any node.",
             Traits.InHorde | Traits.OnlyReads
         )
         {
             Arguments = { name },
-            Options = { follow, tail, node, all, since, grep, times, access },
+            Options = { follow, tail, list.Option, node, all, since, grep, times, access },
             Examples =
             [
                 ("crux logs web1 -f", "of all its instances"),
+                ("crux logs compose.yaml -f", "of a whole project"),
                 ("crux logs web1.0 --tail 1000", "of one"),
                 ("crux logs web1 --since 1h --grep '(?i)error'", "search"),
             ],
@@ -73,7 +77,8 @@ internal static class LogsCommand
                 when: request => request.IsAccess
             )
             .Streams<ServiceLine, LogLineJson>(
-                (session, request, tell, stop) => ServiceLogs.ReadAsync(session, request.Query, tell, stop),
+                (session, request, tell, stop) =>
+                    ServiceLogs.ReadAsync(session, Resolve(session, request.Query), tell, stop),
                 LogLineJson.Of,
                 (screen, request, line) => Write(screen, line, request.WithTimes),
                 isEndless: _ => true
@@ -83,12 +88,16 @@ internal static class LogsCommand
         LogRequest QueryOf(Values values)
         {
             var sinceUnixMs = SinceOption.Read(values.Get(since));
-            if (values.GetNonEmpty(name) is null && !values.Get(access))
-                throw Values.Misuse("Name a service; 'crux ps' lists them");
-            var (service, index) = InstanceChoice.Split(values.Get(name) ?? "");
+            var (named, isList) = list.Read(values, values.GetNonEmpty(name));
+            if (named is null && !values.Get(access))
+                throw Values.Misuse("Name a service or a list; 'crux ps' lists them");
+            if (isList && values.Get(access))
+                throw Values.Misuse("--access takes one service, and no --list");
+            var (service, index) = isList ? (named!, null) : InstanceChoice.Split(named ?? "");
             var request = new LogRequest
             {
                 Service = service,
+                IsList = isList,
                 Node = values.Get(node) ?? "",
                 TailLines =
                     sinceUnixMs > 0 && !values.Has(tail) ? int.MaxValue : (int)Math.Min(values.Get(tail), int.MaxValue),
@@ -102,6 +111,9 @@ internal static class LogsCommand
             return request;
         }
     }
+
+    private static LogRequest Resolve(Session session, LogRequest query) =>
+        ListFileNames.Find(session, query.Service) is { } list ? new(query) { Service = list, IsList = true } : query;
 
     // Clients choose the text, so it is never written as it is.
     private static void WriteAccess(Terminal terminal, AccessEntry entry) =>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
+using Crux.Operations.Lists;
 using Crux.Operations.Services;
 using Crux.Scheduling;
 
@@ -14,9 +15,10 @@ internal static class PsCommand
     {
         var service = new Argument<string?>("SERVICE")
         {
-            Description = "Only this service or instance",
+            Description = "Only this service or instance; or a list, by its name or its Compose or khan file",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        var list = new ListOption();
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NODE" };
         var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
         var instances = new Option<bool>("--instances", "-i")
@@ -34,23 +36,29 @@ internal static class PsCommand
         )
         {
             Arguments = { service },
-            Options = { node, all, instances, watch },
+            Options = { list.Option, node, all, instances, watch },
             Examples =
             [
                 ("crux ps", "of the whole flock; a large one is summarized"),
+                ("crux ps compose.yaml", "of one project"),
                 ("crux ps web1 --watch", "follow an update"),
                 ("crux ps web1 --json | jq '.instances[].ports'", "for a script"),
             ],
         };
-        command
-            .Reads(terminal, options, values => new InstanceQuery(values.Get(service) ?? "", values.Get(node) ?? "")
+        command.Reads(terminal, options, QueryOf).Replies<PsJson>(AnswerAsync, watches: query => query.Watches);
+        return command;
+
+        InstanceQuery QueryOf(Values values)
+        {
+            var (name, isList) = list.Read(values, values.Get(service));
+            return new(name ?? "", values.Get(node) ?? "")
             {
+                IsList = isList,
                 IncludesStopped = values.Get(all),
                 ShowsEach = values.Get(instances),
                 Watches = values.Get(watch),
-            })
-            .Replies<PsJson>(AnswerAsync, watches: query => query.Watches);
-        return command;
+            };
+        }
     }
 
     private static async Task<int> AnswerAsync(
@@ -60,6 +68,8 @@ internal static class PsCommand
         CancellationToken cancellationToken
     )
     {
+        if (ListFileNames.Find(session, query.Service) is { } list)
+            query = query with { Service = list, IsList = true };
         if (reply is CommandRun { IsJson: true } run)
         {
             await PsJsonStream.WriteAsync(run.Terminal.Out, take =>

@@ -51,7 +51,7 @@ internal static class RunCommand
         var waiting = new WaitOptions("it serves, which is the default");
         var command = new TaughtCommand(
             "run",
-            "Publishes a program and keeps it running, as a list named after its api.",
+            "Publishes a program and keeps it running, as a list named after its api. With --rm, it is 'crux exec --fresh'.",
             Traits.InHorde,
             checkWith: "crux lists"
         )

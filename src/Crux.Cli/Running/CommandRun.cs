@@ -120,6 +120,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public Stream OpenInput() => terminal.OpenInput();
 
+    public Stream OpenOutput() => terminal.OpenOutput();
+
     public string? Variable(string name) => terminal.Variable(name);
 
     public bool MayRead(string path) => true;

@@ -9,6 +9,9 @@ internal interface IReply : ICaller
     /// <summary>Set for a terminal over a WebSocket.</summary>
     IRemoteTerminal? RemoteTerminal => null;
 
+    /// <summary>For an answer that is bytes, in place of any other.</summary>
+    Stream OpenOutput();
+
     /// <summary>Gives the one answer. Only the form that the reader wants is made.</summary>
     void Answer<T>(Func<T> json, Action<Terminal> text);
 

@@ -60,6 +60,7 @@ internal static class CommandTable
                 new("lists", ListsCommand.Create),
                 new("jobs", JobCommands.CreateJobs),
                 new("ingress", IngressCommand.Create),
+                new("cp", CopyCommand.Create),
                 new("connect", ConnectCommand.Create),
                 new("muster", MusterCommand.Create),
                 new("services", ServicesCommand.Create),

@@ -28,6 +28,8 @@ internal static class CruxCommand
         if (firstWord.StartsWith("[suggest", StringComparison.Ordinal))
             NameCompletion.AddTo(root, terminal, options);
         var parsed = Parse(root, arguments);
+        if (Placement.ExecCommand.FromRun(arguments, parsed) is { } oneOff)
+            return await RunAsync(oneOff, terminal, cancellationToken);
         try
         {
             // A context changes the defaults of options, which parsing has already read.
@@ -121,6 +123,8 @@ internal static class CruxCommand
         // And the name of a C# type helps nobody.
         if (problem.IndexOf(" as expected type ", StringComparison.Ordinal) is > 0 and var end)
             problem = problem[..end];
+        if (path == "crux run" && parsed.Tokens.All(token => token.Value != "--as"))
+            problem += ". For a one-off command of a service, write: crux run --rm SERVICE -- COMMAND";
         return run.Refuse(
             ExitCode.Usage,
             typo is null

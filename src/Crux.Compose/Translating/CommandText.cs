@@ -16,7 +16,17 @@ internal static class CommandText
     /// <summary>The words as strings of khan. A shell's script with a secret in it travels in the environment.</summary>
     /// <param name="variable">The name for that script, and the start of the keys of secret words.</param>
     /// <param name="hasProgram">Whether the first word is the program, which the list must show.</param>
-    public static string Of(Statement statement, List<Node> words, string key, string variable, bool hasProgram)
+    public static string Of(Statement statement, List<Node> words, string key, string variable, bool hasProgram) =>
+        string.Join(' ', WordsOf(statement, words, key, variable, hasProgram));
+
+    /// <summary>The same, with one string for each word.</summary>
+    public static List<string> WordsOf(
+        Statement statement,
+        List<Node> words,
+        string key,
+        string variable,
+        bool hasProgram
+    )
     {
         var texts = words.Select(word => word.AsText(key)).ToList();
         // The words of one string share its text, which is split only once.
@@ -37,9 +47,9 @@ internal static class CommandText
                 $"env {variable} = {Hide(words[^1], variable)}",
                 $"the script of '{key}' holds a secret"
             );
-            return string.Join(' ', texts.SkipLast(1).Append($"eval \"${variable}\"").Select(KhanText.Quote));
+            return [.. texts.SkipLast(1).Append($"eval \"${variable}\"").Select(KhanText.Quote)];
         }
-        return string.Join(' ', words.Select(Word));
+        return [.. words.Select(Word)];
 
         string Word(Node word, int index) =>
             !MayBeSecret(word) ? KhanText.Quote(word.Text!)

@@ -79,7 +79,11 @@ internal static class ContainerTranslator
     }
 
     public static void AskConsent(Statement statement, Node at, string grant) =>
-        statement.Todo(at, "consent", $"It runs only on a node that has this line in /etc/crux/consent: {grant}");
+        statement.Todo(
+            at,
+            "consent",
+            $"It runs only on a node that consents. There, 'sudo crux node consent {statement.List}' adds this line to /etc/crux/consent: {grant}"
+        );
 
     private static void Processes(Statement statement)
     {

@@ -54,9 +54,17 @@ internal static class ProcessTranslator
                 "entrypoint",
                 "With an empty 'entrypoint' it needs a 'command'. Add one."
             );
-        statement.Add(
-            entrypoint,
-            $"exec {CommandText.Of(statement, words, arguments.Count > 0 ? "command" : "entrypoint", Script, hasProgram: true)}"
-        );
+        var key = arguments.Count > 0 ? "command" : "entrypoint";
+        var texts = CommandText.WordsOf(statement, words, key, Script, hasProgram: true);
+        // A one-off command follows 'entrypoint', and replaces 'exec' and 'args'.
+        var own = words.Count - arguments.Count;
+        if (own == 0)
+        {
+            statement.Add(entrypoint, $"exec {string.Join(' ', texts)}");
+            return;
+        }
+        statement.Add(entrypoint, $"entrypoint {string.Join(' ', texts[..own])}");
+        if (arguments.Count > 0)
+            statement.Add(command!, $"args {string.Join(' ', texts[own..])}");
     }
 }

@@ -129,7 +129,7 @@ internal sealed class ProjectTranslator(
                 "name",
                 $"It would be called {api}, and so would '{twin.Name}'. Rename one of them."
             );
-        _statements[name] = new(name, api, service, _log, _budget);
+        _statements[name] = new(name, api, service, _log, _budget) { List = Translation.ListNameOf(project) };
     }
 
     private void Each(Action<Statement> translate)

@@ -17,6 +17,9 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
 
     public string Api => api;
 
+    /// <summary>The name of its list.</summary>
+    public required string List { get; init; }
+
     public Node Service => service;
 
     public bool IsJob { get; set; }

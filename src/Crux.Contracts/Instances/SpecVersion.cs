@@ -8,6 +8,7 @@ public static class SpecVersion
     [
         spec => spec is { Confined: true, PrivateNetwork: true },
         spec => spec.MaxProcesses > 0,
+        spec => spec.OneOff,
         spec => spec.StartAttempts > 0,
         spec => spec.Volumes.Any(volume => volume.ReadOnly),
         spec => spec.NamedVolumes.Count > 0,

@@ -45,7 +45,7 @@ public sealed class SpecMapper(ManifestBinder binder)
                         },
                     },
                 },
-                program.Arguments.Select(ToTemplate),
+                (program.EntrypointArguments ?? []).Concat(program.Arguments).Select(ToTemplate),
             },
             Function = program.Executable is null ? artifact.Function : "",
             SelfRegistering = program.Executable is null && artifact.SelfRegistering,

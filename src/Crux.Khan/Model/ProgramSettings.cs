@@ -9,6 +9,9 @@ public sealed record ProgramSettings
     /// <summary>An absolute path, or a path inside the published artifact.</summary>
     public string? Executable { get; init; }
 
+    /// <summary>What an <c>entrypoint</c> line puts before <see cref="Arguments"/>, and before a one-off command. Null without such a line.</summary>
+    public IReadOnlyList<TemplateText>? EntrypointArguments { get; init; }
+
     /// <summary>The program's arguments.</summary>
     public IReadOnlyList<TemplateText> Arguments { get; init; } = [];
 

@@ -19,6 +19,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     public static readonly string[] Settings =
     [
         "exec",
+        "entrypoint",
         "args",
         "image",
         "port",
@@ -139,7 +140,13 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
+            "exec" or "entrypoint" when _program.Executable is not null => throw new SyntaxException(
+                word,
+                "Both 'exec' and 'entrypoint' name a program.",
+                "Remove one of the two lines."
+            ),
             "exec" => WithArguments(word, _program with { Executable = Executable() }),
+            "entrypoint" => Entrypoint(),
             "args" => WithArguments(word, _program),
             "port" => _network.Port(_program),
             "network" => _network.Network(_program),
@@ -219,6 +226,13 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             );
         return arguments.Count > 0 ? program with { Arguments = arguments } : program;
     }
+
+    private ProgramSettings Entrypoint() =>
+        _program with
+        {
+            Executable = Executable(),
+            EntrypointArguments = _values.Templates(ExecExample),
+        };
 
     private string Executable()
     {

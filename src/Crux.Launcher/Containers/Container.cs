@@ -132,7 +132,8 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             Link(root, path);
         // Every user of the container may open /dev/stdout.
         File.SetUnixFileMode(streams.Output, Modes.Open);
-        ReportAltered(streams.Output);
+        if (!spec.OneOff)
+            ReportAltered(streams.Output);
         var container = WithTmpfsModes();
         var own = new ContainerMounts(stored, folder, Bundle, network);
         List<BindMount> binds =
@@ -140,15 +141,17 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             .. own.List(site.Volumes, socketFolder),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
+        var process = ProcessOf(invocation, network, isMain: true);
+        var terminal = invocation.Console?.AddTo(process) ?? [];
         var config = RuntimeConfig.Create(
             container,
-            ProcessOf(invocation, network, isMain: true),
+            process,
             root.Root,
             RuntimeMounts.Create(container, own.MountSys(), binds),
             HostNameIn(network)
         );
         File.WriteAllText(Path.Combine(Bundle, "config.json"), config.ToJsonString());
-        return [.. crun, "run", "--bundle", Bundle, Name];
+        return [.. crun, "run", .. terminal, "--bundle", Bundle, Name];
     }
 
     /// <summary>Returns the command that runs a further process in the container of <paramref name="main"/>.</summary>
@@ -158,7 +161,7 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             ?? throw new InstanceRefusedException("the container is not running yet");
         var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
         var json = ProcessOf(invocation, network, isMain: false);
-        var terminal = invocation.Console?.AddTo(json) ?? [];
+        string[] terminal = invocation.Console is { } console ? ["--tty", .. console.AddTo(json)] : [];
         File.WriteAllText(process, json.ToJsonString());
         return [.. crun, "exec", .. terminal, "--process", process, Name];
     }

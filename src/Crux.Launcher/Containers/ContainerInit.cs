@@ -38,6 +38,25 @@ public sealed record ContainerInit(int Pid, IReadOnlyList<int> Children)
     public static bool IsFirstProcess(int pid, int runtime) =>
         HasPidOne(pid) && Read($"/proc/{pid}/status").Contains($"\nPPid:\t{runtime}\n", StringComparison.Ordinal);
 
+    /// <summary>The process that this runtime has started, which may have yet to enter the container; null if there is none.</summary>
+    public static int? FirstProcessOf(int runtime) =>
+        (CanBeFound ? ChildrenOf(runtime) : ProcessStat.Find((_, stat) => stat.Parent == runtime)) is [var first, ..]
+            ? first
+            : null;
+
+    /// <summary>Whether the container is one process that never gets this signal: the kernel drops what pid 1 neither handles nor blocks.</summary>
+    public static bool IsDeafTo(int runtime, int signal)
+    {
+        if (!CanBeFound || FirstProcessOf(runtime) is not { } first || !HasPidOne(first) || ChildrenOf(first).Count > 0)
+            return false;
+        var masks = Read($"/proc/{first}/status")
+            .Split('\n')
+            .Select(line => line.Split('\t'))
+            .Where(fields => fields is ["SigBlk:" or "SigCgt:", _])
+            .Select(fields => ulong.Parse(fields[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+        return masks.All(mask => (mask & (1UL << (signal - 1))) == 0);
+    }
+
     private static bool HasPidOne(int pid) =>
         Read($"/proc/{pid}/status").Split('\n').Any(line => line.Split('\t') is ["NSpid:", _, .., "1"]);
 

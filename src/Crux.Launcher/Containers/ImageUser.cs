@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Crux.Contracts.Instances;
 using Crux.Linux;
 
@@ -7,6 +8,19 @@ namespace Crux.Launcher.Containers;
 /// <summary>Whom a container's processes run as, in the container's own numbers.</summary>
 public sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups, string Home)
 {
+    /// <summary>A longer list of users or groups is ignored.</summary>
+    private const int MaxTableBytes = 1 << 20;
+
+    /// <summary>The lines of an <c>/etc/passwd</c> or an <c>/etc/group</c>.</summary>
+    public static string[] ReadTable(FileStream file)
+    {
+        if (file.Length > MaxTableBytes)
+            return [];
+        var bytes = new byte[file.Length];
+        var count = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+        return Encoding.UTF8.GetString(bytes, 0, count).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    }
+
     /// <summary>Looks an image's <c>USER</c> up in the lines of its <c>/etc/passwd</c> and <c>/etc/group</c>.</summary>
     /// <param name="isListed">Whether the text comes from a <c>user</c> line instead.</param>
     /// <param name="added">Further groups, by name or by number.</param>

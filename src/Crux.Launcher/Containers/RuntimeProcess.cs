@@ -36,12 +36,9 @@ internal static class RuntimeProcess
         bool isMain
     )
     {
-        var (image, user) = (unpacked.Config, unpacked.User);
-        var (given, container) = (invocation.Arguments, spec.Container ?? new());
-        string[] arguments =
-            given[0].Length > 0
-                ? [.. given]
-                : [.. image.Entrypoint, .. given.Count > 1 ? given.Skip(1) : image.Command];
+        var (image, user) = (unpacked.Config, invocation.User ?? unpacked.User);
+        var container = spec.Container ?? new();
+        var arguments = EntryPoint.ArgumentsOf(invocation, image.Entrypoint, image.Command);
         if (arguments.Length == 0)
             throw new InstanceRefusedException("The image has neither ENTRYPOINT nor CMD. Add an 'exec' line.");
         string[] variables =

@@ -7,9 +7,6 @@ namespace Crux.Launcher.Containers;
 /// <summary>The image of a spec, read from its <see cref="ImageFolder"/>. Its files have the image's own uids. Use it outside any instance's view.</summary>
 public sealed class UnpackedImage
 {
-    /// <summary>A longer list of users or groups is ignored.</summary>
-    private const int MaxTableBytes = 1 << 20;
-
     private readonly bool _isUserListed;
     private readonly string _root;
     private readonly ContainerSpec _container;
@@ -112,9 +109,9 @@ public sealed class UnpackedImage
     private static string[] ReadTable(RootedTree tree, string path)
     {
         var place = tree.Resolve(path);
-        if (RawFiles.Inspect(place) is not { IsRegular: true, SizeBytes: <= MaxTableBytes })
+        if (RawFiles.Inspect(place) is not { IsRegular: true })
             return [];
-        using var reader = new StreamReader(RawFiles.OpenRead(place));
-        return reader.ReadToEnd().Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        using var file = RawFiles.OpenRead(place);
+        return ImageUser.ReadTable(file);
     }
 }

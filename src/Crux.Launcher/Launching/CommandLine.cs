@@ -83,6 +83,15 @@ public sealed class CommandLine(
     public Invocation Exec(IReadOnlyList<string> command, int run) =>
         new(_spec.Image ? command : [Spawner.Tool("env"), "--", .. command], Environment(run));
 
+    /// <summary>The main process of a one-off instance.</summary>
+    public Invocation OneOff(ExecCall call, int run) =>
+        _spec.Image && call.AfterEntrypoint
+            ? Program(_spec.Command, run) with
+            {
+                Appended = call.Command,
+            }
+            : Exec(call.Command, run);
+
     private Invocation Program(RepeatedField<Template> command, int run)
     {
         if (_spec.Image)

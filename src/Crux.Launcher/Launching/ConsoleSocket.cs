@@ -38,7 +38,7 @@ public sealed class ConsoleSocket : IDisposable
     {
         process["terminal"] = true;
         process["consoleSize"] = new JsonObject { ["height"] = _size.Rows, ["width"] = _size.Columns };
-        return ["--tty", "--console-socket", _path];
+        return ["--console-socket", _path];
     }
 
     /// <summary>The terminal's master; null if the runtime has ended without one.</summary>

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Crux.Contracts.Instances;
+using Crux.Launcher.Commands;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
 using Google.Protobuf;
@@ -7,12 +7,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>Runs one command of <c>crux exec</c>, and copies its streams from and to the caller. The command is killed if the caller goes away.</summary>
+/// <summary>Runs one command, and copies its streams from and to the caller. The command is ended if the caller goes away.</summary>
 internal static class ExecSession
 {
-    /// <summary>Further commands on this node are refused, so that the launcher has room for other calls.</summary>
-    private const int MaxSessions = 32;
-
     /// <summary>Reads after the exit. They empty the pipes, and end although a background process may write on.</summary>
     private const int MaxLastReads = 32;
 
@@ -22,25 +19,8 @@ internal static class ExecSession
         ProbePeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the exit code.</summary>
-    public static int Run(Instance? instance, ExecCall call, KeyedLock roles, NetworkStream caller)
+    public static int Run(ISessionCommand command, NetworkStream caller)
     {
-        var command = call.Command;
-        if (instance?.Tree is null)
-            throw new InstanceRefusedException("The instance has no running process. See 'crux ps'.");
-        if (command is not [{ Length: > 0 }, ..] || command.Any(argument => argument.Contains('\0')))
-            throw new InstanceRefusedException("The command is empty, or contains a NUL character.");
-        var (role, place) = Enumerable
-            .Range(0, MaxSessions)
-            .Select(number => $"exec{number}")
-            .Select(name => (name, Held: roles.TryEnter(name)))
-            .FirstOrDefault(it => it.Held is not null);
-        using var held = place
-            ?? throw new InstanceRefusedException(
-                $"This node already runs {MaxSessions} commands of 'crux exec'. End one of them."
-            );
-        caller.WriteTimeout = Timeout.Infinite;
-        if (call.Terminal is not null)
-            return new TerminalSession(instance, role, call, caller).Run();
         var (input, output, error) = (Libc.CreatePipe(), Libc.CreatePipe(), Libc.CreatePipe());
         using SafeFileHandle inReader = input.Reader,
             inWriter = input.Writer,
@@ -51,14 +31,18 @@ internal static class ExecSession
         // So that another user can open /dev/stdout and the like.
         Array.ForEach([inReader, outWriter, errorWriter], pipe => File.SetUnixFileMode(pipe, Modes.Open));
         Libc.Fcntl(inWriter, SetFlags, Libc.NonBlocking);
-        using var process = instance.Enter(role, command, new(outWriter, errorWriter, inReader));
-        return Finish(process, () => Copy(process, inWriter, outReader, errorReader, caller));
+        using var process = command.Start(new(outWriter, errorWriter, inReader), invocation => invocation);
+        return command.Finish(
+            process,
+            () => Copy(process, command.Host, inWriter, outReader, errorReader, caller),
+            inWriter
+        );
     }
 
     /// <summary>Runs <paramref name="copy"/>, ends what is left of the command however that ends, and returns the exit code.</summary>
     public static int Finish(ProcessHandle process, Action copy)
     {
-        int status;
+        int? status;
         try
         {
             copy();
@@ -67,13 +51,21 @@ internal static class ExecSession
         {
             process.KillGroups();
             process.WaitForExit(TimeSpan.MaxValue);
-            status = process.Reap() ?? Libc.SigKill;
+            status = process.Reap();
         }
+        return ExitCodeOf(status);
+    }
+
+    /// <summary>As a shell reports a wait status. An unknown one counts as SIGKILL.</summary>
+    public static int ExitCodeOf(int? waitStatus)
+    {
+        var status = waitStatus ?? Libc.SigKill;
         return (status & 0x7F) == 0 ? (status >> 8) & 0xFF : 128 + (status & 0x7F);
     }
 
     private static void Copy(
         ProcessHandle process,
+        ProcessHandle? host,
         SafeFileHandle input,
         SafeFileHandle output,
         SafeFileHandle error,
@@ -86,10 +78,11 @@ internal static class ExecSession
             caller.Socket.SafeHandle.Number(),
             0L
         );
-        while (!process.WaitForExit(TimeSpan.Zero))
+        int[] exits = [process.Handle.Number(), host?.Handle.Number() ?? -1];
+        while (Poller.Wait(exits, TimeSpan.Zero).Count == 0)
         {
             var ready = Poller.Wait(
-                [process.Handle.Number(), output.Number(), error.Number(), unsent.IsEmpty ? socket : -1],
+                [.. exits, output.Number(), error.Number(), unsent.IsEmpty ? socket : -1],
                 unsent.IsEmpty ? TimeSpan.MaxValue : FullPipePause
             );
             Forward(ready);

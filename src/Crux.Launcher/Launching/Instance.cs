@@ -56,6 +56,9 @@ public sealed class Instance
     /// <summary>False if it runs as the launcher's user.</summary>
     public bool HasOwnUser => _site.Isolation.Users;
 
+    /// <summary>Null unless it is a container.</summary>
+    public Containers.ImageUser? ContainerUser => _sandbox.ContainerUser;
+
     /// <summary>A copy that never changes. Reading it takes no lock.</summary>
     public InstanceView View => _view;
 
@@ -83,7 +86,7 @@ public sealed class Instance
         Publish();
     }
 
-    /// <summary>Starts the first process, unless it must wait for a lease.</summary>
+    /// <summary>Starts the first process, unless it must wait for a lease or for <see cref="Attach"/>.</summary>
     /// <exception cref="InstanceRefusedException">The program or its check can't be run.</exception>
     /// <exception cref="IOException">The machine refuses.</exception>
     public void Begin()
@@ -91,7 +94,11 @@ public sealed class Instance
         _files.Create();
         if (Spec.Check?.Kind == CheckKind.Exec)
             _sandbox.Verify(_sandbox.Commands.Check(_state.Runs));
-        if (Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs))
+        if (Spec.OneOff)
+        {
+            Write();
+        }
+        else if (Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs))
         {
             Spawn();
         }
@@ -102,6 +109,23 @@ public sealed class Instance
             Write();
         }
         Publish();
+    }
+
+    /// <summary>Starts the only run of a one-off instance, on the caller's streams. The caller owns the returned handle.</summary>
+    public (ProcessHandle Main, ProcessTree Tree) Attach(
+        ExecCall call,
+        StandardStreams streams,
+        Func<Invocation, Invocation> adapt
+    )
+    {
+        lock (_gate)
+        {
+            if (!Spec.OneOff || _tree is not null || _state.Phase != InstancePhase.Starting)
+                throw new InstanceRefusedException("The instance was stopped before its command began. Try again.");
+            Spawn(run => adapt(_sandbox.Commands.OneOff(call, run)), streams);
+            Publish();
+            return (ProcessHandle.OfChild(_state.Pid), _tree!);
+        }
     }
 
     public void Stop(bool isShutdown = false)
@@ -375,7 +399,7 @@ public sealed class Instance
         Save();
     }
 
-    private void Spawn()
+    private void Spawn(Func<int, Invocation>? command = null, StandardStreams? streams = null)
     {
         var cgroup = _site.Isolation.Cgroups.For(Stored.User);
         try
@@ -391,8 +415,8 @@ public sealed class Instance
             ExitKeeper? keeper = null;
             var main = _sandbox.Start(
                 "main",
-                _sandbox.Commands.Main(++_state.Runs),
-                new(output),
+                (command ?? _sandbox.Commands.Main)(++_state.Runs),
+                streams ?? new(output),
                 beside: null,
                 (process, parent) =>
                 {

@@ -71,6 +71,7 @@ public static class LauncherHost
         site.Gateways.Load();
         supervisor.Table.Load();
         site.Networks.RemoveOrphans();
+        Commands.OneOffCommand.StopAll(supervisor.Table);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Thread[] loops =
         [

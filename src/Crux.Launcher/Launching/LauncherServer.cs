@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Crux.Contracts;
 using Crux.Contracts.Instances;
+using Crux.Launcher.Commands;
 using Crux.Launcher.Containers;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Protocol;
@@ -24,7 +25,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private static readonly TimeSpan HangUpPeriod = TimeSpan.FromSeconds(1);
 
     private readonly object _places = new();
-    private readonly KeyedLock _execRoles = new();
+    private readonly CommandCalls _commands = new(site, supervisor.Table);
     private int _calls;
     private int _starts;
     private int _gatewayWatches;
@@ -216,19 +217,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 FreezeSession.Run(supervisor.Table, site.VolumePrograms, request.Freeze, stream);
                 break;
             case Request.CallOneofCase.Exec:
-                FreezeSession.WaitForEnd(supervisor.Table, request.Exec.Id);
-                return new()
-                {
-                    Exec = new()
-                    {
-                        ExitCode = ExecSession.Run(
-                            supervisor.Table.Find(request.Exec.Id),
-                            request.Exec,
-                            _execRoles,
-                            stream
-                        ),
-                    },
-                };
+                return new() { Exec = new() { ExitCode = _commands.Run(request.Exec, stream) } };
             case Request.CallOneofCase.Disk:
                 var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;
                 return new()

@@ -63,6 +63,9 @@ internal sealed class Supervisor : IDisposable
     /// <summary>Removes old records if an instance has stopped. Not before: after a reboot all are stopped, and most will be started again.</summary>
     public void Trim()
     {
+        // A one-off instance has no log, and never starts again.
+        foreach (var ended in Table.All.Where(it => it.Spec.OneOff && it.View.State.Phase == InstancePhase.Stopped))
+            Table.TryForget(ended);
         if (Interlocked.Exchange(ref _trimDue, 0) == 1)
             Table.Trim();
     }

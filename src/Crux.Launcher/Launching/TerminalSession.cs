@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Crux.Contracts.Instances;
+using Crux.Launcher.Commands;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
 using Google.Protobuf;
@@ -7,8 +8,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>Runs one command of <c>crux exec -t</c> on a pseudo-terminal. The command is killed when the caller's input ends.</summary>
-internal sealed class TerminalSession(Instance instance, string role, ExecCall call, NetworkStream caller)
+/// <summary>Runs one command of <c>crux exec -t</c> on a pseudo-terminal. The command is ended when the caller's input ends.</summary>
+internal sealed class TerminalSession(
+    Instance instance,
+    string role,
+    TerminalSpec terminal,
+    ISessionCommand command,
+    NetworkStream caller
+)
 {
     /// <summary>Reads after the exit. They empty the terminal, and end although a background process may write on.</summary>
     private const int MaxLastReads = 64;
@@ -26,7 +33,7 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     /// <summary>Returns the exit code.</summary>
     public int Run()
     {
-        if (call.Terminal.Type.Length is 0 or > MaxTypeLength || call.Terminal.Type.Any(c => c is <= ' ' or > '~'))
+        if (terminal.Type.Length is 0 or > MaxTypeLength || terminal.Type.Any(c => c is <= ' ' or > '~'))
             throw new InstanceRefusedException(
                 $"TERM needs 1 to {MaxTypeLength} printable characters. Set it to a type such as xterm."
             );
@@ -38,38 +45,28 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
         var created = PseudoTerminal.Create();
         using SafeFileHandle master = created.Master,
             slave = PseudoTerminal.Open(created.Path);
-        PseudoTerminal.Resize(master, call.Terminal);
+        PseudoTerminal.Resize(master, terminal);
         // Programs open their terminal by its name.
         if (instance.HasOwnUser)
             Libc.GiveTo(created.Path, instance.Stored.User, instance.Stored.User);
-        using var process = instance.Enter(role, call.Command, new(slave) { Terminal = created.Path }, WithType);
-        return ExecSession.Finish(process, () => Copy(process, master));
+        using var process = command.Start(new(slave) { Terminal = created.Path }, WithType);
+        return command.Finish(process, () => Copy(process, master));
     }
 
     // The runtime creates the terminal, so that it has a name in the container's own /dev/pts.
     private int RunInContainer()
     {
-        using var console = new ConsoleSocket(
-            instance.Folder.Root,
-            $"{role}.console",
-            instance.Stored.User,
-            call.Terminal
-        );
+        using var console = new ConsoleSocket(instance.Folder.Root, $"{role}.console", instance.Stored.User, terminal);
         var pipe = Libc.CreatePipe();
         using SafeFileHandle complaints = pipe.Reader,
             writer = pipe.Writer;
-        using var process = instance.Enter(role, call.Command, new(writer), invocation =>
-            WithType(invocation) with
-            {
-                Console = console,
-            }
-        );
-        return ExecSession.Finish(process, () =>
+        using var process = command.Start(new(writer), invocation => WithType(invocation) with { Console = console });
+        return command.Finish(process, () =>
         {
             using var master = console.Receive(process);
             if (master is not null)
             {
-                PseudoTerminal.Resize(master, call.Terminal);
+                PseudoTerminal.Resize(master, terminal);
                 Copy(process, master);
             }
             else
@@ -83,7 +80,7 @@ internal sealed class TerminalSession(Instance instance, string role, ExecCall c
     private Invocation WithType(Invocation invocation) =>
         invocation with
         {
-            Environment = new Dictionary<string, string>(invocation.Environment) { ["TERM"] = call.Terminal.Type },
+            Environment = new Dictionary<string, string>(invocation.Environment) { ["TERM"] = terminal.Type },
         };
 
     private void Copy(ProcessHandle process, SafeFileHandle master)

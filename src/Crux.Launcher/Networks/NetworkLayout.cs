@@ -29,10 +29,11 @@ public static class NetworkLayout
     public const int GatewayPort = 4;
 
     /// <summary>The names of an instance's <c>uses</c>, each with the address that it resolves to.</summary>
-    /// <remarks>Its own service's names mean itself, because programs such as Kafka and ZooKeeper bind to them.</remarks>
+    /// <remarks>Its own service's names mean itself, because programs such as Kafka and ZooKeeper bind to them. A one-off command calls the service.</remarks>
     public static IEnumerable<(UseSpec Use, uint Address)> NamesOf(InstanceSpec spec)
     {
-        var self = ProxiedNames.ApplyTo(spec) ? null : HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
+        var hasOwnNames = !ProxiedNames.ApplyTo(spec) && !spec.OneOff;
+        var self = hasOwnNames ? HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api) : null;
         return NamePlaces.Of(spec).Select(it => it.Use.Service == self ? (it.Use, Ipv4.Parse(spec.Address)) : it);
     }
 

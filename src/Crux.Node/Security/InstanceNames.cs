@@ -14,4 +14,9 @@ internal sealed class InstanceNames(InstanceUsers instances, ILocalNames others)
         && !name.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal)
             ? instances.FindProblem(process.User, name)
             : others.FindProblem(context, name);
+
+    public string? FindServingProblem(ServerCallContext context, string name) =>
+        context.GetHttpContext().Features.Get<PeerProcess>() is { } process && instances.IsOneOff(process.User)
+            ? $"A one-off command gets no calls, so it can't serve as '{name}'. Use 'crux scale' for another instance."
+            : FindProblem(context, name);
 }

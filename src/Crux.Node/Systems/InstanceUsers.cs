@@ -9,13 +9,16 @@ public sealed class InstanceUsers
 {
     private readonly ConcurrentDictionary<uint, string> _names = new();
     private readonly ConcurrentDictionary<uint, bool> _confined = new();
+    private readonly ConcurrentDictionary<uint, bool> _oneOff = new();
 
     /// <summary>Lets <paramref name="user"/> use <paramref name="instance"/> as its name.</summary>
     /// <param name="isConfined">Whether it needs a rule to call a service outside its horde.</param>
-    public void Grant(uint user, string instance, bool isConfined = false)
+    /// <param name="isOneOff">Whether it may only call and read under that name, and not serve.</param>
+    public void Grant(uint user, string instance, bool isConfined = false, bool isOneOff = false)
     {
         // First, so that it never has the name without the limit.
         _confined[user] = isConfined;
+        _oneOff[user] = isOneOff;
         _names[user] = instance;
     }
 
@@ -24,7 +27,11 @@ public sealed class InstanceUsers
     {
         _names.TryRemove(user, out _);
         _confined.TryRemove(user, out _);
+        _oneOff.TryRemove(user, out _);
     }
+
+    internal bool IsOneOff(uint user) =>
+        _oneOff.TryGetValue(user, out var own) ? own : _oneOff.GetValueOrDefault(ReservedUsers.OwnerOf(user));
 
     internal bool IsConfined(uint user) =>
         _confined.TryGetValue(user, out var own) ? own : _confined.GetValueOrDefault(ReservedUsers.OwnerOf(user));

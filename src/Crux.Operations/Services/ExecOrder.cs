@@ -11,4 +11,13 @@ public sealed record ExecOrder(string Instance, IReadOnlyList<string> Command)
     public bool HasInput { get; init; }
 
     public bool HasTerminal { get; init; }
+
+    /// <summary>"USER" or "USER:GROUP"; empty for the instance's.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>Whether it runs in a new instance, which ends with it.</summary>
+    public bool IsFresh { get; init; }
+
+    /// <summary>With <see cref="IsFresh"/>: the command does not follow the container's entry point.</summary>
+    public bool SkipsEntrypoint { get; init; }
 }

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Crux.Operations.Services;
 
-/// <summary>Runs a command inside an instance.</summary>
+/// <summary>Runs a command inside a running instance, or in a fresh one.</summary>
 public static class InstanceExec
 {
     /// <summary>Returns the command's exit code.</summary>
@@ -19,13 +19,10 @@ public static class InstanceExec
     )
     {
         var client = new PlacementClient(session);
-        var instance = await FindAsync(client, order.Instance, order.Node, cancellationToken);
-        var command = new NodeCommand
-        {
-            NodeId = instance.NodeId,
-            Exec = instance.Status.Id,
-            Arguments = { order.Command },
-        };
+        var command = await ComposeAsync(client, order, cancellationToken);
+        // Only the start of a fresh instance has steps.
+        IProgressDisplay? progress = order.IsFresh ? session.StartProgress() : null;
+        using var shown = progress;
         var input = order is { HasInput: true, HasTerminal: false } ? session.Caller.OpenInput() : Stream.Null;
         return await SignedCall.RunAsync(
             client,
@@ -39,6 +36,10 @@ public static class InstanceExec
 
         void Show(ExecOutput part)
         {
+            if (part.HasStep)
+                progress?.Show(part.Step);
+            else
+                Interlocked.Exchange(ref progress, null)?.Dispose();
             // A container's runtime complains outside the terminal, so nothing has added carriage returns.
             if (part.HasError && order.HasTerminal)
                 part.Error = ByteString.CopyFromUtf8(part.Error.ToStringUtf8().ReplaceLineEndings("\r\n"));
@@ -47,7 +48,9 @@ public static class InstanceExec
         }
     }
 
-    private static async Task<InstanceState> FindAsync(
+    /// <summary>The instance that a name means, which has a running process.</summary>
+    /// <exception cref="Failure">There is none.</exception>
+    internal static async Task<InstanceState> FindAsync(
         PlacementClient client,
         string name,
         string node,
@@ -75,5 +78,49 @@ public static class InstanceExec
         bool IsMeant(string id) =>
             id.StartsWith(prefix, StringComparison.Ordinal)
             || id.StartsWith(LocalIds.Prefix + prefix, StringComparison.Ordinal);
+    }
+
+    private static async Task<NodeCommand> ComposeAsync(
+        PlacementClient client,
+        ExecOrder order,
+        CancellationToken cancellationToken
+    )
+    {
+        // An older node would run the command as the instance's user.
+        if (order.IsFresh || order.User.Length > 0)
+            await client.Node.DemandUpgradedFlockAsync(cancellationToken);
+        var command = new NodeCommand
+        {
+            Arguments = { order.Command },
+            User = order.User,
+            WithoutEntrypoint = order.SkipsEntrypoint,
+        };
+        if (order.IsFresh)
+        {
+            var place = await PlaceAsync(client, order, cancellationToken);
+            return new(command) { NodeId = place.NodeId, OneOff = place };
+        }
+        var instance = await FindAsync(client, order.Instance, order.Node, cancellationToken);
+        return new(command) { NodeId = instance.NodeId, Exec = instance.Status.Id };
+    }
+
+    private static async Task<OneOffPlace> PlaceAsync(
+        PlacementClient client,
+        ExecOrder order,
+        CancellationToken cancellationToken
+    )
+    {
+        await NodeNames.DemandUnambiguousAsync(client.Node, [order.Node], cancellationToken);
+        var (service, index) = InstanceChoice.Split(order.Instance);
+        var query = new OneOffQuery { Service = service, Node = order.Node };
+        if (index is not null)
+            query.Index = index.Value;
+        var desk = new CommandDesk.CommandDeskClient(client.Node.Invoker);
+        var place = await desk.PlaceOneOffAsync(query, client.Options(cancellationToken));
+
+        // These get signed, so they are the operator's words, whatever the node says.
+        place.Service = client.Node.Qualify(service);
+        place.Index = index ?? place.Index;
+        return place;
     }
 }

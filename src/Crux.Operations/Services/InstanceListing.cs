@@ -16,12 +16,14 @@ public static class InstanceListing
         var request = await RequestOfAsync(session, query, cancellationToken);
         var warnings = new PsWarnings();
         PlacementState? head = null;
+        var isKnown = false;
 
         // Without proctor a node sends its own instances, in no order.
         List<InstanceState> unordered = [];
         await foreach (var part in new PlacementClient(session).ReadStateAsync(request, cancellationToken))
         {
             head ??= part;
+            isKnown |= IsKnown(part);
             warnings.Add(part);
             if (head.IsOrdered)
                 take(part.Instances.Select(InstanceJson.Of));
@@ -29,6 +31,8 @@ public static class InstanceListing
                 unordered.AddRange(part.Instances);
         }
 
+        if (!isKnown && MayMeanList(request))
+            return await ReadAllAsync(session, query with { IsList = true }, take, cancellationToken);
         take(PlacementText.InOrder(unordered).Select(InstanceJson.Of));
         return new(
             [],
@@ -48,17 +52,21 @@ public static class InstanceListing
         if (query is { IsOfWholeFlock: true, ShowsEach: false })
             request.SummarizeAbove = SummaryText.MaxInstances;
         var state = await new PlacementClient(session).GetStateAsync(request, cancellationToken);
+        if (!IsKnown(state) && MayMeanList(request))
+            return await ReadForPeopleAsync(session, query with { IsList = true }, cancellationToken);
 
         var warnings = new PsWarnings();
         warnings.Add(state);
         warnings.List(isBounded: !query.ShowsEach).ForEach(session.Warn);
-        if (
-            request.Service.Length > 0
-            && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 }
-        )
-            session.Warn($"No applied list runs '{request.Service}'. 'crux lists' shows what they run.");
+        if (request.Service + request.List is { Length: > 0 } name && !IsKnown(state) && state.Unavailable.Length == 0)
+            session.Warn($"No applied list runs '{name}', or has that name. 'crux lists' shows what they run.");
         return state;
     }
+
+    private static bool IsKnown(PlacementState state) =>
+        state is not { Services.Count: 0, Instances.Count: 0, Unplanned: 0 };
+
+    private static bool MayMeanList(StateRequest request) => request is { Service: not "", HasIndex: false };
 
     private static async Task<StateRequest> RequestOfAsync(
         Session session,
@@ -67,10 +75,11 @@ public static class InstanceListing
     )
     {
         await NodeNames.DemandUnambiguousAsync(session.Node, [query.Node], cancellationToken);
-        var (service, index) = InstanceChoice.Split(query.Service);
+        var (service, index) = InstanceChoice.Split(query.IsList ? "" : query.Service);
         var request = new StateRequest
         {
             Service = service,
+            List = query.IsList ? query.Service : "",
             Node = query.Node,
             IncludeStopped = query.IncludesStopped,
         };

@@ -9,4 +9,8 @@ public sealed record LogLine(long UnixMs, string Id, int Index, string Node, str
     /// <summary>The line as it was written, if it is not UTF-8 and <see cref="Text"/> therefore differs; otherwise null.</summary>
     [JsonIgnore]
     public byte[]? Bytes { get; init; }
+
+    /// <summary>The full name of its service, in the output of a whole list; otherwise empty.</summary>
+    [JsonIgnore]
+    public string Service { get; init; } = "";
 }

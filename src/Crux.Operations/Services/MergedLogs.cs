@@ -59,7 +59,14 @@ internal static class MergedLogs
                 );
             hasWarned |= isFull;
             // Nodes are read at the same time, so the order of arrival must not decide between instances.
-            yield return [.. lines.OrderBy(it => it.Order).ThenBy(it => it.Line.Index).Select(it => it.Line)];
+            yield return
+            [
+                .. lines
+                    .OrderBy(it => it.Order)
+                    .ThenBy(it => it.Line.Service, StringComparer.Ordinal)
+                    .ThenBy(it => it.Line.Index)
+                    .Select(it => it.Line),
+            ];
         }
     }
 
@@ -80,6 +87,7 @@ internal static class MergedLogs
                 )
                 {
                     Bytes = Utf8.IsValid(line) ? null : line.ToArray(),
+                    Service = part.Service,
                 }
             );
         }

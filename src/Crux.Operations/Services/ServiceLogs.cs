@@ -2,7 +2,7 @@ using Crux.Placement;
 
 namespace Crux.Operations.Services;
 
-/// <summary>The output of a service's instances, wherever they run.</summary>
+/// <summary>The output of the instances of a service or a list, wherever they run.</summary>
 public static class ServiceLogs
 {
     public static async Task<int> ReadAsync(
@@ -18,7 +18,9 @@ public static class ServiceLogs
         await foreach (
             var lines in MergedLogs.ReadAsync(client.Calls, request, session.Caller.LogWarning, cancellationToken)
         )
-            lines.ForEach(line => tell(new(name, line)));
+            lines.ForEach(line => tell(new(line.Service.Length > 0 ? Shorten(line.Service) : name, line)));
         return ExitCode.Ok;
+
+        string Shorten(string service) => client.Node.Horde.Length > 0 ? HordeNames.LocalOf(service) : service;
     }
 }

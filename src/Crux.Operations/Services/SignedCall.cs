@@ -32,6 +32,7 @@ public static class SignedCall
         using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(
             cancellationToken: cancellationToken
         );
+        IOException? unread = null;
         var withInput = terminal is not null || (input != Stream.Null && !isInputAlwaysRead);
         // A write fails when the node has ended the call. The reason is in the replies.
         await call
@@ -41,15 +42,25 @@ public static class SignedCall
             )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
-        await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
+        try
         {
-            if (sending is null && terminal is not null)
-                command.Terminal = terminal.Begin();
-            // Not awaited: a read from a keyboard can't be cancelled.
-            sending ??= Task.Run(() => SendAsync(reply.Challenge), cancellationToken);
-            if (reply.Output is { HasExitCode: true })
-                return reply.Output.ExitCode;
-            show(reply.Output ?? new());
+            await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
+            {
+                if (sending is null && terminal is not null)
+                    command.Terminal = terminal.Begin();
+                // Not awaited: a read from a keyboard can't be cancelled.
+                sending ??= Task.Run(() => SendAsync(reply.Challenge), cancellationToken);
+                if (reply.Output is { HasExitCode: true })
+                    return reply.Output.ExitCode;
+                if (reply.Output is not null)
+                    show(reply.Output);
+                if (command.OneOff is null || reply.Output is { HasStep: false })
+                    terminal?.Listen();
+            }
+        }
+        catch (Exception) when (Volatile.Read(ref unread) is { } cause)
+        {
+            throw new Failure(ExitCode.Refused, $"The input can't be read. {cause.Message}");
         }
         throw new Failure(
             ExitCode.Refused,
@@ -71,14 +82,9 @@ public static class SignedCall
                     new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) },
                     cancellationToken
                 );
-                if (!next.HasExec && next is { Input.IsEmpty: true, Terminal: null })
+                if (next is { HasExec: false, OneOff: null, Input.IsEmpty: true, Terminal: null })
                     return;
-                var read = terminal is null
-                    ? new TerminalInput
-                    {
-                        Keys = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)),
-                    }
-                    : await terminal.ReadAsync(cancellationToken);
+                var read = terminal is null ? await ReadAsync(buffer) : await terminal.ReadAsync(cancellationToken);
                 next = new NodeCommand
                 {
                     NodeId = command.NodeId,
@@ -87,6 +93,24 @@ public static class SignedCall
                     Input = read.Keys,
                     Terminal = read.Resize,
                 };
+            }
+        }
+
+        async Task<TerminalInput> ReadAsync(byte[] buffer)
+        {
+            try
+            {
+                return new()
+                {
+                    Keys = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)),
+                };
+            }
+            catch (IOException problem)
+            {
+                // The command would wait for the rest, or take a part for the whole.
+                Volatile.Write(ref unread, problem);
+                call.Dispose();
+                throw;
             }
         }
     }

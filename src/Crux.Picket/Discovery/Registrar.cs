@@ -43,7 +43,7 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
     private async Task ApplyAsync(IReadOnlyList<TrackedInstance> instances, CancellationToken stopping)
     {
         var wanted = instances
-            .Where(it => !it.RegistersItself && it.View.Spec is not { Job: true, Ports.Count: 0 })
+            .Where(it => !it.RegistersItself && it.View.Spec is not ({ Job: true, Ports.Count: 0 } or { OneOff: true }))
             .Where(it => IsStarting(it) || it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy)
             .ToDictionary(it => it.Status.Id, PointOf);
         foreach (

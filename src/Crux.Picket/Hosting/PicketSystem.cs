@@ -177,7 +177,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken) =>
         _board
             .WatchAsync(cancellationToken)
-            .Select(IReadOnlyList<InstanceStatus> (list) => [.. list.Select(instance => instance.Status)]);
+            .Select(
+                IReadOnlyList<InstanceStatus> (list) =>
+                    [.. list.Where(instance => !instance.View.Spec.OneOff).Select(instance => instance.Status)]
+            );
 
     /// <inheritdoc/>
     public async Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken)
@@ -246,29 +249,23 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ExecOutput> ExecAsync(
+        ExecCall command,
+        IAsyncEnumerable<TerminalInput> input,
+        Func<CancellationToken, Task>? start,
+        CancellationToken cancellationToken
+    ) => new ExecCaller(this, command, input) { Start = start }.RunAsync(cancellationToken);
+
+    /// <summary>The same in a running instance, as its user and without a terminal.</summary>
+    public IAsyncEnumerable<ExecOutput> ExecAsync(
         string id,
         IEnumerable<string> command,
         IAsyncEnumerable<ReadOnlyMemory<byte>> input,
         CancellationToken cancellationToken
-    ) => ExecCaller.RunAsync(_launcher, new ExecCall { Id = id, Command = { command } }, input, cancellationToken);
-
-    /// <inheritdoc/>
-    public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id,
-        IEnumerable<string> command,
-        TerminalSpec terminal,
-        IAsyncEnumerable<TerminalInput> input,
-        CancellationToken cancellationToken
     ) =>
-        ExecCaller.RunOnTerminalAsync(
-            _launcher,
-            new ExecCall
-            {
-                Id = id,
-                Command = { command },
-                Terminal = terminal,
-            },
-            input,
+        ExecAsync(
+            new() { Id = id, Command = { command } },
+            input.Select(chunk => new TerminalInput { Keys = Google.Protobuf.ByteString.CopyFrom(chunk.Span) }),
+            start: null,
             cancellationToken
         );
 
@@ -393,7 +390,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         );
 
     private void Grant(uint user, InstanceSpec spec) =>
-        _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined);
+        _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined, spec.OneOff);
 
     private void Apply(Snapshot snapshot)
     {

@@ -42,7 +42,8 @@ internal sealed record LocalInstance(InstanceSpec Spec, Target Target)
             Instance = InstanceName.Parse(spec.Instance).ToString(),
             HostName = NetworkLayout.InstanceNameOf(spec),
             Address = address.Length > 0 ? Ipv4.Parse(address) : 0,
-            Readiness = ReadinessOf(phase, staging?.Stage),
+            // No name leads to an instance that is stopping, but its address works.
+            Readiness = spec.OneOff ? Readiness.Stopping : ReadinessOf(phase, staging?.Stage),
             Share = staging?.Share ?? 0,
             Ports = PortsOf(spec, view.State.Ports),
         };

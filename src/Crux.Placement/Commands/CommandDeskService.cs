@@ -8,8 +8,8 @@ using Grpc.Core;
 
 namespace Crux.Placement.Commands;
 
-/// <summary>Relays <c>crux exec</c> and <c>crux volume rm</c> to their node.</summary>
-internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPicket picket)
+/// <summary>Relays <c>crux exec</c>, <c>crux cp</c> and <c>crux volume rm</c> to their node.</summary>
+internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPicket picket, OneOffRunner oneOffs)
     : CommandDesk.CommandDeskBase
 {
     /// <summary>A further one is refused. Each has its own connection, because unread input would block the node's other calls, and a node accepts only a few connections from another.</summary>
@@ -33,7 +33,7 @@ internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPic
             await node.Orders.MeetEverybodyAsync(context.CancellationToken);
         await (
             id == node.Facts.Id
-                ? new CommandPeersService(node, info, picket).Run(requestStream, responseStream, context)
+                ? new CommandPeersService(node, info, picket, oneOffs).Run(requestStream, responseStream, context)
                 : RelayAsync(
                     node.View.Current.Find(id)
                         ?? throw CallFault.Refused("The node is not in the flock now. See 'crux members'."),
@@ -59,7 +59,8 @@ internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPic
             if (
                 !entry.IsRestore
                 && !CallerRole.MayOperate(context)
-                && CommandFormat.Read(entry.Document.Memory) is { Arguments.Count: > 0 } command
+                && CommandFormat.Read(entry.Document.Memory) is { } command
+                && CommandFormat.ArgumentsOf(command).Count > 0
             )
             {
                 entry.Summary = CommandFormat.Describe(command);
@@ -70,6 +71,9 @@ internal sealed class CommandDeskService(NodeContext node, IGroupInfo info, IPic
                 await responseStream.WriteAsync(entry, context.CancellationToken);
         }
     }
+
+    public override Task<OneOffPlace> PlaceOneOff(OneOffQuery request, ServerCallContext context) =>
+        oneOffs.PlaceAsync(request, context.CancellationToken);
 
     private static async Task CopyAsync<T>(
         IAsyncStreamReader<T> from,

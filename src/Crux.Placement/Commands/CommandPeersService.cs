@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Plumbing;
@@ -9,7 +10,7 @@ using Grpc.Core;
 namespace Crux.Placement.Commands;
 
 /// <summary>Verifies, records and runs a command that is meant for this node.</summary>
-internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPicket picket)
+internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPicket picket, OneOffRunner oneOffs)
     : CommandPeers.CommandPeersBase
 {
     /// <summary>How long a challenge holds, so that a relaying node can't keep a command for later.</summary>
@@ -36,7 +37,7 @@ internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPi
             if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
                 throw CallFault.Refused("The command did not arrive in time. Try again.");
             var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified
-                ? unverified.Exec + unverified.RemoveVolume
+                ? CommandFormat.TargetOf(unverified)
                 : "";
             roleOf = await node.Operators.RolesAboutAsync(target, token);
             var command = verifier.Take(requestStream.Current.Document.Memory);
@@ -54,7 +55,10 @@ internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPi
                         ofHordes.ActionOf(
                             horde,
                             verifier.Signer,
-                            string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))
+                            string.Join(
+                                ' ',
+                                CommandFormat.ArgumentsOf(command).Select(Khan.KhanText.Quote).Prepend(described)
+                            )
                         ),
                         AuditTrail.Work,
                         token
@@ -69,9 +73,17 @@ internal sealed class CommandPeersService(NodeContext node, IGroupInfo info, IPi
                 return;
             }
             var input = ReadInputAsync(requestStream, verifier, CancellationToken.None);
-            var outputs = command.Terminal is null
-                ? picket.ExecAsync(command.Exec, command.Arguments, input.Select(part => part.Keys.Memory), token)
-                : picket.ExecOnTerminalAsync(command.Exec, command.Arguments, command.Terminal, input, token);
+            var call = new ExecCall
+            {
+                Id = command.Exec,
+                Command = { command.Arguments },
+                Terminal = command.Terminal,
+                User = command.User,
+                Copy = command.Copy,
+            };
+            var outputs = command.OneOff is null
+                ? picket.ExecAsync(call, input, start: null, token)
+                : oneOffs.RunAsync(command, entry.Document, input, token);
             await foreach (var output in outputs)
                 await responseStream.WriteAsync(new CommandReply { Output = output }, token);
         }

@@ -38,7 +38,7 @@ internal sealed class CommandVerifier(NodeId self, string flockId, Func<Id128, O
         {
             throw CallFault.Refused("The node refuses the command: it was signed for another node or another call.");
         }
-        if (_sequence++ > 0 ? !command.HasInput : !command.HasExec && !command.HasRemoveVolume)
+        if (_sequence++ > 0 ? !command.HasInput : CommandFormat.TargetOf(command).Length == 0)
             throw CallFault.Refused("The node does not know this command. Upgrade its fulcrum.");
         return command.HasInput || raw.Length <= CommandFormat.MaxCommandBytes
             ? command

@@ -80,6 +80,7 @@ public sealed class DeanSystem(
             .AddSingleton(info)
             .AddSingleton(picket)
             .AddSingleton(Moves)
+            .AddSingleton(new OneOffRunner(node, info, picket, pastiche, manifests, ProctorLink.LeaderOf))
             .AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();

@@ -7,7 +7,7 @@ using Google.Protobuf;
 
 namespace Crux.Placement.Dean;
 
-/// <summary>The logs of one service's instances on this node, as one stream.</summary>
+/// <summary>The logs of the instances of one service or list on this node, as one stream.</summary>
 internal static class NodeLogs
 {
     /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
@@ -33,16 +33,13 @@ internal static class NodeLogs
         HashSet<string>? seen = null;
         await foreach (var statuses in picket.WatchAsync(cancellationToken))
         {
-            var matching = statuses
-                .Where(status =>
-                    request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance)
-                )
-                .ToList();
+            var matching = statuses.Where(status => IsAskedFor(request, status)).ToList();
             matching.RemoveAll(status => request.HasIndex && status.Index != request.Index);
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
                 var isWanted =
                     request.IncludeStopped
+                    || request.Services.GetValueOrDefault(ServiceNames.ApiOf(status.Instance))
                     || status.Phase != InstancePhase.Stopped
                     || request.Resume.ContainsKey(status.Id);
                 var tailLines = seen is null && request.Resume.Count == 0 ? request.TailLines : int.MaxValue;
@@ -54,6 +51,11 @@ internal static class NodeLogs
             seen = [.. matching.Select(status => status.Id)];
         }
     }
+
+    private static bool IsAskedFor(LogRequest request, InstanceStatus status) =>
+        request.IsList
+            ? request.Services.ContainsKey(ServiceNames.ApiOf(status.Instance))
+            : request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance);
 
     private static async IAsyncEnumerable<LogPart> ReadAsync(
         NodeContext node,
@@ -90,6 +92,7 @@ internal static class NodeLogs
             var part = new LogPart
             {
                 Id = status.Id,
+                Service = request.IsList ? ServiceNames.ApiOf(status.Instance) : "",
                 Index = status.Index,
                 Node = node.Facts.Name,
                 Output = ByteString.CopyFrom(chunk.Data.Span),

@@ -24,7 +24,7 @@ internal sealed class EnvoysService(NodeContext node, ILocalNames names) : Envoy
         if (
             (
                 ProcessCaller.IsInstanceOrOwner(context) && NameRules.Holds(name)
-                    ? names.FindProblem(context, name)
+                    ? names.FindServingProblem(context, name)
                     : "An envoy must be run by a list."
             ) is
             { } problem

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Crux.Contracts;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Placement.Dean;
@@ -8,7 +9,7 @@ using Crux.Scheduling;
 
 namespace Crux.Placement.Operations;
 
-/// <summary>Collects one service's logs from the nodes that run it, for one call of <c>crux logs</c>.</summary>
+/// <summary>Collects the logs of one service or list from the nodes that run it, for one call of <c>crux logs</c>.</summary>
 internal sealed class FlockLogs(
     NodeContext node,
     IPicket picket,
@@ -48,6 +49,14 @@ internal sealed class FlockLogs(
     )
     {
         var state = await LookAsync(includeStopped: true, cancellationToken);
+        if (
+            state is { Instances.Count: 0, Services.Count: 0 }
+            && request is { IsList: false, HasIndex: false, Service: not "" }
+        )
+        {
+            request.IsList = true;
+            state = await LookAsync(includeStopped: true, cancellationToken);
+        }
         if (state.Instances.Count == 0 && (state.Services.Count == 0 || !request.Follow))
         {
             var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
@@ -55,11 +64,20 @@ internal sealed class FlockLogs(
                 $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
             throw CallFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
         }
-        // If nothing runs, the operator wants to know what the stopped ones said.
-        request.IncludeStopped |=
-            state.Instances.Count > 0 && state.Instances.All(instance => instance.State == InstanceStates.Stopped);
+        // If nothing of a service runs, the operator wants to know what its stopped instances said.
+        var ended = state
+            .Instances.GroupBy(instance => instance.Name)
+            .Where(own => own.All(instance => instance.State == InstanceStates.Stopped))
+            .Select(own => own.Key)
+            .ToHashSet();
+        if (request.IsList)
+            NameServices(state, ended);
+        else
+            request.IncludeStopped |= ended.Count > 0;
         var instances = state
-            .Instances.Where(instance => request.IncludeStopped || instance.State != InstanceStates.Stopped)
+            .Instances.Where(it =>
+                request.IncludeStopped || it.State != InstanceStates.Stopped || ended.Contains(it.Name)
+            )
             .ToList();
         if (state.Unavailable.Length > 0)
             yield return Warning($"Only this node's instances are shown. {state.Unavailable}");
@@ -69,6 +87,24 @@ internal sealed class FlockLogs(
                 : ListOnce(instances).ToAsyncEnumerable()
         )
             yield return source;
+    }
+
+    private void NameServices(PlacementState state, HashSet<string> ended)
+    {
+        // An older node would silently send nothing.
+        foreach (var member in node.View.Current.Members.Where(it => it.Status == MemberStatus.Alive))
+        {
+            var version = ProtocolVersion.Of(member.Version);
+            if (
+                ProtocolVersion.FindRefusal($"The fulcrum on {member.Name}", version, ProtocolVersion.Current) is
+                { } old
+            )
+                throw CallFault.Refused($"{old} Until then, name one service.");
+        }
+        // The caller's own entries could name the services of another horde.
+        request.Services.Clear();
+        foreach (var name in state.Services.Select(it => it.Name).Concat(state.Instances.Select(it => it.Name)))
+            request.Services[name] = ended.Contains(name);
     }
 
     private IEnumerable<IAsyncEnumerable<LogPart>> ListOnce(List<InstanceState> instances)
@@ -120,7 +156,8 @@ internal sealed class FlockLogs(
     {
         var wanted = new StateRequest
         {
-            Service = request.Service,
+            Service = request.IsList ? "" : request.Service,
+            List = request.IsList ? request.Service : "",
             Node = request.Node,
             IncludeStopped = includeStopped,
         };

@@ -1,5 +1,3 @@
-using Crux.Documents;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
@@ -17,9 +15,8 @@ public sealed class IntentReader(NodeContext node, IGroupInfo info)
 
     public async Task<IntentSnapshot> ReadAsync(CancellationToken cancellationToken)
     {
-        var manifests = await info.ListAsync(ManifestKeys.Current, cancellationToken);
-        var placement = await info.ListAsync(IntentKeys.Prefix, cancellationToken);
-        return _last = _last.UpdatedTo(placement with { Entries = [.. manifests.Entries, .. placement.Entries] });
+        var listing = await IntentListing.ReadAsync(info, cancellationToken);
+        return _last = _last.UpdatedTo(listing);
     }
 
     public async Task<Catalog> ReadCatalogAsync(CancellationToken cancellationToken) =>

@@ -125,6 +125,10 @@ public sealed class ProctorDriver
         return ComputeAsync(() => StopCheck.Answer(query, Present(snapshot), snapshot.Table));
     }
 
+    /// <inheritdoc cref="OneOffChoice.Choose"/>
+    public Task<Khan.Planning.Slot> PlaceOneOffAsync(string service, int? index, string node) =>
+        ComputeAsync(() => new OneOffChoice(Present(Deans.Snapshot), index, node).Choose(service));
+
     /// <summary>Has the planning loop make a change. Does nothing once the term has ended.</summary>
     public Task ChangeEnvoysAsync(Action<EnvoyBoard, Instant> change) =>
         PostAsync(() => _machine.ChangeEnvoys(board => change(board, _node.Clock.Now())), CancellationToken.None);

@@ -5,6 +5,7 @@ using Crux.Intent.Snapshots;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Placement.Commands;
 using Crux.Placement.Dean;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
@@ -41,6 +42,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     private readonly ProctorQueries _queries = new(node, info, dean);
     private readonly LogConnections _logConnections = new(node.Peers);
     private readonly PlacementReporter _reporter = new(node.Loggers);
+    private readonly SecretLoans _loans = new();
     private readonly Latest<Term> _term = new(new Term(null, Standing.Idle));
 
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Placements.Descriptor];
@@ -64,7 +66,9 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     )
     {
         var system = new ProctorSystem(node, info, dean, hordes);
-        manifests.RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
+        manifests.RunsApplication = (host, service) =>
+            system._term.Current.Driver?.Runs(host, service) == true
+            || system._loans.Has(host, service, node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         muster.KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
         ServiceNeeds.Register(node, pastiche, manifests, system._intent);
         return system;
@@ -79,6 +83,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
             .AddSingleton(_intent)
             .AddSingleton(_queries)
             .AddSingleton(_logConnections)
+            .AddSingleton(_loans)
             .AddGrpc()
             .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes)
             .AddServiceOptions<PlacementsService>(options => options.MaxReceiveMessageSize = MaxApplyBytes);
@@ -93,6 +98,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     {
         routes.MapGrpcService<ProctorPeersService>();
         routes.MapGrpcService<EnvoyPeersService>();
+        routes.MapGrpcService<OneOffPeersService>();
     }
 
     public async IAsyncEnumerable<Standing> FollowBootAsync(

@@ -22,8 +22,14 @@ public static class EnvoyValues
     {
         if (spec.EnvoyKeys.Count == 0)
             return spec;
-        spec = spec.Clone();
         var service = share?.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id)?.Assignment.Service ?? "";
+        return Bind(spec, key => share?.Duties?.EnvoyValues.GetValueOrDefault(KeyOf(service, key)));
+    }
+
+    /// <summary>The same with the value of each key; null if the envoy has set none.</summary>
+    public static InstanceSpec Bind(InstanceSpec spec, Func<string, string?> valueOf)
+    {
+        spec = spec.Clone();
         Template[] templates =
         [
             .. spec.Command,
@@ -36,10 +42,7 @@ public static class EnvoyValues
                 .SelectMany(template => template.Parts)
                 .Where(part => part.Variable.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal))
         )
-            part.Literal = share?.Duties?.EnvoyValues.GetValueOrDefault(
-                KeyOf(service, part.Variable[TemplateText.ManifestPrefix.Length..])
-            )
-                ?? "";
+            part.Literal = valueOf(part.Variable[TemplateText.ManifestPrefix.Length..]) ?? "";
         return spec;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class HeartbeaterService(HeartbeaterDriver driver, ILocalNames n
                 request.Points.Clear();
                 if (CallerHorde.Of(context) is { Length: > 0 } horde)
                     sent.ForEach(point => (point.Instance, point.Group) = (HordeNames.Qualify(horde, point.Instance), point.Group == horde ? "" : point.Group));
-                var foreign = sent.Where(_ => sent.Count <= driver.MaxPoints).Select(point => point.Instance).Distinct().ToDictionary(name => name, name => names.FindProblem(context, name)?.TrimEnd('.'), StringComparer.Ordinal);
+                var foreign = sent.Where(_ => sent.Count <= driver.MaxPoints).Select(point => point.Instance).Distinct().ToDictionary(name => name, name => names.FindServingProblem(context, name)?.TrimEnd('.'), StringComparer.Ordinal);
                 var points = sent.Where(point => foreign.GetValueOrDefault(point.Instance) is null).Select(HealthShape.Read).ToList();
                 var refused = request.Goodbye ? [] : await driver.BeatAsync(process, points, life.Token);
                 var wantsCalls = request.Calls is { } calls && await driver.NoteCallsAsync(process, new(calls.Finished, calls.Failed, calls.Open), life.Token);

@@ -122,7 +122,7 @@ public sealed class RoleTests(HordeFlock flock) : IClassFixture<HordeFlock>
             values.Remove(name);
         }
 
-        if (route.Method == "GET")
+        if (route.Method == "GET" || route.Kind == RouteKind.Archive)
             path += $"?{string.Join('&', values.Select(it => $"{it.Key}={it.Value}"))}";
         using var request = new HttpRequestMessage(new(route.Method), path);
         request.Content = route.HasJsonBody ? new StringContent(values.ToJsonString()) : new StringContent(file);

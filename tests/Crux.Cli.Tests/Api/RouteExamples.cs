@@ -177,6 +177,16 @@ internal static class RouteExamples
         return
         [
             ("exec", new { service = "web1", command = new[] { "true" } }),
+            (
+                "exec",
+                new
+                {
+                    service = "web1",
+                    command = new[] { "true" },
+                    fresh = true,
+                }
+            ),
+            ("cp", new { service = "web1", path = "/tmp" }),
             ("run", new { path = new { name = "one", text = "#!/bin/sh\n" }, @as = "--" }),
             ("update pause", new { service = "web1" }),
             ("update resume", new { service = "web1" }),

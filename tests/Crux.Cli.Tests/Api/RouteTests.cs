@@ -45,7 +45,7 @@ public sealed class RouteTests
             .ToList();
 
         Assert.Equal(ApiRun.Routes.Count(route => route.Kind != RouteKind.Terminal), contents.Count);
-        Assert.All(contents.SelectMany(content => content), form =>
+        Assert.All(contents.SelectMany(content => content).Where(form => form.Key != ApiRoute.ArchiveType), form =>
             Assert.Contains("\"$ref\"", form.Value!.ToJsonString())
         );
     }

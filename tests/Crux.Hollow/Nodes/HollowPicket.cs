@@ -128,17 +128,9 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     public Task RemoveVolumeAsync(string id, CancellationToken cancellationToken) => throw NoProcess();
 
     public IAsyncEnumerable<ExecOutput> ExecAsync(
-        string id,
-        IEnumerable<string> command,
-        IAsyncEnumerable<ReadOnlyMemory<byte>> input,
-        CancellationToken cancellationToken
-    ) => throw NoProcess();
-
-    public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
-        string id,
-        IEnumerable<string> command,
-        TerminalSpec terminal,
+        Launcher.Protocol.ExecCall command,
         IAsyncEnumerable<TerminalInput> input,
+        Func<CancellationToken, Task>? start,
         CancellationToken cancellationToken
     ) => throw NoProcess();
 
