@@ -17,6 +17,9 @@ public static class IntentKeys
     /// <summary>Followed by a list's name; the value is a <see cref="ServiceTable"/>.</summary>
     public const string Tables = Prefix + "tables/";
 
+    /// <summary>Followed by a list's name; the value is a <see cref="ListHistory"/>.</summary>
+    public const string Histories = Prefix + "histories/";
+
     /// <summary>Written with every list, so that two lists that conflict can't be applied at the same time.</summary>
     public const string ListsLock = Prefix + "lists-lock";
 

@@ -56,6 +56,8 @@ internal static class ApiRoutes
         new("POST", "/lists/{list}/plan", "plan", RouteKind.List),
         new("PUT", "/lists/{list}", "apply", RouteKind.List),
         new("DELETE", "/lists/{list}", "delete"),
+        new("GET", "/lists/{list}/history", "history"),
+        new("POST", "/lists/{list}/rollback", "rollback"),
         new("GET", "/rollouts", "update status"),
         new("GET", "/rollouts/{service}", "update status"),
         new("POST", "/rollouts/{api}", "update"),

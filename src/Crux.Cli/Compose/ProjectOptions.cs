@@ -31,6 +31,8 @@ internal sealed class ProjectOptions
     };
     private readonly Option<string[]>? _skipped;
 
+    private Option<string[]>? _only;
+
     /// <param name="isRequired">Otherwise the project in the current folder is meant.</param>
     /// <param name="canSkip">False for a command that takes the project as a whole.</param>
     public ProjectOptions(
@@ -57,6 +59,17 @@ internal sealed class ProjectOptions
         _whenMissing = isRequired ? $"Required argument missing for command: '{command.Name}'." : null;
     }
 
+    /// <summary>Lets the command take single services of the project.</summary>
+    public void AddOnly(Command command)
+    {
+        _only = new("--only")
+        {
+            Description = "Apply only this Compose service, and leave the others as they run; may be repeated",
+            HelpName = "SERVICE",
+        };
+        command.Add(_only);
+    }
+
     public ListOrProject Read(Values values) =>
         _whenMissing is not null && !values.Has(_path) && !values.Has(_files)
             ? throw Values.Misuse(_whenMissing)
@@ -67,5 +80,8 @@ internal sealed class ProjectOptions
                 values.Get(_profiles) ?? [],
                 values.Get(_envFiles) ?? [],
                 _skipped is null ? [] : values.Get(_skipped) ?? []
-            );
+            )
+            {
+                Only = _only is null ? [] : values.Get(_only) ?? [],
+            };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Crux.Operations.History;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
 
@@ -11,6 +12,7 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(Operations.Consents.ConsentJson))]
 [JsonSerializable(typeof(Operations.Copying.CopyJson))]
 [JsonSerializable(typeof(ExplanationJson))]
+[JsonSerializable(typeof(HistoryJson))]
 [JsonSerializable(typeof(HoldJson))]
 [JsonSerializable(typeof(JobsJson))]
 [JsonSerializable(typeof(KhanCheckJson))]

@@ -25,6 +25,7 @@ internal static class ApplyCommand
             [
                 ("crux apply shop.khan --wait", "see 'crux plan' first for what it will change"),
                 ("crux apply compose.yaml --wait", "also sets its secrets"),
+                ("crux apply compose.yaml --only web", "as 'docker compose up web'; the other services stay"),
             ],
         };
         var project = new ProjectOptions(
@@ -32,6 +33,7 @@ internal static class ApplyCommand
             "FILE",
             "A list, whose name is the file's without the extension; or a Compose file"
         );
+        project.AddOnly(command);
         var flags = new ChangeFlags(command);
         waiting.AddTo(command);
         command.NeedKey(options);

@@ -24,6 +24,7 @@ internal static class PreviewCommands
             Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")],
         };
         var project = new ProjectOptions(command, "FILE", "A list, or a Compose file");
+        project.AddOnly(command);
         var flags = new ChangeFlags(command);
         command
             .Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values)))

@@ -45,6 +45,7 @@ internal static class CommandTable
                 new("run", RunCommand.Create),
                 new("publish", PublishCommand.Create),
                 new("import", ImportCommand.Create),
+                new("rollback", HistoryCommands.CreateRollback),
                 new("scale", ScaleCommand.Create),
                 new("delete", ChangeCommands.CreateDelete),
                 new("rebalance", ChangeCommands.CreateRebalance),
@@ -58,6 +59,7 @@ internal static class CommandTable
             "Inspect programs",
             [
                 new("lists", ListsCommand.Create),
+                new("history", HistoryCommands.CreateHistory),
                 new("jobs", JobCommands.CreateJobs),
                 new("ingress", IngressCommand.Create),
                 new("cp", CopyCommand.Create),

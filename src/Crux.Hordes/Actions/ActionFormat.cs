@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Placement.Commands;
 using Google.Protobuf;
 
 namespace Crux.Hordes.Actions;
@@ -10,7 +11,7 @@ public static class ActionFormat
     public const string Kind = "action v1";
 
     /// <summary>The header that carries the document.</summary>
-    public const string Header = "crux-action-bin";
+    public const string Header = AuditTrail.ActionHeader;
 
     /// <summary>What ties a signature to one request. It is empty for a stream of requests, which is null here.</summary>
     public static ByteString HashOf(IMessage? request) =>

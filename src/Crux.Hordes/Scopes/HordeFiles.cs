@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Placement.History;
 using Crux.Placement.Muster;
 
 namespace Crux.Hordes.Scopes;
@@ -43,6 +44,8 @@ internal sealed class HordeFiles
                 .Concat(lists.SelectMany(list => list.Body.Artifacts))
                 .SelectMany(Of)
         );
+        var earlier = await new RevisionStore(info).ListFilesAsync(call.Qualify(""), call.Cancellation);
+        call.Files.UnionWith(earlier.Select(file => file.Checksum));
         lock (_uploads)
             call.Files.UnionWith(_uploads.Keys.Where(it => it.Horde == call.Horde).Select(it => it.Checksum));
     }

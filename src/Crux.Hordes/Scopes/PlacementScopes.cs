@@ -5,6 +5,7 @@ using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Placement;
 using Crux.Placement.Commands;
+using Crux.Placement.Operations;
 using Crux.Protos.Apps;
 using Crux.Scheduling;
 
@@ -48,6 +49,9 @@ public static class PlacementScopes
     {
         var service = Placements.Descriptor;
         table.Add<NameRequest, IntentReply>(service, "GetRevision", HordeRights.View, (request, call) =>
+            request.Name = call.Qualify(request.Name)
+        );
+        table.Add<NameRequest, RevisionState>(service, "GetHistory", HordeRights.View, (request, call) =>
             request.Name = call.Qualify(request.Name)
         );
         table.Add<GetListsRequest, ListState>(
@@ -118,7 +122,7 @@ public static class PlacementScopes
             call.DemandFiles(list.Artifacts.SelectMany(HordeFiles.Of));
             foreach (var change in request.Manifests)
                 call.ReadSigned(change.Document, ManifestBody.Parser, body => HordeNames.HordeOf(body.App));
-            call.Audit = $"apply {list.Name}{(request.AllowStop ? " --allow-stop" : "")}";
+            call.Audit = ApplyAudit.Describe(request, list.Name);
         });
         Add<ApplyRequest>("Update", (request, call) =>
         {

@@ -31,6 +31,9 @@ public sealed class ListChange
     /// <summary>The full name of the service whose count is all that changes; empty for an apply. See <see cref="Retries"/>.</summary>
     public string Scaled { get; set; } = "";
 
+    /// <summary>The full names of the services that are applied; empty for all. Nothing that has failed in the others is tried again.</summary>
+    public IReadOnlyCollection<string> Only { get; set; } = [];
+
     /// <summary>The intent with the change.</summary>
     public IntentSnapshot After { get; }
 
@@ -49,12 +52,15 @@ public sealed class ListChange
 
     private HashSet<string> ManifestApps => field ??= [.. Manifests.Select(it => it.Manifest!.App)];
 
+    private IEnumerable<ListedService> Applied =>
+        (List?.Services ?? []).Where(it => IsMeant(it.Name) && Scaled.Length == 0);
+
     private string OrderKey => $"{IntentKeys.StopOrders}list-{Name}";
 
     public static ListChange Delete(IntentSnapshot intent, string name) => new(intent, name, list: null);
 
     /// <param name="table">Null stores the list whole, with its one signature.</param>
-    /// <param name="manifests">New manifests of its services. The caller commits them with <see cref="ToTransaction"/>.</param>
+    /// <param name="manifests">New manifests of its services. The caller adds their writes to the transaction.</param>
     public static ListChange Apply(
         IntentSnapshot intent,
         Document document,
@@ -81,10 +87,12 @@ public sealed class ListChange
         && Manifests.Count == 0
         && _old.Body.Equals(List?.Body)
         && signatures.CheckList(_old) is null
-        && (
-            Scaled.Length > 0
-            || (_old.Services.All(it => RunsAsListed(_before, _old, it.Name)) && !Retries.OfJobs(_before, List).Any())
-        );
+        && Applied.All(service => RunsAsListed(_before, _old, service.Name))
+        && !Retries.OfJobs(_before, Applied).Any();
+
+    /// <summary>Whether the operator's command is about this service, by its full name.</summary>
+    public bool IsMeant(string service) =>
+        Scaled.Length > 0 ? service == Scaled : Only.Count == 0 || Only.Contains(service);
 
     /// <param name="allowsStop">Whether instances of the covered services may stop without a replacement.</param>
     public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)
@@ -96,6 +104,8 @@ public sealed class ListChange
         ];
         if (List?.Table is not null || _before.RevisionOf(IntentKeys.Tables + Name) > 0)
             writes.Add(new(IntentKeys.Tables + Name, List?.Table?.ToByteArray()));
+        if (List is null && _before.RevisionOf(IntentKeys.Histories + Name) > 0)
+            writes.Add(new(IntentKeys.Histories + Name, null));
         if (allowsStop)
             writes.Add(AllowStops());
         // An order that proctor has not finished was meant for the earlier list, and must not cover this one.
@@ -109,20 +119,32 @@ public sealed class ListChange
         var cleanups = RecordsOfDropped()
             .Concat(_old?.ReleaseImages(After.Services, now) ?? [])
             .Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
-        var retries =
-            Scaled.Length > 0
-                ? Retries.KeepReverts(_before, List!, Scaled)
-                : new([], [.. Retries.OfJobs(_before, List)]);
+        var reverts = List is null ? new([], []) : Retries.KeepReverts(_before, List, IsMeant);
         return new(
-            [new(IntentKeys.ListsLock, _before.ListsLock), .. retries.Conditions],
-            [.. writes, .. retries.Writes, .. cleanups.Take(MaxCleanups)]
+            [new(IntentKeys.ListsLock, _before.ListsLock), .. reverts.Conditions],
+            [.. writes, .. reverts.Writes, .. Retries.OfJobs(_before, Applied), .. cleanups.Take(MaxCleanups)]
         );
+    }
+
+    /// <summary>The same with further writes, which take the place of its own to the same keys.</summary>
+    public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now, IReadOnlyList<InfoWrite> further)
+    {
+        var own = ToTransaction(allowsStop, now);
+        // A job whose record is settled here must not also be asked to run.
+        var settled = further
+            .Select(write => IntentKeys.Split(write.Key))
+            .Where(key => key.Folder == IntentKeys.Jobs)
+            .Select(key => IntentKeys.JobRequests + key.Name);
+        return own with
+        {
+            Writes = [.. further.UnionBy(own.Writes.ExceptBy(settled, write => write.Key), write => write.Key)],
+        };
     }
 
     /// <summary>The services that <c>--allow-stop</c> covers: those that change, or all if none changes or is dropped.</summary>
     public List<string> ListCovered()
     {
-        var services = List?.Services ?? [];
+        var services = (List?.Services ?? []).Where(service => Only.Count == 0 || IsMeant(service.Name)).ToList();
         var documents = ChangedDocuments.ToHashSet();
         var earlier = (_old?.Services ?? []).ToDictionary(service => service.Name);
         var changed = services

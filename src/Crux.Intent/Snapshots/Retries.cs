@@ -10,22 +10,22 @@ public static class Retries
     /// <summary>So that a transaction stays small. The next apply has the rest.</summary>
     private const int MaxJobs = 20;
 
-    /// <summary>The writes that give each failed <c>once</c> job of a list a new run.</summary>
-    public static IEnumerable<InfoWrite> OfJobs(IntentSnapshot intent, AppliedList? list) =>
-        (list?.Services ?? [])
+    /// <summary>The writes that give each failed <c>once</c> job of these a new run.</summary>
+    public static IEnumerable<InfoWrite> OfJobs(IntentSnapshot intent, IEnumerable<ListedService> services) =>
+        services
             .Where(service => service.IsJob && intent.Jobs.GetValueOrDefault(service.Name) is { HasFailed: true })
             .Take(MaxJobs)
             .Select(job => new InfoWrite(IntentKeys.JobRequests + job.Name, []));
 
-    /// <summary>Keeps the other services of a scaled list at the version to which they were reverted.</summary>
+    /// <summary>Keeps the services that a command is not about at the version to which they were reverted.</summary>
     /// <remarks>A new signature is a request. So each such record says that proctor has already looked at the new document.</remarks>
-    public static InfoTransaction KeepReverts(IntentSnapshot intent, AppliedList list, string scaled)
+    public static InfoTransaction KeepReverts(IntentSnapshot intent, AppliedList list, Func<string, bool> isMeant)
     {
         var old = intent.Lists.GetValueOrDefault(list.Name);
         var earlier = (old?.Services ?? []).ToDictionary(service => service.Name);
         List<InfoCondition> conditions = [];
         List<InfoWrite> writes = [];
-        foreach (var service in list.Services.Where(it => it.Name != scaled && earlier.ContainsKey(it.Name)))
+        foreach (var service in list.Services.Where(it => !isMeant(it.Name) && earlier.ContainsKey(it.Name)))
         {
             if (intent.Rollouts.GetValueOrDefault(service.Name) is not { Record.Overruled: true } stored)
                 continue;

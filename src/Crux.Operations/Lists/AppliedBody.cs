@@ -54,6 +54,24 @@ internal static class AppliedBody
             .Select(service => body.Artifacts.FirstOrDefault(artifact => artifact.Instance == InstanceOf(service)))
             .FirstOrDefault();
 
+    /// <summary>Makes the list name another version of one of its services.</summary>
+    public static void SetArtifact(ListBody body, ListArtifact artifact)
+    {
+        var instance = InstanceName.Parse(artifact.Instance);
+        foreach (
+            var (index, _) in body
+                .Artifacts.Index()
+                .Where(it => ServiceNames.ApiOf(it.Item.Instance) == instance.Api)
+                .ToList()
+        )
+            body.Artifacts[index] = artifact;
+        if (
+            KhanList.Read(body.Source).Services.FirstOrDefault(it => it.Name == instance.Api) is
+            { Instance: not null } statement
+        )
+            body.Source = KhanEditor.SetInstance(body.Source, statement, instance);
+    }
+
     /// <summary>The name under which a list has the artifact of a service with an <c>image</c> line.</summary>
     public static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
 

@@ -56,5 +56,15 @@ public static class AppliedLists
         return isName ? typed : Path.GetFileNameWithoutExtension(typed);
     }
 
+    /// <summary>The same, also for a Compose project.</summary>
+    public static async Task<string> NameOfAsync(
+        PlacementClient client,
+        ListOrProject source,
+        CancellationToken cancellationToken
+    ) =>
+        source.NamesProject(client.Session.Caller, mustExist: true)
+            ? ProjectList.NameOf(client.Session, source.Read(client.Session.Caller))
+            : await NameOfAsync(client, source.Target!, cancellationToken);
+
     public static bool HasExtension(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 }

@@ -32,38 +32,37 @@ public static class ComposeProjects
         );
     }
 
-    /// <summary>The list for a preview. It builds images, and changes nothing in the flock.</summary>
+    /// <summary>The draft for a preview. It builds images, and changes nothing in the flock.</summary>
     public static async Task<ListDraft> PreviewAsync(
         PlacementClient client,
-        ComposeOptions project,
+        ListOrProject source,
         ListOverrides overrides,
         CancellationToken cancellationToken
     )
     {
         var session = client.Session;
-        var (state, list) = await ReadAsync(client, project, overrides, cancellationToken);
-        if (DescribeOrphans(state, list) is { } orphans)
+        var (state, list) = await ReadAsync(client, source.Read(session.Caller), overrides, cancellationToken);
+        var part = await ProjectPart.ReadAsync(client, list, source.Only, keyPath: null, cancellationToken);
+        if (part is null && DescribeOrphans(state, list) is { } orphans)
             session.Warn($"{orphans}. 'crux apply' needs {Objection.RemoveOrphans}.");
 
-        var secrets = await ProjectSecrets.ReadAsync(client, list, cancellationToken);
+        var secrets = await ProjectSecrets.ReadAsync(client, list, part?.Chosen, cancellationToken);
         await secrets.TryCompareAsync(session.Options.KeyPath, cancellationToken);
         secrets.DemandNoneLost(state);
 
-        using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
-        var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
-        var body = await file.ResolveAsync(client, keyPath: null, overrides, cancellationToken);
-        list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
-        foreach (var (line, text) in await FindLeftVolumesAsync(client, state, list, cancellationToken))
+        var draft = await ResolveAsync(client, (state, list, part), keyPath: null, overrides, cancellationToken);
+        foreach (
+            var (line, text) in OfChosen(await FindLeftVolumesAsync(client, state, list, cancellationToken), list, part)
+        )
             session.Warn(
                 $"{list.Translation.Origins[line - 1].Service}: {text} 'crux apply' needs {Objection.SwitchVolumes}."
             );
-        body.Source = list.Translation.Text;
-        return new(body) { Manifests = await secrets.PrepareAsync(keyPath: null, cancellationToken) };
+        return draft with { Manifests = await secrets.PrepareAsync(keyPath: null, cancellationToken) };
     }
 
     public static async Task<Outcome<ChangeResult>> ApplyAsync(
         PlacementClient client,
-        ComposeOptions project,
+        ListOrProject source,
         ApplyTerms terms,
         CancellationToken cancellationToken
     )
@@ -71,11 +70,12 @@ public static class ComposeProjects
         var session = client.Session;
         var keyPath = session.KeyPath;
         var overrides = terms.Overrides;
-        var (state, list) = await ReadAsync(client, project, overrides, cancellationToken);
-        if (DescribeOrphans(state, list) is { } orphans && !overrides.RemoveOrphans)
+        var (state, list) = await ReadAsync(client, source.Read(session.Caller), overrides, cancellationToken);
+        var part = await ProjectPart.ReadAsync(client, list, source.Only, keyPath, cancellationToken);
+        if (part is null && DescribeOrphans(state, list) is { } orphans && !overrides.RemoveOrphans)
         {
             var remedy =
-                project.Skipped.Count > 0
+                source.Skipped.Length > 0
                     ? "check --skip, which stops a service that runs, and --profile and --file"
                     : "add the missing --profile or --file, or give this project a name of its own with --project-name";
             throw new Failure(
@@ -84,7 +84,7 @@ public static class ComposeProjects
             );
         }
 
-        var secrets = await ProjectSecrets.ReadAsync(client, list, cancellationToken);
+        var secrets = await ProjectSecrets.ReadAsync(client, list, part?.Chosen, cancellationToken);
         await secrets.CompareAsync(keyPath, cancellationToken);
         secrets.DemandNoneLost(state);
         if (secrets.Pending.FindAll(secret => secret.Value is null) is [_, ..] missing)
@@ -95,21 +95,67 @@ public static class ComposeProjects
                 $"Some secrets have no value; nothing was changed. Give them one in the project, or run: {commands}"
             );
         }
-
         var manifests = await secrets.PrepareAsync(keyPath, cancellationToken);
-
-        using var builder = new ImageBuilder(session, list.Translation, Path.GetDirectoryName(project.Files[0])!);
-        var file = list.File with { Archives = await builder.BuildAsync(cancellationToken) };
-        var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
-        list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
-        body.Source = list.Translation.Text;
+        var draft = await ResolveAsync(client, (state, list, part), keyPath, overrides, cancellationToken);
 
         const string Advice = $"Undo the change, or add {Objection.SwitchVolumes}; the old volume is kept either way.";
         var left = overrides.SwitchVolumes ? [] : await FindLeftVolumesAsync(client, state, list, cancellationToken);
-        ProjectReport.Demand(session, list.Translation, "volume", left.Select(it => (it.Line, $"{it.Text} {Advice}")));
-        var draft = new ListDraft(body) { Manifests = manifests };
-        return await ListChanges.ApplyDraftAsync(client, draft, keyPath, terms, cancellationToken);
+        ProjectReport.Demand(
+            session,
+            list.Translation,
+            "volume",
+            OfChosen(left, list, part).Select(it => (it.Line, $"{it.Text} {Advice}"))
+        );
+        // The other services come from the applied list, so another apply in between would be undone.
+        if (part is not null && terms.Conditions.Revision is null)
+            terms = terms with { Conditions = new(part.ListRevision) };
+        return await ListChanges.ApplyDraftAsync(
+            client,
+            draft with
+            {
+                Manifests = manifests,
+            },
+            keyPath,
+            terms,
+            cancellationToken
+        );
     }
+
+    // Builds and resolves the images.
+    private static async Task<ListDraft> ResolveAsync(
+        PlacementClient client,
+        (ProjectState State, ProjectList List, ProjectPart? Part) project,
+        string? keyPath,
+        ListOverrides overrides,
+        CancellationToken cancellationToken
+    )
+    {
+        var (state, list, part) = project;
+        var built = part?.WithOwnBuilds(list) ?? list.Translation;
+        using var builder = new ImageBuilder(client.Session, built, Path.GetDirectoryName(list.File.Path)!);
+        var file = list.File with { Archives = await builder.BuildAsync(cancellationToken), Only = part?.Chosen };
+        var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
+        list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
+        body.Source = list.Translation.Text;
+        return part is null
+            ? new(body)
+            : new(await part.MergeAsync(client, body, cancellationToken))
+            {
+                Only = [.. part.Chosen.Order(StringComparer.Ordinal)],
+            };
+    }
+
+    private static IEnumerable<(int Line, string Text)> OfChosen(
+        List<(int Line, string Text)> problems,
+        ProjectList list,
+        ProjectPart? part
+    ) =>
+        part is null
+            ? problems
+            : problems.IntersectBy(
+                list.File.List.Services.Where(it => part.Chosen.Contains(it.Name)).Select(it => it.Line),
+                it => it.Line
+            );
 
     private static async Task<(ProjectState, ProjectList)> ReadAsync(
         PlacementClient client,

@@ -11,13 +11,20 @@ public sealed class ImageReuse(WantedImage wanted, IReadOnlyList<HeldImage> held
     /// <summary>What the list runs under this name now.</summary>
     public ResolvedImage? Running => held.FirstOrDefault(it => it.IsOwn && it.Wanted == wanted)?.Image;
 
+    // After 'crux apply --only', the services of one tag may run different images.
+    private bool HasOneImage =>
+        held.Where(it => it.IsOwn && it.Wanted == wanted).DistinctBy(it => it.Image.Artifact.Checksum).Count() == 1;
+
     /// <summary>The image that the registry would send; null if the flock is not known to hold it.</summary>
     public ResolvedImage? FindCurrent(TagAnswer answer) =>
         answer is TagAnswer.Found found ? Find(it => it.Image.Digest == found.Digest) : null;
 
     /// <summary>Whether the tag is known to name something else than <see cref="Running"/>.</summary>
     public bool HasMoved(TagAnswer answer) =>
-        answer is TagAnswer.Found found && Running is { HasOrigin: true } running && running.Digest != found.Digest;
+        answer is TagAnswer.Found found
+        && Running is { HasOrigin: true } running
+        && running.Digest != found.Digest
+        && HasOneImage;
 
     /// <summary>The image to go on with while the registry sends none; null if a new one is needed.</summary>
     public ResolvedImage? FindSubstitute(TagAnswer answer)

@@ -7,6 +7,7 @@ using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Store.Wire;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace Crux.Operations.Lists;
 
@@ -31,7 +32,7 @@ public static class ListChanges
                 ExitCode.Usage,
                 "The plan of a Compose file has no id, because it leaves out secrets. Use --if-revision."
             )
-            : await ComposeProjects.ApplyAsync(client, source.Read(session.Caller), terms, cancellationToken);
+            : await ComposeProjects.ApplyAsync(client, source, terms, cancellationToken);
     }
 
     public static async Task<Outcome<ChangeResult>> DeleteAsync(
@@ -41,10 +42,7 @@ public static class ListChanges
     )
     {
         var client = new PlacementClient(session);
-        var source = request.Source;
-        var name = source.NamesProject(session.Caller, mustExist: true)
-            ? ProjectList.NameOf(session, source.Read(session.Caller))
-            : await AppliedLists.NameOfAsync(client, source.Target!, cancellationToken);
+        var name = await AppliedLists.NameOfAsync(client, request.Source, cancellationToken);
         var deletion = new NameRequest { Name = name, AllowStop = session.AllowsStop };
         if (
             await new ListConditions(request.IfRevision).DemandAsync(client, name, body: null, cancellationToken) is
@@ -79,12 +77,14 @@ public static class ListChanges
     }
 
     /// <summary>Commits a draft, and waits for it if that is asked for.</summary>
+    /// <param name="committed">Runs once the change is stored, if it is one.</param>
     public static async Task<Outcome<ChangeResult>> ApplyDraftAsync(
         PlacementClient client,
         ListDraft draft,
         string keyPath,
         ApplyTerms terms,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Action? committed = null
     )
     {
         var (overrides, conditions, wait) = terms;
@@ -93,24 +93,42 @@ public static class ListChanges
         using var key = OperatorOrders.Read(keyPath);
         var revision = await conditions.DemandAsync(client, name, draft.Body, cancellationToken);
         var reply = await SendAsync(client, key, draft, revision, overrides, cancellationToken);
+        if (reply.Changed)
+            committed?.Invoke();
         if (draft.Manifests.Sum(it => it.Secrets.Count) is > 0 and var secrets)
             client.Session.Report($"Set {PlacementText.Count(secrets, "secret")}.");
         var (watched, rollouts) = (new StateRequest { List = name }, new RolloutWait(isRevertWanted: false));
         if (!wait.IsAsked)
             await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
-        var done = reply.Changed
-            ? $"Applied the list '{name}', with {PlacementText.Count(list.Services.Count, "service")}."
-            : $"The list '{name}' is unchanged.";
+        var done =
+            !reply.Changed ? $"The list '{name}' is unchanged."
+            : draft.RollbackTo > 0 ? $"Rolled the list '{name}' back to revision {draft.RollbackTo}."
+            : draft.Only.Count > 0 ? $"Applied {PlacementText.Names([.. draft.Only])} of the list '{name}'."
+            : $"Applied the list '{name}', with {PlacementText.Count(list.Services.Count, "service")}.";
         return await Waiting.FinishAsync(
             client,
             reply,
             done,
             wait,
             watched,
-            state => rollouts.OfList(state, list.Services.Count),
+            state =>
+                draft.Only.Count == 0
+                    ? rollouts.OfList(state, list.Services.Count)
+                    : rollouts.OfList(PartOf(state, draft.Only), draft.Only.Count),
             cancellationToken,
             verdict => IngressWait.ConfirmAsync(client, list, verdict, wait.Limit, cancellationToken)
         );
+    }
+
+    // A service that is left as it is may be broken or at its canary, which says nothing of the applied ones.
+    private static PlacementState PartOf(PlacementState state, IReadOnlyCollection<string> services)
+    {
+        var part = state.Clone();
+        part.Services.Clear();
+        part.Services.AddRange(state.Services.Where(service => services.Contains(service.Name)));
+        part.Instances.Clear();
+        part.Instances.AddRange(state.Instances.Where(instance => services.Contains(instance.Name)));
+        return part;
     }
 
     /// <summary>Signs a resolved list, and stores it.</summary>
@@ -134,6 +152,9 @@ public static class ListChanges
             Table = ServiceTables.Sign(key.Signer, flockId, document),
             AllowStop = client.Session.AllowsStop,
             Flags = { overrides.Flags },
+            Scaled = draft.Scaled,
+            RollbackTo = draft.RollbackTo,
+            Only = { draft.Only },
         };
         foreach (var update in draft.Manifests)
         {
@@ -152,6 +173,20 @@ public static class ListChanges
         }
         if (revision is not null)
             request.IfRevision = revision.Value;
-        return await client.Calls.ApplyAsync(request, client.Options(cancellationToken));
+        try
+        {
+            return await client.Calls.ApplyAsync(request, client.Options(cancellationToken));
+        }
+        catch (RpcException lost)
+            when (lost.StatusCode is StatusCode.Unavailable or StatusCode.Internal
+                && !cancellationToken.IsCancellationRequested
+            )
+        {
+            throw new Failure(
+                ExitCode.Unreachable,
+                "The node went away before it answered, so the flock has either all of this change or none of it. "
+                    + $"'crux history {draft.Body.Name}' on another node shows which."
+            );
+        }
     }
 }

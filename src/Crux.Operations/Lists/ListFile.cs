@@ -28,6 +28,9 @@ public sealed record ListFile(string Path, string Name, string Text)
     /// <summary>For a list from the API: the applied one, which stands in for the templates, folders and images that were not sent.</summary>
     public ListBody? Applied { get; init; }
 
+    /// <summary>The services whose images are resolved; null for all.</summary>
+    public IReadOnlySet<string>? Only { get; init; }
+
     /// <summary>Those of its templates and time zones included.</summary>
     public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors];
 
@@ -168,7 +171,11 @@ public sealed record ListFile(string Path, string Name, string Text)
             );
         }
         Demand(client.Session, [.. errors.OrderBy(error => error.Line)]);
-        var containers = List.Services.Where(service => service.Program.Image is { Length: > 0 }).ToList();
+        var containers = List
+            .Services.Where(service =>
+                service.Program.Image is { Length: > 0 } && Only?.Contains(service.Name) != false
+            )
+            .ToList();
         await new ListImages(client, this, keyPath, overrides).AddAsync(containers, body, cancellationToken);
         Demand(client.Session, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
@@ -179,7 +186,7 @@ public sealed record ListFile(string Path, string Name, string Text)
             );
     }
 
-    private static async Task<(MusterRecord? Record, MusterEntry? Entry)> FindAsync(
+    internal static async Task<(MusterRecord? Record, MusterEntry? Entry)> FindAsync(
         NodeConnection node,
         string? keyPath,
         string wanted,

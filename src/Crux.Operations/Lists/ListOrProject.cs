@@ -14,6 +14,9 @@ public sealed record ListOrProject(
     string[] Skipped
 )
 {
+    /// <summary>The services of the project that are meant; empty for all.</summary>
+    public string[] Only { get; init; } = [];
+
     /// <summary>Whether it names a Compose project, and not a list.</summary>
     /// <param name="mustExist">The argument may also be the name of a list, so it counts only if there is such a file.</param>
     /// <exception cref="Failure">It names a list, and has an option for projects.</exception>
@@ -30,6 +33,7 @@ public sealed record ListOrProject(
             : Profiles.Length > 0 ? "--profile"
             : EnvFiles.Length > 0 ? "--env-file"
             : Skipped.Length > 0 ? "--skip"
+            : Only.Length > 0 ? "--only"
             : null;
         return option is { } given
             ? throw new Failure(

@@ -17,12 +17,7 @@ public static class ListPlans
         var (source, overrides) = request;
         if (source.NamesProject(session.Caller))
         {
-            var draft = await ComposeProjects.PreviewAsync(
-                client,
-                source.Read(session.Caller),
-                overrides,
-                cancellationToken
-            );
+            var draft = await ComposeProjects.PreviewAsync(client, source, overrides, cancellationToken);
             return await PlanAsync(client, draft, overrides, planId: null, cancellationToken);
         }
         var file = await ListFile.ReadAsync(client, source.Target!, keyPath: null, cancellationToken);
@@ -43,7 +38,7 @@ public static class ListPlans
         CancellationToken cancellationToken
     )
     {
-        var preview = await client.Calls.PreviewAsync(draft.ToPreview(), client.Options(cancellationToken));
+        var preview = await draft.PreviewAsync(client, cancellationToken);
         var judged = Judge(client.Session, preview, overrides, planId);
         return judged with { Value = judged.Value with { Settings = draft.ListSettings() } };
     }

@@ -5,7 +5,7 @@ namespace Crux.Operations.Lists;
 /// <summary>The answer of <c>crux plan</c>, <c>crux whatif</c> and <c>crux scale --dry-run</c>.</summary>
 /// <param name="PlanId">For <c>--if-plan</c>; null if the plan is not of a khan list.</param>
 [AnswerOf("plan", "whatif lose")]
-[AnswerOf("scale", When = "with --dry-run")]
+[AnswerOf("scale", "rollback", When = "with --dry-run")]
 public sealed record PlanJson(
     List<string> LostNodes,
     List<ServiceChangeJson> Services,

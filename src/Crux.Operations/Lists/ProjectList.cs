@@ -52,7 +52,9 @@ internal sealed class ProjectList
 
         // A statement of the top-level 'x-crux' names its own volumes.
         var translated = File.List.Services.Where(it => Translation.Origins[it.Line - 1].Service.Length > 0);
-        foreach (var service in translated.Where(service => !service.Program.IsJob))
+        foreach (
+            var service in translated.Where(service => !service.Program.IsJob && declared.ContainsKey(service.Name))
+        )
         {
             var paths = declared[service.Name].ToList();
             // What a service has, it keeps, even if its new image declares less.

@@ -39,14 +39,18 @@ internal sealed class ProjectSecrets
     public List<ServiceSecret> Pending => [.. _secrets.Where(it => ReferenceOf(it) is null || _differing.Contains(it))];
 
     /// <summary>Until <see cref="CompareAsync"/>, each secret that is set counts as unchanged.</summary>
+    /// <param name="only">The services that are applied; null for all.</param>
     public static async Task<ProjectSecrets> ReadAsync(
         PlacementClient client,
         ProjectList list,
+        IReadOnlySet<string>? only,
         CancellationToken cancellationToken
     )
     {
-        var secrets = list.Translation.Secrets;
-        var apps = secrets.Select(it => it.Api).Union(list.MissingVariables.Select(it => it.Api));
+        var secrets = list.Translation.Secrets.Where(it => only?.Contains(it.Api) != false).ToList();
+        var apps = secrets
+            .Select(it => it.Api)
+            .Union(list.MissingVariables.Select(it => it.Api).Where(api => only?.Contains(api) != false));
         return new(
             client,
             list,
@@ -101,7 +105,11 @@ internal sealed class ProjectSecrets
     {
         var pending = Pending.ToLookup(secret => secret.Api);
         var messages = _list.Variables.FindLostSince(state.Source).ToList();
-        foreach (var own in _list.MissingVariables.GroupBy(unset => unset.Api))
+        foreach (
+            var own in _list
+                .MissingVariables.Where(unset => _present.ContainsKey(unset.Api))
+                .GroupBy(unset => unset.Api)
+        )
         {
             var unchanged = _secrets.Where(it => it.Api == own.Key).Except(pending[own.Key]).Select(it => it.Key);
             var changed = (_present[own.Key].Manifest?.Secrets.Keys ?? []).Except(unchanged).ToList();
@@ -140,7 +148,7 @@ internal sealed class ProjectSecrets
         using var signer = await ManifestSigner.OpenAsync(_client.Node, keyPath, cancellationToken);
         var services = _secrets.Select(secret => _present[secret.Api]).Distinct().ToList();
         var pending = Pending.ToLookup(secret => secret.Api);
-        var changing = services.Where(it => pending.Contains(it.App) || NeedsNewSignature(signer, it)).ToHashSet();
+        var changing = services.Where(it => pending.Contains(it.App) || signer.NeedsNewSignature(it)).ToHashSet();
         signer.DemandVerified(changing.Where(it => it.Manifest is not null).Select(it => (it.App, it.Manifest!)));
         return [.. services.Select(it => changing.Contains(it) ? Prepare(it) : new(it, Next: null, Secrets: []))];
 
@@ -166,20 +174,6 @@ internal sealed class ProjectSecrets
 
     /// <summary>Whether a value of a manifest is no setting, but a digest of release 0.3.0.</summary>
     public static bool IsDigest(string key) => key.StartsWith(DigestPrefix, StringComparison.Ordinal);
-
-    // Nodes refuse the manifest of a removed operator. To sign it again restarts nothing.
-    private static bool NeedsNewSignature(ManifestSigner signer, PresentManifest present)
-    {
-        try
-        {
-            return signer.FindProblem(present.App, present.Manifest!) is not null;
-        }
-        catch (Failure)
-        {
-            // This key can't judge the signer, and need not: it signs nothing of this manifest.
-            return false;
-        }
-    }
 
     private string? ReferenceOf(ServiceSecret secret) =>
         _present[secret.Api].Manifest?.Secrets.GetValueOrDefault(secret.Key);

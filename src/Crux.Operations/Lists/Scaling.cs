@@ -2,7 +2,6 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Operations.Files;
 using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
@@ -36,7 +35,7 @@ public static class Scaling
         var reply = await ListChanges.SendAsync(
             client,
             key,
-            new(body),
+            new(body) { Scaled = service },
             list.Revision,
             terms.Overrides,
             cancellationToken
@@ -133,32 +132,25 @@ public static class Scaling
     }
 
     // A new list ends the updates of the old one, so it has to name the versions that they brought.
-    private static async Task KeepVersionsAsync(
+    internal static async Task KeepVersionsAsync(
         PlacementClient client,
         ListBody body,
         ListState list,
-        string keyPath,
+        string? keyPath,
         CancellationToken cancellationToken
     )
     {
         var running = list.Instances.Select(InstanceName.Parse).ToDictionary(instance => instance.Api);
-        foreach (
-            var (index, listed) in body
-                .Artifacts.Select(artifact => InstanceName.Parse(artifact.Instance))
-                .Index()
-                .ToList()
-        )
+        foreach (var listed in body.Artifacts.Select(artifact => InstanceName.Parse(artifact.Instance)).ToList())
         {
             if (!running.TryGetValue(listed.Api, out var instance) || instance.Equals(listed))
                 continue;
-            var record = await MusterLookup.FindAsync(client.Node, keyPath, instance.ToString(), cancellationToken)
+            var record = (await ListFile.FindAsync(client.Node, keyPath, instance.ToString(), cancellationToken)).Record
                 ?? throw new Failure(
                     ExitCode.No,
                     $"{instance} runs, but is no longer published; nothing was changed. Publish it again."
                 );
-            body.Artifacts[index] = ListFormat.ArtifactOf(record);
-            if (Find(body.Source, listed.Api) is { Instance: not null } statement)
-                body.Source = KhanEditor.SetInstance(body.Source, statement, instance);
+            AppliedBody.SetArtifact(body, ListFormat.ArtifactOf(record));
         }
     }
 

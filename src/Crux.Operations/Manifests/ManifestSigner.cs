@@ -44,6 +44,20 @@ internal sealed class ManifestSigner : IDisposable
     public string? FindProblem(string app, Manifest manifest) =>
         _roles is null ? null : manifest.FindProblem(_node.Qualify(app), _flockId, _roles);
 
+    /// <summary>Whether nodes refuse it, as that of a removed operator. To sign it again restarts nothing.</summary>
+    public bool NeedsNewSignature(PresentManifest present)
+    {
+        try
+        {
+            return present.Manifest is { } manifest && FindProblem(present.App, manifest) is not null;
+        }
+        catch (Failure)
+        {
+            // This key can't judge the signer, and need not while it signs nothing of this manifest.
+            return false;
+        }
+    }
+
     /// <summary>Call it before signing anything of these. Otherwise a node could add a value and have the operator sign it.</summary>
     /// <exception cref="Failure">One can't be verified, and the operator does not believe the node.</exception>
     public void DemandVerified(IEnumerable<(string App, Manifest Manifest)> manifests)

@@ -7,6 +7,7 @@ namespace Crux.Operations.Services;
     "delete",
     "restart",
     "scale",
+    "rollback",
     "rebalance",
     "node drain",
     "node undrain",

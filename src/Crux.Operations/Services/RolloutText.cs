@@ -9,6 +9,8 @@ namespace Crux.Operations.Services;
 /// <summary>Puts rollouts into words.</summary>
 public static class RolloutText
 {
+    private const int ShortIdLength = 12;
+
     private const int BarWidth = 24,
         OutputLines = 20;
 
@@ -99,6 +101,15 @@ public static class RolloutText
         }
     }
 
-    public static string Versions(RolloutSummary summary) =>
-        summary.From.Length == 0 || summary.From == summary.To ? summary.To : $"{summary.From} -> {summary.To}";
+    public static string Versions(RolloutSummary summary)
+    {
+        // All images of a service have one instance name, so only the image and the revision tell its rollouts apart.
+        var id = summary.ImageId.Split(':')[^1];
+        var to =
+            summary.Image.Length > 0 ? $"{summary.Image} (id {id[..Math.Min(id.Length, ShortIdLength)]})" : summary.To;
+        var versions = summary.From.Length == 0 || summary.From == summary.To ? to : $"{summary.From} -> {summary.To}";
+        return summary is { Image.Length: > 0, ListRevision: > 0 }
+            ? $"revision {summary.ListRevision}, {versions}"
+            : versions;
+    }
 }

@@ -23,6 +23,14 @@ public sealed record UpdateJson(
     string LastOutput
 )
 {
+    /// <summary>That of <c>crux history</c> which has asked for it; null if a manifest or an update has.</summary>
+    public long? ListRevision { get; init; }
+
+    /// <summary>Null unless the service has an <c>image</c> line.</summary>
+    public string? Image { get; init; }
+
+    public string? ImageId { get; init; }
+
     public static UpdateJson Of(string name, string state, RolloutSummary it) =>
         new(
             name,
@@ -40,7 +48,12 @@ public sealed record UpdateJson(
             [],
             "",
             ""
-        );
+        )
+        {
+            ListRevision = it.ListRevision == 0 ? null : it.ListRevision,
+            Image = it.Image.Length == 0 ? null : it.Image,
+            ImageId = it.ImageId.Length == 0 ? null : it.ImageId,
+        };
 
     public static UpdateJson Of(ServiceState service, string lastOutput) =>
         Of(service.Name, service.Rollout.State, service.Rollout.Summary) with

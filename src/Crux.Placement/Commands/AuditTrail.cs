@@ -6,4 +6,7 @@ public static class AuditTrail
     public const string Settings = "settings",
         Work = "work",
         Connections = "connections";
+
+    /// <summary>The header of a call that is a signed action, and is recorded as such.</summary>
+    public const string ActionHeader = "crux-action-bin";
 }

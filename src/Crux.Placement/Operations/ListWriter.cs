@@ -3,6 +3,7 @@ using Crux.Documents;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Placement.History;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
@@ -23,6 +24,8 @@ internal sealed class ListWriter(
 {
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 32;
+
+    private readonly RevisionStore _revisions = new(info);
 
     private DateTimeOffset Now => node.Clock.Time.GetUtcNow();
 
@@ -45,8 +48,9 @@ internal sealed class ListWriter(
         }
     }
 
-    public Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken) =>
-        RepeatAsync(
+    public async Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await RepeatAsync(
             (intent, _) =>
             {
                 if (!intent.Lists.ContainsKey(request.Name))
@@ -59,6 +63,9 @@ internal sealed class ListWriter(
             },
             cancellationToken
         );
+        await _revisions.SweepDeletedAsync(Now);
+        return reply;
+    }
 
     // The change is committed only if no list has changed since this snapshot, so the check holds until then.
     private static void DemandRevision(IntentSnapshot intent, string name, long revision)
@@ -101,7 +108,11 @@ internal sealed class ListWriter(
             service.Name
         );
         var resolver = new VersionResolver(intent, signatures);
-        var objections = ChangeRules.Check(intent.WithManifests(change.Manifests), change.List!, FindPresent);
+        var objections = ChangeRules
+            .Check(intent.WithManifests(change.Manifests), change.List!, FindPresent)
+            .Where(it =>
+                it.Service.Length == 0 || change.IsMeant(HordeNames.Qualify(change.List!.Body.Horde, it.Service))
+            );
         if (Objection.FindRefusal(objections, flags) is { } refusal)
             throw PlacementFault.WouldStop(refusal);
 
@@ -149,6 +160,8 @@ internal sealed class ListWriter(
             [.. batch.Manifests.Select(it => new Document(it.Raw))]
         );
         var list = change.List!;
+        change.Scaled = request.Scaled.Length > 0 ? HordeNames.Qualify(list.Body.Horde, request.Scaled) : "";
+        change.Only = [.. request.Only.Select(service => HordeNames.Qualify(list.Body.Horde, service))];
         var signed = change.ChangedDocuments.Select(it => it.List).Prepend(list);
         var ofNetworks = list.Networks is { } networks ? signatures.CheckNetworks(networks, list.Name) : null;
         if ((signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) ?? ofNetworks) is { } problem)
@@ -184,9 +197,19 @@ internal sealed class ListWriter(
         if (intent.Lists.ContainsKey(list.Name))
             warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
         await batch.StageAsync(cancellationToken);
-        var own = change.ToTransaction(request.AllowStop, Now);
-        var whole = new InfoTransaction([.. own.Conditions, manifestsUnchanged], [.. own.Writes, .. batch.Writes]);
-        return await TryCommitAsync(change, whole, warnings, cancellationToken);
+        var history = await new HistoryHandler(node, _revisions, queries).StageAsync(
+            intent,
+            change,
+            request,
+            warnings,
+            cancellationToken
+        );
+        var whole = change.ToTransaction(request.AllowStop, Now, [.. batch.Writes, .. history]);
+        whole = whole with { Conditions = [.. whole.Conditions, manifestsUnchanged] };
+        var reply = await TryCommitAsync(change, whole, warnings, cancellationToken);
+        if (reply is not null)
+            await _revisions.SweepAsync(list.Name, Now);
+        return reply;
     }
 
     // Proctor checks again when it takes the change, so a list that passes here unchecked still stops nothing.
@@ -225,6 +248,16 @@ internal sealed class ListWriter(
         CancellationToken cancellationToken
     )
     {
+        if (
+            transaction.Writes.Count > InfoLimits.MaxOperations
+            || transaction.Writes.Sum(it => it.Key.Length + (it.Value?.Length ?? 0)) > InfoLimits.MaxTransactionBytes
+        )
+        {
+            throw CallFault.Refused(
+                $"The list and its new manifests exceed one transaction of {InfoLimits.MaxOperations} writes and "
+                    + $"{InfoLimits.MaxTransactionBytes >> 20} MiB, so nothing was changed. Split the list."
+            );
+        }
         var outcome = await info.CommitAsync(transaction, cancellationToken);
         var dangling = change.After.FindDanglingNames(HordeNames.HordeOf(change.Name));
         return outcome.Succeeded

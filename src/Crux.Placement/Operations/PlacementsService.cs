@@ -3,8 +3,11 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Placement.Commands;
+using Crux.Placement.History;
 using Crux.Plumbing;
 using Crux.Scheduling;
+using Crux.Services.Hordes;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Grpc.Core;
@@ -26,8 +29,28 @@ internal sealed class PlacementsService(
     private readonly ListWriter _lists = new(node, info, manifests, queries, reader);
     private readonly MoveWriter _moves = new(node, info, queries, reader);
 
-    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>
-        _lists.ApplyAsync(request, context.CancellationToken);
+    public override async Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context)
+    {
+        var reply = await _lists.ApplyAsync(request, context.CancellationToken);
+        // A horde's scope and a signed action record the call themselves.
+        var isRecorded =
+            CallerHorde.Of(context).Length > 0 || context.RequestHeaders.Get(AuditTrail.ActionHeader) is not null;
+        if (reply.Changed && !isRecorded && (request.RollbackTo > 0 || request.Only.Count > 0))
+            reply.Warnings.AddRange(await ApplyAudit.RecordAsync(new HordeAuditStore(node, info), request));
+        return reply;
+    }
+
+    public override async Task GetHistory(
+        NameRequest request,
+        IServerStreamWriter<RevisionState> responseStream,
+        ServerCallContext context
+    )
+    {
+        var intent = await reader.ReadAsync(context.CancellationToken);
+        var history = new HistoryHandler(node, new RevisionStore(info), queries);
+        foreach (var revision in await history.ReadAsync(intent, request.Name, context.CancellationToken))
+            await responseStream.WriteAsync(revision, context.CancellationToken);
+    }
 
     public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) =>
         _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);

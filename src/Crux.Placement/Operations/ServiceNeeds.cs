@@ -1,22 +1,29 @@
 using Crux.Contracts.Files;
 using Crux.Intent.Lists;
-using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Placement.History;
 using Crux.Placement.Muster;
 using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;
 
-/// <summary>Keeps the secrets and the archives of the versions that run, may soon run, or are the way back.</summary>
+/// <summary>Keeps the secrets and the archives of the versions that run, may soon run, or are the way back, and those of the lists' revisions.</summary>
 internal static class ServiceNeeds
 {
-    public static void Register(NodeContext node, IPastiche pastiche, ManifestSystem manifests, IntentReader reader)
+    public static void Register(
+        RevisionStore revisions,
+        IPastiche pastiche,
+        ManifestSystem manifests,
+        IntentReader reader
+    )
     {
         manifests.KeepSecrets(async token =>
             (await ListVersionsAsync(reader, token))
                 .SelectMany(service => service.Sources.Manifests)
                 .SelectMany(it => it.Secrets.Values)
         );
+
+        manifests.KeepSecrets(revisions.ListSecretsAsync);
 
         manifests.FindReaders = async (owner, token) =>
             from service in (await reader.ReadCatalogAsync(token)).Stored
@@ -31,6 +38,11 @@ internal static class ServiceNeeds
             from sum in service.Checksums
             where Checksum.TryParse(sum, out _, out _)
             select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'")
+        );
+        pastiche.Retention.KeepInFlock(async token =>
+            from file in await revisions.ListFilesAsync(prefix: "", token)
+            where Checksum.TryParse(file.Checksum, out _, out _)
+            select new FileReference(Checksum.Parse(file.Checksum), $"revision {file.Number} of the list '{file.List}'")
         );
     }
 

@@ -7,6 +7,7 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Placement.Commands;
 using Crux.Placement.Dean;
+using Crux.Placement.History;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
 using Crux.Plumbing;
@@ -70,7 +71,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
             system._term.Current.Driver?.Runs(host, service) == true
             || system._loans.Has(host, service, node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         muster.KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
-        ServiceNeeds.Register(node, pastiche, manifests, system._intent);
+        ServiceNeeds.Register(new RevisionStore(info), pastiche, manifests, system._intent);
         return system;
     }
 

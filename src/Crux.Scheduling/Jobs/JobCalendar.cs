@@ -11,7 +11,7 @@ public static class JobCalendar
     public const uint Version = 1;
 
     /// <summary>Older runs are forgotten.</summary>
-    private const int MaxRuns = 20;
+    internal const int MaxRuns = 20;
 
     /// <summary>A stored time so far ahead came from a wrong clock, and must not stop the schedule.</summary>
     private const long MaxAheadMs = 24 * 3_600_000;

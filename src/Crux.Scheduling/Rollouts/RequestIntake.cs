@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Intent.History;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
@@ -147,5 +148,8 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             From = from,
             To = next.Instance,
             StartedUnixMs = nowUnixMs,
+            ListRevision = HistoryBook.NumberOf(catalog.Intent, next),
+            Image = next.Statement.Program.Image ?? "",
+            ImageId = next.Statement.Program.Image is { Length: > 0 } ? next.Artifact.Checksum : "",
         };
 }

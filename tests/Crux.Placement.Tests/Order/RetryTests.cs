@@ -60,6 +60,25 @@ public sealed class RetryTests
     }
 
     [Fact]
+    public void Applying_one_service_leaves_another_reverted()
+    {
+        var flock = new Shop().Start();
+        var broken = new Shop { Proxy = "/crash" };
+        flock.Apply(broken.Text);
+        flock.Run(30);
+
+        var change = SimulatedFlock.ChangeOf(
+            flock.Proctor.Intent,
+            SimulatedFlock.Body((broken with { Web = "/web new" }).Text)
+        );
+        change.Only = ["web1"];
+        flock.Commit(change.ToTransaction(allowsStop: false, default).Writes);
+        flock.Run(60);
+
+        Assert.Equal(("2 done", "2 reverted"), (StateOf(flock, "web1"), StateOf(flock, "proxy1")));
+    }
+
+    [Fact]
     public void A_service_is_scaled_and_stopped_while_one_that_it_comes_after_is_at_its_canary()
     {
         var shop = new Shop { DbLines = "update canary 1" };

@@ -1,0 +1,11 @@
+namespace Crux.Intent.History;
+
+/// <summary>The values of <see cref="ListRevision.Cause"/>.</summary>
+public static class RevisionCauses
+{
+    public const string Apply = "apply",
+        Scale = "scale",
+        Rollback = "rollback",
+        Update = "update",
+        Settings = "settings";
+}
