@@ -56,7 +56,7 @@ public static class Scaling
             done,
             terms.Wait,
             watched,
-            state => WaitVerdict.OfServices(state, 1),
+            RolloutWait.OfScale,
             cancellationToken
         );
     }
@@ -99,7 +99,13 @@ public static class Scaling
         await KeepVersionsAsync(client, body, list, keyPath, cancellationToken);
         terms.Conditions.Demand(list.Name, body, list);
         var preview = await client.Calls.PreviewAsync(new() { List = body }, client.Options(cancellationToken));
-        DemandNoReplacement(preview, list.Name);
+        // The preview is that of an apply, which would also finish or retry the rollouts of the other services.
+        foreach (var other in preview.Services.Where(it => it.Name != service && IsReplaced(it)).ToList())
+            preview.Services.Remove(other);
+        foreach (var other in preview.Objections.Where(it => it.Service != service).ToList())
+            preview.Objections.Remove(other);
+        if (preview.Services.Any(IsReplaced))
+            await DemandRollingAsync(client, service, list.Name, cancellationToken);
         return (list, body, preview);
     }
 
@@ -154,21 +160,23 @@ public static class Scaling
         }
     }
 
-    private static void DemandNoReplacement(PreviewReply preview, string list)
+    private static bool IsReplaced(ServiceChange change) => change.Totals.GetValueOrDefault("replace") > 0;
+
+    // A rollout that is under way goes on with the new count. One that was reverted or refused would begin again.
+    private static async Task DemandRollingAsync(
+        PlacementClient client,
+        string service,
+        string list,
+        CancellationToken cancellationToken
+    )
     {
-        if (
-            preview
-                .Services.Where(service => service.Totals.GetValueOrDefault("replace") > 0)
-                .Select(service => service.Name)
-                .ToList()
-            is [_, ..] names
-        )
-        {
-            throw new Failure(
-                ExitCode.No,
-                $"Scaling would also replace instances of {PlacementText.Names(names)}, which differ from the list '{list}'; "
-                    + "nothing was changed. Wait for the rollout to end; after a revert, edit the list and apply it. See 'crux update status'."
-            );
-        }
+        var state = await client.GetStateAsync(new() { Service = service, OmitInstances = true }, cancellationToken);
+        if (state.Services is [{ RefusedChange: "", Rollout.Summary.Phase: RolloutPhase.Rolling }])
+            return;
+        throw new Failure(
+            ExitCode.No,
+            $"Scaling would also replace the instances of {service}, which differ from the list '{list}'; "
+                + $"nothing was changed. After a revert, edit the list and apply it. See 'crux update status {service}'."
+        );
     }
 }

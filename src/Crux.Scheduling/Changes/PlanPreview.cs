@@ -44,6 +44,8 @@ public sealed class PlanPreview
             throw new RefusalException(refusal);
         var others = _before.Values.Where(service => service.List != list.Name);
         _after = _intent.Bound(list).UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
+        if (list.Ingress is not null || _intent.IngressList?.Name == list.Name)
+            _situation = _situation with { TriedIngress = list };
         _intent = _intent.With(list);
         _situation = _situation with { TriedList = list };
     }
