@@ -60,7 +60,7 @@ public sealed class StorageTests
             .Says(MessageKind.Todo, "/etc/crux/consent");
         TranslateWeb("volumes: [./conf:/etc/app]", ("conf/a", "x")).Says(MessageKind.Note, "taken for configuration");
         TranslateWeb("volumes: [./site:/srv:ro]", ("site/a", new string('x', 300_000)))
-            .Says(MessageKind.Todo, "too large");
+            .Says(MessageKind.Note, "like an image");
     }
 
     [Fact]

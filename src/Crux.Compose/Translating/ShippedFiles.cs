@@ -9,25 +9,24 @@ namespace Crux.Compose.Translating;
 /// <remarks>The role <c>view</c> can read a list with its files. So a file that seems to hold a secret is shipped as one.</remarks>
 internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 {
-    /// <summary>A service's files may take 320 KiB together, and a list's 511 KiB. What exceeds one of these is mounted.</summary>
+    /// <summary>What fits into a list. Anything larger is shipped like an image.</summary>
     private const int MaxBytes = 256 << 10,
         MaxListBytes = 300 << 10,
-        MaxEntries = 1_000,
-        MaxSingleFiles = 16;
+        MaxEntries = 1_000;
 
-    /// <summary>A shorter value would be found in any file.</summary>
-    private const int MinSecretLength = 4;
+    /// <summary>So many files of one folder may have a line of their own.</summary>
+    private const int MaxSingleFiles = 16;
 
     private static readonly Regex FileName = new(@"^\.env|file$|(?<!^)\.(?!d$)[A-Za-z][A-Za-z0-9]{0,9}$");
     private static readonly Regex DataFile = new(@"\.(db|sqlite3?|log|rdb|dat)$|acme\.json$");
     private static readonly Regex ConfigurationPlace = new(
         @"^/(etc|docker-entrypoint[^/]*|usr/local/etc|usr/share/nginx)(/|$)|\.d$|/provisioning(/|$)"
     );
-    private static readonly Regex Confidential = new(
-        @"PRIVATE KEY-----|(passw(or)?d|secret|token|requirepass|api_?key)\w*[""']?[ \t]*[:=>'""][ \t""']*[^\s""'$<{]|requirepass \S|://[^/\s:@]*:[^\s@$]+@",
-        RegexOptions.IgnoreCase | RegexOptions.NonBacktracking
-    );
+    private static readonly Regex Script = new(@"\.(sh|bash|py|rb|pl|lua|sql)$|/(README[^/]*|\.gitkeep|\.gitignore)$");
 
+    private readonly SecretFiles _secrets = new(project, files);
+    private readonly Dictionary<string, FolderSurvey> _surveys = [];
+    private readonly HashSet<string> _inList = [];
     private long _bytesLeft = MaxListBytes;
 
     /// <summary>What the entry's <c>x-crux</c> asks for; null if it has none.</summary>
@@ -48,10 +47,7 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
                 && !use.Target.EndsWith(".d", StringComparison.Ordinal);
         try
         {
-            return entry.IsFolder
-                && files
-                    .List(use.Source, atMost: 3)
-                    .All(path => Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep");
+            return entry.IsFolder && IsEmpty(use.Source, depth: 0);
         }
         catch (IOException)
         {
@@ -59,29 +55,42 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         }
     }
 
+    /// <summary>Whether the program may change what is there.</summary>
+    public bool IsData(VolumeUse use)
+    {
+        if (use.IsReadOnly || ChoiceOf(use) == "files")
+            return false;
+        if (files.Find(use.Source) is not { } entry || ChoiceOf(use) is not (null or "volume"))
+            return true;
+        return entry.IsFolder
+            ? !ConfigurationPlace.IsMatch(use.Target) && !IsProgram(use.Source)
+            : entry.SizeBytes == 0 || DataFile.IsMatch(use.Source);
+    }
+
     /// <summary>Adds the lines that ship it. Returns why it can't be shipped; null if it is.</summary>
-    public string? TryShip(VolumeUse use)
+    /// <param name="hasInner">Whether the service mounts something below it.</param>
+    /// <param name="writer">Another service that may write above or below its source; null if there is none.</param>
+    public string? TryShip(VolumeUse use, bool hasInner, Statement? writer)
     {
         if (use.At["x-crux"] is { } choice && ChoiceOf(use) is null)
             throw choice.Wrong("x-crux", "volume, files, mount, shared, snapshot or no-snapshot");
-        if (files.Find(use.Source) is not { } entry)
-            return "does not exist here";
         if (ChoiceOf(use) is not (null or "volume" or "files"))
             return $"has 'x-crux: {ChoiceOf(use)}'";
-        var isReadOnly = use.IsReadOnly || ChoiceOf(use) == "files";
-        var isData = entry.IsFolder
-            ? !ConfigurationPlace.IsMatch(use.Target)
-            : entry.SizeBytes == 0 || DataFile.IsMatch(use.Source);
-        if (isData && !isReadOnly)
+        if (files.Find(use.Source) is not { } entry)
+            return !IsData(use) && !hasInner && writer is null && IsEmptyFolder(use)
+                ? ShipNothing(use)
+                : "does not exist here";
+        if (IsData(use))
             return "may be data that the program changes (add :ro to ship it with the list)";
         try
         {
-            var problem = entry.IsFolder ? ShipFolder(use) : ShipFile(use.Service, use.At, use.Source, use.Target);
+            var problem = entry.IsFolder ? ShipFolder(use, hasInner, writer) : ShipSingle(use, entry, writer);
             if (problem is null && !use.IsReadOnly)
                 use.Service.Note(
                     use.At,
                     "bind as files",
-                    $"{use.Relative} is taken for configuration: it is shipped with the list, and is read-only."
+                    $"{use.Relative} is taken for configuration or code: it is shipped with the list, and is read-only. "
+                        + "If the program writes there, give the entry 'x-crux: mount'."
                 );
             return problem;
         }
@@ -97,12 +106,19 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
     public string? ShipFile(Statement statement, Node at, string source, string target, string access = "")
     {
         var bytes = files.Read(source, MaxBytes + 1);
-        if (bytes.Length > Math.Min(MaxBytes, _bytesLeft) || TextOf(bytes) is not { } text)
-            return "is too large for a list, or is not text";
+        const string Unfit = "is too large for a list, or is not text";
+        if (bytes.Length > MaxBytes || TextOf(bytes) is not { } text)
+            return Unfit;
         var isSecret = HoldsSecret(source, text);
         if (isSecret && bytes.Length > Statement.MaxSecretBytes)
             return "seems to hold a secret, and is too large for one";
-        _bytesLeft -= bytes.Length;
+        // A list has each file once, however many services name it. A secret is not in the list.
+        var cost = isSecret || _inList.Contains(source) ? 0 : bytes.Length;
+        if (cost > _bytesLeft)
+            return Unfit;
+        _bytesLeft -= cost;
+        if (!isSecret && PathInList(source) is not null)
+            _inList.Add(source);
         if (access.Length == 0 && files.Find(source) is { } entry)
             access = Permissions.AccessText(entry);
         var content =
@@ -117,70 +133,129 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         return null;
     }
 
-    private string? ShipFolder(VolumeUse use)
+    public bool HoldsSecret(string path, string text) => _secrets.HoldsSecret(path, text);
+
+    // Docker would create the folder.
+    private static string? ShipNothing(VolumeUse use)
     {
-        var (found, open, size, count) = (
-            new SortedDictionary<string, byte[]>(StringComparer.Ordinal),
-            new Stack<string>([use.Source]),
-            0L,
-            0
-        );
-        List<string> emptyFolders = [];
-        while (open.TryPop(out var folder))
-        {
-            var paths = files.List(folder, MaxEntries + 1);
-            if (paths.Count == 0 && folder != use.Source)
-                emptyFolders.Add(folder);
-            foreach (var path in paths)
-            {
-                // .NET has put U+FFFD in place of the bytes, so the path leads to no file or to another.
-                if (Path.GetFileName(path).Contains('\uFFFD', StringComparison.Ordinal))
-                    return "has a name in it that is not valid UTF-8";
-                if (files.Find(path) is not { IsLink: false } entry)
-                    return "has a symbolic link in it";
-                if (++count > MaxEntries || (size += entry.SizeBytes) > Math.Min(MaxBytes, _bytesLeft))
-                    return "is too large for a list";
-                if (entry.IsFolder)
-                    open.Push(path);
-                else
-                    found[path] = files.Read(path, MaxBytes);
-            }
-        }
-        var secrets = found.Where(file => HoldsSecret(file.Key, Encoding.UTF8.GetString(file.Value))).ToList();
-        var mayBeSingle =
-            found.Count > 0
-            && found.Count + emptyFolders.Count <= MaxSingleFiles
-            && found.Values.All(bytes => TextOf(bytes) is not null);
-        // Only a line of its own gives a file its mode.
-        var needsModes =
-            mayBeSingle && found.Keys.Any(path => files.Find(path) is { } file && !Permissions.IsPublic(file));
-        if (secrets.Count == 0 && !needsModes && PathInList(use.Source) is { } inside)
-        {
-            _bytesLeft -= size;
-            use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
-            return null;
-        }
-        if (!mayBeSingle || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes))
-            return secrets.Count > 0
-                ? $"seems to hold a secret in {Path.GetFileName(secrets[0].Key)}"
-                : "is not below the project's folder";
-        // Without these lines, a new file beside the shipped ones could be written, and would be lost with the instance.
-        foreach (var path in emptyFolders.Order(StringComparer.Ordinal).Prepend(use.Source))
-            use.Service.Add(use.At, $"folder {KhanText.Quote(use.Target + path[use.Source.Length..])}");
-        foreach (var path in found.Keys)
-            ShipFile(use.Service, use.At, path, use.Target + path[use.Source.Length..]);
+        use.Service.Note(use.At, "bind as files", $"{use.Relative} does not exist here, so it is an empty folder.");
+        use.Service.Add(use.At, $"folder {KhanText.Quote(use.Target)}");
         return null;
     }
 
-    public bool HoldsSecret(string path, string text) =>
-        text.Length > 0
-        && (
-            Path.GetFileName(path).Split('.').Any(part => part is "env" or "key" or "htpasswd")
-            || Confidential.IsMatch(text)
-            || project.SecretValues.Any(value =>
-                value.Length >= MinSecretLength && text.Contains(value, StringComparison.Ordinal)
-            )
-        );
+    // A copy would not show what is written later.
+    private static string? FindSignOfData(VolumeUse use, IEnumerable<string> paths, Statement? writer) =>
+        ChoiceOf(use) == "files" ? null
+        : writer is not null ? $"is large, and '{writer.Name}' may change it"
+        : paths.FirstOrDefault(DataFile.IsMatch) is { } path ? $"is large, and {Path.GetFileName(path)} may be data"
+        : null;
+
+    private static void AddFolderLine(VolumeUse use, string inside, bool isLarge)
+    {
+        if (isLarge)
+            use.Service.Note(
+                use.At,
+                "large files",
+                $"{use.Relative} is shipped like an image, and the role 'view' can read it."
+            );
+        use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
+    }
+
+    // A guide may have its reader make a few levels of folders.
+    private bool IsEmpty(string folder, int depth)
+    {
+        const int MaxDepth = 2,
+            MaxWidth = 16;
+        var paths = files.List(folder, MaxWidth + 1);
+        return paths.Count <= MaxWidth
+            && paths.All(path =>
+                Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep"
+                || (
+                    depth < MaxDepth
+                    && files.Find(path) is { IsFolder: true, IsLink: false }
+                    && IsEmpty(path, depth + 1)
+                )
+            );
+    }
+
+    // The source of one of the project's images, or nothing but scripts.
+    private bool IsProgram(string source)
+    {
+        var isBuilt = project.Root["services"]!.Fields!.Values.Any(it => it["build"]?["context"]?.Text == source);
+        try
+        {
+            // The first entries rule out most folders of data, which may be huge.
+            if (!isBuilt && !files.List(source, MaxSingleFiles).All(Script.IsMatch))
+                return false;
+            var found = Survey(source).Files.Keys;
+            return found.Count > 0 && (isBuilt ? !found.Any(DataFile.IsMatch) : found.All(Script.IsMatch));
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    private FolderSurvey Survey(string source) =>
+        _surveys.GetValueOrDefault(source) ?? (_surveys[source] = new(files, source));
+
+    private string? ShipSingle(VolumeUse use, FileEntry entry, Statement? writer)
+    {
+        if (ShipFile(use.Service, use.At, use.Source, use.Target) is not { } problem)
+            return null;
+        if (entry.SizeBytes > FolderSurvey.MaxBytes || PathInList(use.Source) is not { } inside)
+            return problem;
+        if (FindSignOfData(use, [use.Source], writer) is { } sign)
+            return sign;
+        if (_secrets.HoldsSecret(use.Source) || !Permissions.IsPublic(entry))
+            return "seems to hold a secret, and is too large for one, or is not text";
+        AddFolderLine(use, inside, isLarge: true);
+        return null;
+    }
+
+    private string? ShipFolder(VolumeUse use, bool hasInner, Statement? writer)
+    {
+        var survey = Survey(use.Source);
+        var found = survey.Files;
+        var isLarge = survey.SizeBytes > MaxBytes || survey.Entries > MaxEntries;
+        if ((survey.Problem ?? (isLarge ? FindSignOfData(use, found.Keys, writer) : null)) is { } problem)
+            return problem;
+        var secrets = found.Keys.Where(_secrets.HoldsSecret).Take(MaxSingleFiles + 1).ToList();
+        var unfit = secrets.Count > MaxSingleFiles ? secrets[0] : secrets.Find(path => !FitsSecret(path));
+        if (unfit is not null)
+            return $"seems to hold a secret in {Path.GetFileName(unfit)}";
+
+        var inside = PathInList(use.Source);
+        var mayBeSingle =
+            !hasInner
+            && found.Count > 0
+            && found.Count + survey.EmptyFolders.Count <= MaxSingleFiles
+            && found.Sum(file => _inList.Contains(file.Key) ? 0 : file.Value.SizeBytes) <= _bytesLeft
+            && !isLarge
+            && found.Keys.All(path => TextOf(files.Read(path, MaxBytes)) is not null);
+        // Only a line of its own gives a file its mode.
+        if (mayBeSingle && (inside is null || secrets.Count > 0 || !found.Values.All(Permissions.IsPublic)))
+        {
+            // Without these lines, a new file beside the shipped ones could be written, and would be lost with the instance.
+            foreach (var path in survey.EmptyFolders.Prepend(use.Source))
+                use.Service.Add(use.At, $"folder {KhanText.Quote(TargetOf(path))}");
+            foreach (var path in found.Keys)
+                ShipFile(use.Service, use.At, path, TargetOf(path));
+            return null;
+        }
+        if (inside is null)
+            return "is not below the project's folder";
+        // The copy of the folder has an empty file in the place of each of these.
+        AddFolderLine(use, inside, isLarge);
+        foreach (var path in secrets)
+            ShipFile(use.Service, use.At, path, TargetOf(path));
+        return null;
+
+        string TargetOf(string path) => use.Target + path[use.Source.Length..];
+
+        bool FitsSecret(string path) =>
+            found[path].SizeBytes <= Statement.MaxSecretBytes && TextOf(files.Read(path, MaxBytes)) is not null;
+    }
 
     // A list reads nothing outside its folder, and nothing behind a link.
     private string? PathInList(string source)

@@ -27,6 +27,8 @@ internal sealed class StorageTranslator(
 
     private VolumeLines Lines => new(project, _kept);
 
+    private ProjectPaths Paths => field ??= new(project, _shipped, _kept, _uses);
+
     public void Read(Statement statement) => statement.WithEach("volumes", entry =>
         {
             var target = (
@@ -61,10 +63,7 @@ internal sealed class StorageTranslator(
                 (entry.Take("type")?.Text, source) switch
                 {
                     ("tmpfs", _) => use with { Source = "" },
-                    ("bind", not null) => use with
-                    {
-                        Relative = source.Written is ['/' or '~', ..] ? null : source.Written,
-                    },
+                    ("bind", not null) => use with { Relative = Paths.FindOwnName(use, source) },
                     ("volume", null) => use with
                     {
                         Source = $"{statement.Name}:{target}",
@@ -83,7 +82,9 @@ internal sealed class StorageTranslator(
         foreach (var statement in statements.Values)
             statement.WithEach("volumes_from", item => Borrow(statement, item));
         KeepMounts();
-        var nested = NestedPaths.Among(_uses.Select(use => use.Source).Where(source => source.Length > 0));
+        var nested = NestedPaths.Among(
+            _uses.Where(use => use.Source.Length > 0 && !Paths.StaysEmpty(use)).Select(use => use.Source)
+        );
         var names = new HashSet<string>();
         // Named volumes first, so that they keep their names.
         foreach (
@@ -94,7 +95,10 @@ internal sealed class StorageTranslator(
         )
         {
             var first = uses.First();
-            var written = first.Relative is null ? uses.Key : Path.GetRelativePath(project.Folder, uses.Key);
+            var written =
+                first.Relative is null ? uses.Key
+                : first.Relative is ['~', '/', '.', .. var inHome] ? inHome
+                : Path.GetRelativePath(project.Folder, uses.Key);
             var name = Names.OfVolume(written);
             name = names.Contains(name) ? $"{name}-{Names.HashOf(written)}" : name;
             if (uses.Key[0] == '/' && !IsVolume([.. uses], name, overlaps: nested.Contains(uses.Key)))
@@ -197,9 +201,6 @@ internal sealed class StorageTranslator(
         use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}{handling}");
     }
 
-    private static bool IsWithin(string inner, string outer) =>
-        inner.Length > outer.Length && inner[outer.Length] == '/' && inner.StartsWith(outer, StringComparison.Ordinal);
-
     private void DemandRoom(Node entry)
     {
         if (_uses.Count >= MaxUses)
@@ -234,9 +235,7 @@ internal sealed class StorageTranslator(
         }
         else
         {
-            var hasInner = own.Exists(other => IsWithin(other.Target, use.Target));
-            var isInMount = own.Exists(other => IsWithin(use.Target, other.Target) && other.Volume is null);
-            if ((hasInner || isInMount ? "overlaps with another mount" : _shipped.TryShip(use)) is not { } reason)
+            if (Paths.TryShip(use, own) is not { } reason)
                 return;
             use.Service.Todo(
                 use.At,

@@ -10,6 +10,7 @@ public static class SpecVersion
         spec => spec.MaxProcesses > 0,
         spec => spec.OneOff,
         spec => spec.StartAttempts > 0,
+        spec => spec.ArchivedFolders.Any(),
         spec => spec.Volumes.Any(volume => volume.ReadOnly),
         spec => spec.NamedVolumes.Count > 0,
         spec => spec.Files.Any(file => file.Owner is not null),

@@ -17,6 +17,9 @@ internal sealed class HordeFiles
 
     public static IEnumerable<string> Of(ListArtifact? artifact) => artifact?.Layers.Prepend(artifact.Checksum) ?? [];
 
+    public static IEnumerable<string> Of(ListBody list) =>
+        list.Artifacts.SelectMany(Of).Concat(ListedFolders.ArchivesOf(list));
+
     public void NoteUpload(string horde, string checksum)
     {
         lock (_uploads)
@@ -41,8 +44,8 @@ internal sealed class HordeFiles
         call.Files.UnionWith(
             published
                 .Select(it => ListFormat.ArtifactOf(it.Record))
-                .Concat(lists.SelectMany(list => list.Body.Artifacts))
                 .SelectMany(Of)
+                .Concat(lists.SelectMany(list => Of(list.Body)))
         );
         var earlier = await new RevisionStore(info).ListFilesAsync(call.Qualify(""), call.Cancellation);
         call.Files.UnionWith(earlier.Select(file => file.Checksum));

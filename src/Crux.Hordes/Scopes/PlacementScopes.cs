@@ -119,7 +119,7 @@ public static class PlacementScopes
         Add<ApplyRequest>("Apply", (request, call) =>
         {
             var list = call.ReadSigned(request.Document, ListBody.Parser, body => body.Horde);
-            call.DemandFiles(list.Artifacts.SelectMany(HordeFiles.Of));
+            call.DemandFiles(HordeFiles.Of(list));
             foreach (var change in request.Manifests)
                 call.ReadSigned(change.Document, ManifestBody.Parser, body => HordeNames.HordeOf(body.App));
             call.Audit = ApplyAudit.Describe(request, list.Name);

@@ -15,7 +15,8 @@ public sealed class RevisionDocuments
         Manifests = [.. list.Services.Select(it => intent.Manifests.GetValueOrDefault(it.Name)).OfType<Document>()];
         var files = list
             .Body.Artifacts.Concat(artifacts.Select(ArtifactOf).OfType<ListArtifact>())
-            .SelectMany(artifact => artifact.Layers.Prepend(artifact.Checksum));
+            .SelectMany(artifact => artifact.Layers.Prepend(artifact.Checksum))
+            .Concat(ListedFolders.ArchivesOf(list.Body));
         var contents = new RevisionContents
         {
             Version = HistoryBook.Version,

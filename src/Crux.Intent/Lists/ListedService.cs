@@ -144,11 +144,11 @@ public sealed record ListedService
     /// <summary>The checksums that a node needs to start it.</summary>
     public IEnumerable<string> Checksums => ChecksumsOf(_spec);
 
-    /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
+    /// <summary>Its folders' archives, and the files of an image that the list names itself. No muster record keeps or releases them.</summary>
     public IEnumerable<Checksum> OwnFiles =>
-        Statement.Program.Image is { Length: > 0 }
-            ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)
-            : [];
+        (Statement.Program.Image is { Length: > 0 } ? Checksums : ArchivesOf(_spec))
+            .Where(sum => Checksum.TryParse(sum, out _, out _))
+            .Select(Checksum.Parse);
 
     /// <summary>The services that it uses or lists without naming their horde.</summary>
     public IEnumerable<string> Called =>
@@ -185,7 +185,7 @@ public sealed record ListedService
         ];
 
     public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) =>
-        spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
+        spec.Artifact.Length == 0 ? [] : [spec.Artifact, .. spec.Layers, .. ArchivesOf(spec)];
 
     /// <summary>The service as its list alone describes it.</summary>
     public static bool TryCreate(
@@ -323,6 +323,8 @@ public sealed record ListedService
 
     // "volume NAME" alone says no more than the 'mount' line.
     private static bool HasSettings(IReadOnlyList<string> volume) => volume.Count > 1 || volume[0].Count(' ') > 1;
+
+    private static IEnumerable<string> ArchivesOf(InstanceSpec spec) => spec.ArchivedFolders.Select(it => it.Archive);
 
     private static string HashOf(IMessage message) =>
         Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));

@@ -112,7 +112,7 @@ internal sealed class ResourceParser(TokenReader tokens)
     public FileLine File(ProgramSettings program, ValueParser values)
     {
         const string Example = "file \"nginx.conf\" from \"nginx.conf.in\"";
-        var path = Target(program, Example);
+        var path = Target(program, Example, isFolder: false);
         var line = tokens.TryTake("=")
             ? new FileLine(path, "", null)
             {
@@ -133,7 +133,7 @@ internal sealed class ResourceParser(TokenReader tokens)
     public (string, string) Folder(ProgramSettings program)
     {
         const string Example = "files \"conf.d\" from \"conf.d\"";
-        var folder = (Target(program, Example), Source("The folder", Example));
+        var folder = (Target(program, Example, isFolder: true), Source("The folder", Example));
         return tokens.Next.Is("mode")
             ? throw new SyntaxException(
                 tokens.Next,
@@ -234,14 +234,20 @@ internal sealed class ResourceParser(TokenReader tokens)
             );
     }
 
-    private string Target(ProgramSettings program, string example)
+    private string Target(ProgramSettings program, string example, bool isFolder)
     {
         var (token, path) = (tokens.Next, Path(example));
-        DemandNew(token, "file", program.Files, it => Overlaps(it.Path));
-        DemandNew(token, "files", program.Folders, it => Overlaps(it.Path));
+        DemandNew(token, "file", program.Files, it => Overlaps(it.Path) && !(isFolder && IsMountedIn(path, it.Path)));
+        DemandNew(token, "files", program.Folders, it =>
+            Overlaps(it.Path) && !IsMountedIn(it.Path, path) && !(isFolder && IsMountedIn(path, it.Path))
+        );
         return path;
 
         bool Overlaps(string other) => Contains(other, path) || Contains(path, other);
+
+        // In a container, a file or a folder can be mounted inside a folder.
+        static bool IsMountedIn(string outer, string inner) =>
+            outer[0] == '/' && inner.StartsWith($"{outer}/", StringComparison.Ordinal);
 
         static bool Contains(string outer, string inner) =>
             $"{inner.TrimStart('/')}/".StartsWith($"{outer.TrimStart('/')}/", StringComparison.Ordinal);

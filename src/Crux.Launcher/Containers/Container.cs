@@ -84,12 +84,15 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         _layer.Prepare(stored.User);
         Own(Directory.CreateDirectory(State, Modes.Private).FullName);
         var image = UserNamespace.Detach(Load().Source);
+        var host = default(HostMounts);
         try
         {
-            return new(image, HostMounts.Open(Settings, site.Consent));
+            host = HostMounts.Open(Settings, site.Consent);
+            return new(image, host, ArchiveMounts.Open(stored.Start.Spec, site.Artifacts));
         }
         catch
         {
+            host?.Dispose();
             image.Dispose();
             throw;
         }
@@ -139,6 +142,7 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         List<BindMount> binds =
         [
             .. own.List(site.Volumes, socketFolder),
+            .. sources.Archives.Attach(Bundle, users),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
         var process = ProcessOf(invocation, network, isMain: true);

@@ -13,7 +13,7 @@ internal static class FilePlaces
     /// <summary>The files and folders that are read-only mounts, which the program can neither change nor replace.</summary>
     public static IEnumerable<string> Mounted(InstanceSpec spec) =>
         [
-            .. spec.Folders.Select(copy => copy.Path).Where(path => path[0] == '/'),
+            .. spec.InlineFolders.Select(copy => copy.Path).Where(path => path[0] == '/'),
             .. FoldersOfFiles(spec),
             .. SingleFiles(spec).Where(path => IsMounted(spec, path)),
         ];
@@ -30,7 +30,11 @@ internal static class FilePlaces
     // A volume would hide a link in the image. A spec without container settings keeps its links all the same.
     private static bool IsMounted(InstanceSpec spec, string path) =>
         spec.Container is { } container
-        && (container.NoFileLinks || spec.AllVolumes.Any(volume => IsBelow(path, ContainerPaths.Of(volume))));
+        && (
+            container.NoFileLinks
+            || spec.ArchivedFolders.Any(folder => IsBelow(path, folder.Path))
+            || spec.AllVolumes.Any(volume => IsBelow(path, ContainerPaths.Of(volume)))
+        );
 
     private static bool IsBelow(string path, string folder) => path.StartsWith($"{folder}/", StringComparison.Ordinal);
 }

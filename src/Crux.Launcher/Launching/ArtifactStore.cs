@@ -49,6 +49,21 @@ public sealed class ArtifactStore(string root)
             var places => places.FirstOrDefault(),
         };
 
+    /// <summary>Where the archive of a folder is once it is unpacked.</summary>
+    public string PathOf(FolderSpec folder) => PathOf(SpecOf(folder))!;
+
+    /// <summary>The places of its artifact and of its folders.</summary>
+    public IEnumerable<string> NeededBy(InstanceSpec spec) =>
+        PlacesOf(spec).Concat(spec.ArchivedFolders.Select(PathOf));
+
+    /// <summary>Unpacks the archives of its folders, unless they are there.</summary>
+    /// <param name="fileAt">Reads one of the instance's files, by its place among them.</param>
+    public void EnsureFolders(InstanceSpec spec, Func<int, IEnumerable<ReadOnlyMemory<byte>>> fileAt)
+    {
+        foreach (var (index, folder) in spec.ArchivedFolders.Index())
+            Ensure(SpecOf(folder), fileAt(1 + spec.Layers.Count + index));
+    }
+
     /// <summary>The directories that an artifact needs: its own, and those of its shared layers.</summary>
     public IEnumerable<string> TreesOf(string path)
     {
@@ -113,6 +128,8 @@ public sealed class ArtifactStore(string root)
         }
         CollectLayers();
     }
+
+    private static InstanceSpec SpecOf(FolderSpec folder) => new() { Artifact = folder.Archive };
 
     private static string[] LayersUnlessRemoved(string path)
     {

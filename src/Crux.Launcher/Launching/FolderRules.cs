@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Contracts.Instances;
 
 namespace Crux.Launcher.Launching;
@@ -17,9 +18,16 @@ public static class FolderRules
     /// <summary>The longest path inside a folder, and the longest target of a link, in characters.</summary>
     public const int MaxPathLength = 200;
 
+    /// <summary>The one entry of an archive that stands for a file.</summary>
+    public const string SingleFile = "file";
+
     /// <summary>What is wrong, as a sentence; null if nothing is.</summary>
     public static string? FindProblem(FolderSpec folder)
     {
+        if (folder.Archive.Length > 0)
+            return folder.Entries.Count == 0 && Checksum.TryParse(folder.Archive, out _, out _)
+                ? null
+                : "Its archive is malformed.";
         if (folder.Entries.Count > MaxEntries)
             return $"It has more than {MaxEntries} entries.";
         HashSet<string> paths = [],

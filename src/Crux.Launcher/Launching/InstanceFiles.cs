@@ -71,7 +71,7 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
             Libc.GiveTo(folder.Files, Libc.EffectiveUser(), stored.User);
         }
         // A container's mount is read-only. A process could change what it owns.
-        foreach (var copy in spec.Folders)
+        foreach (var copy in spec.InlineFolders)
             FolderWriter.Write(
                 copy,
                 Path.Join(folder.Files, copy.Path),

@@ -53,8 +53,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     public HashSet<string> UsedArtifacts =>
         [
             .. Awaited.Specs.SelectMany(site.Artifacts.PlacesOf),
-            .. _starting.Values.SelectMany(site.Artifacts.PlacesOf),
-            .. All.Where(it => !HasEnded(it)).SelectMany(it => site.Artifacts.PlacesOf(it.Spec)),
+            .. _starting.Values.SelectMany(site.Artifacts.NeededBy),
+            .. All.Where(it => !HasEnded(it)).SelectMany(it => site.Artifacts.NeededBy(it.Spec)),
         ];
 
     private IEnumerable<Instance> Running => All.Where(it => it.View.State.Phase != InstancePhase.Stopped);
@@ -104,7 +104,12 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     /// <param name="archive">Enumerated only if the artifact is not unpacked yet.</param>
     /// <param name="announce">Gets the uid before the first process starts.</param>
     /// <exception cref="InstanceRefusedException">The instance can't run here.</exception>
-    public void Start(StartCall call, IEnumerable<ReadOnlyMemory<byte>> archive, Action<uint> announce)
+    public void Start(
+        StartCall call,
+        IEnumerable<ReadOnlyMemory<byte>> archive,
+        Action<uint> announce,
+        Func<int, IEnumerable<ReadOnlyMemory<byte>>>? fileAt = null
+    )
     {
         var spec = call.Spec ??= new();
         if (SpecRules.FindProblem(spec) is { } problem)
@@ -151,6 +156,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds))
             );
             site.Artifacts.Ensure(spec, archive);
+            site.Artifacts.EnsureFolders(spec, fileAt ?? (_ => []));
             Container.AddImageCheck(spec, site.Artifacts);
             Replace(previous, call, address, announce);
         }

@@ -58,9 +58,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         });
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> ReceiveArchive(NetworkStream stream)
+    private static IEnumerable<ReadOnlyMemory<byte>> ReceiveArchive(NetworkStream stream, int? place = null)
     {
-        stream.Write(Wire.Frame(new Reply { SendArtifact = true }));
+        var request = new Reply { SendArtifact = true };
+        if (place is not null)
+            request.FilePlace = place.Value;
+        stream.Write(Wire.Frame(request));
         while (Wire.ReadRequest(stream).Chunk is { IsEmpty: false } chunk)
             yield return chunk.Memory;
     }
@@ -243,7 +246,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         {
             if (_shuttingDown)
                 throw new InstanceRefusedException("The machine is shutting down.");
-            supervisor.Table.Start(call, ReceiveArchive(stream), user => Announce(stream, user));
+            supervisor.Table.Start(
+                call,
+                ReceiveArchive(stream),
+                user => Announce(stream, user),
+                place => ReceiveArchive(stream, place)
+            );
         }
         finally
         {

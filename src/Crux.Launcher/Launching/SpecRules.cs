@@ -138,12 +138,20 @@ public static class SpecRules
             return "The mode of a file can be 0777 at most.";
         if (spec.Folders.Count > MaxOfAKind)
             return $"An instance may have {MaxOfAKind} folders.";
-        // Otherwise the launcher could write one through a symbolic link of the other.
+        if (spec.ArchivedFolders.Any(folder => !spec.Image || folder.Path is not ['/', ..]))
+            return "Only a container can have a large folder, and at an absolute path.";
+        // Otherwise the launcher could write one through a symbolic link of the other. It writes nothing into an archive.
         var paths = InstanceFiles.PathsOf(spec).Select(Normal).ToList();
+        var written = spec
+            .Files.Select(file => file.Path)
+            .Concat(spec.InlineFolders.Select(it => it.Path))
+            .Select(Normal)
+            .ToList();
         if (
-            spec
-                .Folders.Select(folder => Normal(folder.Path))
-                .Any(own => paths.Count(other => Holds(own, other) || Holds(other, own)) > 1)
+            spec.InlineFolders.Select(folder => Normal(folder.Path))
+                .Any(own =>
+                    paths.Count(other => Holds(own, other)) > 1 || written.Count(other => Holds(other, own)) > 1
+                ) || spec.ArchivedFolders.Any(folder => paths.Count(other => other == Normal(folder.Path)) > 1)
         )
             return "A folder overlaps with a file or another folder.";
         return spec.Folders.Select(FolderRules.FindProblem).FirstOrDefault(it => it is not null) is { } problem

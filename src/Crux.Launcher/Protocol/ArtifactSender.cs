@@ -6,7 +6,7 @@ namespace Crux.Launcher.Protocol;
 /// <summary>Sends the launcher the files of an artifact.</summary>
 public static class ArtifactSender
 {
-    /// <summary>Sends the next file whenever the launcher asks for one, and returns its first other reply.</summary>
+    /// <summary>Sends the named or the next file whenever the launcher asks for one, and returns its first other reply.</summary>
     public static async Task<Reply> AnswerAsync(
         LauncherCall call,
         IReadOnlyList<string> paths,
@@ -16,7 +16,11 @@ public static class ArtifactSender
         var reply = await call.ReceiveAsync(cancellationToken);
         for (var sent = 0; reply.SendArtifact; sent++)
         {
-            await SendArtifactAsync(call, paths.ElementAtOrDefault(sent), cancellationToken);
+            await SendArtifactAsync(
+                call,
+                paths.ElementAtOrDefault(reply.HasFilePlace ? reply.FilePlace : sent),
+                cancellationToken
+            );
             reply = await call.ReceiveAsync(cancellationToken);
         }
         return reply;

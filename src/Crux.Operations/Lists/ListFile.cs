@@ -1,3 +1,4 @@
+using System.Text;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
@@ -7,6 +8,7 @@ using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Store;
+using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
 
@@ -34,7 +36,10 @@ public sealed record ListFile(string Path, string Name, string Text)
     /// <summary>Those of its templates and time zones included.</summary>
     public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors];
 
-    private ListSurroundings Surroundings => field ??= new(Path, List, Applied);
+    private ListSurroundings Surroundings => field ??= new(Path, List, RoomBytes, Applied);
+
+    // An artifact takes up to two kilobytes, with its layers.
+    private int RoomBytes => MaxBodyBytes - Encoding.UTF8.GetByteCount(Text) - (List.Services.Count << 11);
 
     /// <exception cref="Failure">The file can't be read.</exception>
     public static ListFile Read(string path) =>
@@ -125,7 +130,7 @@ public sealed record ListFile(string Path, string Name, string Text)
             Source = Text,
             Templates = { Surroundings.Templates },
         };
-        body.Folders.Add(Surroundings.Folders);
+        body.Folders.Add(Surroundings.Folders.Inline);
         var errors = new List<KhanError>();
         var published = List
             .Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" })
@@ -177,6 +182,10 @@ public sealed record ListFile(string Path, string Name, string Text)
             )
             .ToList();
         await new ListImages(client, this, keyPath, overrides).AddAsync(containers, body, cancellationToken);
+        foreach (var (source, archive) in Surroundings.Folders.Archives)
+            body.Folders[source] = (
+                await archive.StoreAsync(client, keyPath is null, cancellationToken)
+            ).ToByteString();
         Demand(client.Session, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body

@@ -1,10 +1,7 @@
-using System.Text;
 using Crux.Intent;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Launcher.Launching;
 using Crux.Placement;
-using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
 
@@ -14,8 +11,9 @@ internal sealed class ListSurroundings
     private readonly List<KhanError> _errors = [];
     private readonly ListBody _applied;
 
+    /// <param name="roomBytes">What the list has left for its templates and folders.</param>
     /// <param name="applied">Stands in for the templates and folders that are missing.</param>
-    public ListSurroundings(string listPath, KhanList list, ListBody? applied = null)
+    public ListSurroundings(string listPath, KhanList list, int roomBytes, ListBody? applied)
     {
         _applied = applied ?? new();
         foreach (var service in list.Services.OrderBy(service => service.Line))
@@ -26,8 +24,6 @@ internal sealed class ListSurroundings
                     .DistinctBy(file => (file.Source, file.IsVerbatim))
             )
                 Read(service, Path.GetDirectoryName(listPath) ?? "", file);
-            if (service.Program.Folders.Count > 0)
-                ReadFolders(service, Path.GetDirectoryName(listPath) ?? "");
             if (
                 (service.Schedule ?? service.Program.Snapshots.Schedule) is { Zone: var zone }
                 && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _)
@@ -40,13 +36,14 @@ internal sealed class ListSurroundings
                     )
                 );
         }
+        Folders = new(Path.GetDirectoryName(listPath) ?? "", list, _applied, Templates);
+        _errors.AddRange(Folders.Read(roomBytes));
     }
 
     /// <summary>By their path in the list, in a fixed order.</summary>
     public SortedDictionary<string, string> Templates { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The same for folders.</summary>
-    public SortedDictionary<string, ByteString> Folders { get; } = new(StringComparer.Ordinal);
+    public ListFolders Folders { get; }
 
     public IReadOnlyList<KhanError> Errors => _errors;
 
@@ -54,48 +51,12 @@ internal sealed class ListSurroundings
         new(service.Line, service.Column, service.Name.Length, message, suggestion);
 
     // Everybody with the role view can read an applied template, so a link in somebody's folder must not pull in a private file.
-    private static bool HasLink(string folder, string source) =>
+    public static bool HasLink(string folder, string source) =>
         source.Length > 0
         && (
             new FileInfo(Path.Join(folder, source)).LinkTarget is not null
             || HasLink(folder, Path.GetDirectoryName(source)!)
         );
-
-    private void ReadFolders(Service service, string folder)
-    {
-        foreach (
-            var source in service
-                .Program.Folders.Select(line => line.Source)
-                .Distinct()
-                .Where(source => !Folders.ContainsKey(source))
-        )
-        {
-            var path = Path.Join(folder, source);
-            try
-            {
-                Folders[source] =
-                    HasLink(folder, source) ? throw new IOException("It is behind a symbolic link.")
-                    : _applied.Folders.TryGetValue(source, out var kept) && !Path.Exists(path) ? kept
-                    : FolderReader.Read(path).ToByteString();
-            }
-            catch (IOException problem)
-            {
-                const string Advice = "After 'from', name a small folder of files, relative to the list.";
-                _errors.Add(ErrorAt(service, $"The folder {path} can't be copied. {problem.Message}", Advice));
-            }
-        }
-        var bytes =
-            service.Program.Folders.Sum(line => Folders.GetValueOrDefault(line.Source)?.Length ?? 0)
-            + service.Program.Files.Sum(line =>
-                Encoding.UTF8.GetByteCount(Templates.GetValueOrDefault(line.Source, ""))
-            );
-        if (bytes > FolderRules.MaxTotalBytes)
-        {
-            var text =
-                $"The folders and templates of '{service.Name}' are larger than {FolderRules.MaxTotalBytes >> 10} KiB together.";
-            _errors.Add(ErrorAt(service, text, "Put large files into the program or image."));
-        }
-    }
 
     private void Read(Service service, string folder, FileLine file)
     {
