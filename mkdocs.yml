@@ -44,6 +44,7 @@ nav:
       - concepts/jobs.md
       - concepts/publishing.md
       - concepts/updates.md
+      - concepts/order.md
       - concepts/safety.md
       - concepts/healing.md
       - concepts/envoys.md
