@@ -17,6 +17,7 @@ nav:
   - Guides:
       - Installing: guides/installing.md
       - guides/compose.md
+      - guides/application.md
       - guides/from-nomad.md
       - guides/from-kubernetes.md
       - guides/ingress.md

@@ -51,6 +51,7 @@ Bench[] benches =
     NetworkContest.Bench,
     IngressContest.Bench,
     ComposeContest.Bench,
+    ApplicationContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
     Crux.Bench.Volumes.VolumesBench.Bench,

@@ -29,6 +29,32 @@ internal sealed class CruxEngine(LabFlock flock) : IComposeEngine
 
     public LabProcess Down(string file) => Crux($"delete {file} --wait");
 
+    // Through the same programs as Docker's commands, so that both pay the same for entering their host.
+    public LabProcess Start(string script) =>
+        _node.Host.Start(
+            "crux",
+            "env",
+            ["sh", "-ec", $"crux() {{ '{Programs.CruxCli}' --timeout 60s \"$@\"; }}\n{script}"],
+            new Dictionary<string, string>
+            {
+                ["no_proxy"] = "*",
+                ["CRUX__SOCKET"] = _node.Socket,
+                ["CRUX__OPERATOR_KEY"] = Directory.In("lab.operator"),
+                ["HOME"] = Directory.In("home"),
+            }
+        );
+
+    public async Task AddImageAsync(string layout, string tag, CancellationToken cancellationToken)
+    {
+        var mirrors = ((string[])["docker.io", "registry.example"]).Select(prefix =>
+            $"[[registry]]\nprefix = \"{prefix}\"\nlocation = \"{ComposeProjects.Registry}\"\ninsecure = true\n"
+        );
+        var folder = global::System.IO.Directory.CreateDirectory(Directory.In("home/.config/containers")).FullName;
+        await File.WriteAllLinesAsync(Path.Combine(folder, "registries.conf"), mirrors, cancellationToken);
+        var push = $"skopeo copy -q --dest-tls-verify=false oci:{layout} docker://{ComposeProjects.Registry}/{tag}";
+        await ComposeRuns.FinishAsync(Start(push), cancellationToken);
+    }
+
     /// <summary>The daemon, the launcher and the gateway. All three programs are called fulcrum.</summary>
     public IReadOnlyList<int> FindDaemons() =>
         [
@@ -63,16 +89,5 @@ internal sealed class CruxEngine(LabFlock flock) : IComposeEngine
         }
     }
 
-    // Through the same programs as Docker's commands, so that both pay the same for entering their host.
-    private LabProcess Crux(string arguments) =>
-        _node.Host.Start(
-            "crux",
-            "env",
-            [
-                "sh",
-                "-ec",
-                $"'{Programs.CruxCli}' --socket '{_node.Socket}' --operator-key lab.operator --timeout 60s {arguments}",
-            ],
-            new Dictionary<string, string> { ["no_proxy"] = "*" }
-        );
+    private LabProcess Crux(string arguments) => Start($"crux {arguments}");
 }

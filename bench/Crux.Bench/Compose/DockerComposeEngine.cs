@@ -35,6 +35,17 @@ internal sealed class DockerComposeEngine(NetLab lab, DockerEngine docker) : ICo
 
     public LabProcess Down(string file) => Compose($"-f {file} down");
 
+    public LabProcess Start(string script) => docker.Start(Directory.FullName, script);
+
+    public Task AddImageAsync(string layout, string tag, CancellationToken cancellationToken)
+    {
+        var name = tag.StartsWith("library/", StringComparison.Ordinal)
+            ? $"docker.io/{tag}"
+            : $"registry.example/{tag}";
+        var load = $"skopeo copy -q oci:{layout} docker-archive:{layout}.tar:{name}; docker load -q -i {layout}.tar";
+        return ComposeRuns.FinishAsync(Start(load), cancellationToken);
+    }
+
     public IReadOnlyList<int> FindDaemons() => [docker.Process.Pid];
 
     public async ValueTask DisposeAsync()
@@ -43,5 +54,5 @@ internal sealed class DockerComposeEngine(NetLab lab, DockerEngine docker) : ICo
         await lab.DisposeAsync();
     }
 
-    private LabProcess Compose(string arguments) => docker.Start(Directory.FullName, $"docker-compose {arguments}");
+    private LabProcess Compose(string arguments) => Start($"docker-compose {arguments}");
 }

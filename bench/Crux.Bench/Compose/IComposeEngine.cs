@@ -15,6 +15,12 @@ internal interface IComposeEngine : IAsyncDisposable
     /// <summary>Starts the command that removes a project. It returns when the containers are gone.</summary>
     LabProcess Down(string file);
 
+    /// <summary>Starts a script on its host, in which its own command works.</summary>
+    LabProcess Start(string script);
+
+    /// <summary>Makes an OCI layout in the lab's folder available under a name on Docker Hub or on registry.example.</summary>
+    Task AddImageAsync(string layout, string tag, CancellationToken cancellationToken);
+
     /// <summary>The engine's daemons. All of its other processes are below them.</summary>
     IReadOnlyList<int> FindDaemons();
 }

@@ -29,7 +29,7 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
             depends_on: {migrate: {condition: service_completed_successfully} }
           worker:
             <<: *app
-            volumes: ["./missing:/data"]
+            volumes: ["./missing:/data", "uploads:/uploads:ro"]
           migrate:
             <<: *app
             command: [/bin/busybox, "true"]
@@ -106,6 +106,12 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
         await AssertDataAsync(Release.Today);
         await ReadPidsAsync();
         Assert.Equal(box, await shell.RunAsync("crux ps box1 --json | grep -o '\"pid\":[0-9]*'"));
+        // The last release ran one of the two as a sidecar of the other.
+        Assert.DoesNotContain("beside", await shell.RunAsync("crux lists blog"));
+        Assert.Equal(
+            "blog-web-data\n",
+            await shell.RunAsync("crux exec blog-worker -- /bin/busybox cat /uploads/note")
+        );
         Assert.Equal("blog-db-data\n", await shell.RunAsync("cat blog/pgdata/note"));
     }
 

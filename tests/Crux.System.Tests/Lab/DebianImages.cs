@@ -105,6 +105,22 @@ internal static partial class DebianImages
         return [.. WithLibraries([.. programs.Select(name => $"{root}/{name}")]), .. shared.Select(Entry)];
     }
 
+    /// <summary>Python with psycopg2, as <c>python</c> and <c>python3</c>.</summary>
+    public static IEnumerable<string> PythonFiles()
+    {
+        var python = File.ResolveLinkTarget("/usr/bin/python3", returnFinalTarget: true)!.FullName;
+        var modules = new[] { $"/usr/lib/{Path.GetFileName(python)}", "/usr/lib/python3/dist-packages/psycopg2" }
+            .SelectMany(root => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories))
+            .Where(path =>
+                Path.GetExtension(path) is ".py" or ".so" && !path.Contains("/config-", StringComparison.Ordinal)
+            )
+            .Where(path => new FileInfo(path).LinkTarget is null)
+            .ToList();
+        string[] programs = [python, .. modules.Where(path => path.EndsWith(".so", StringComparison.Ordinal))];
+        var files = WithLibraries(programs).Union(modules.Select(Entry));
+        return [.. files, $"usr/bin/python -> {python}", $"usr/bin/python3 -> {python}"];
+    }
+
     public static string Entry(string path) => $"{path[1..]} < {path}";
 
     public static IEnumerable<string> WithLibraries(params string[] programs)

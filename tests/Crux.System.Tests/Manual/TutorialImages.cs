@@ -35,21 +35,11 @@ internal static class TutorialImages
     /// <summary>What the tutorial's Dockerfile builds: Python with psycopg2.</summary>
     public static TestImage Python(string folder)
     {
-        var python = File.ResolveLinkTarget("/usr/bin/python3", returnFinalTarget: true)!.FullName;
-        var modules = new[] { $"/usr/lib/{Path.GetFileName(python)}", "/usr/lib/python3/dist-packages/psycopg2" }
-            .SelectMany(root => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories))
-            .Where(path =>
-                Path.GetExtension(path) is ".py" or ".so" && !path.Contains("/config-", StringComparison.Ordinal)
-            )
-            .Where(path => new FileInfo(path).LinkTarget is null)
-            .ToList();
-        string[] programs = [python, .. modules.Where(path => path.EndsWith(".so", StringComparison.Ordinal))];
-        var files = DebianImages.WithLibraries(programs).Union(modules.Select(DebianImages.Entry));
         return new(
             folder,
             """{"Cmd":["python"],"Env":["PATH=/usr/bin:/bin"]}""",
             [
-                [.. files, $"usr/bin/python -> {python}"],
+                [.. DebianImages.PythonFiles()],
             ]
         );
     }

@@ -47,7 +47,7 @@ public sealed class ProgramTests
             mariadbd 999
             """;
 
-        var reports = await ProgramStory.RunAsync("mariadb", "db", ("mariadb", ProgramImages.MariaDb));
+        var reports = await ProgramStory.RunAsync("mariadb", "db", ("mariadb", UnpackedImages.MariaDb));
 
         AssertBoth(Expected, reports);
     }
@@ -67,7 +67,7 @@ public sealed class ProgramTests
             "php",
             "php",
             ("nginx", ProgramImages.Nginx),
-            ("php", ProgramImages.Php)
+            ("php", UnpackedImages.Php)
         );
 
         AssertBoth(Expected, reports);
@@ -83,7 +83,7 @@ public sealed class ProgramTests
             s6-svscan 0
             """;
 
-        var reports = await ProgramStory.RunAsync("s6", "app", ("s6", ProgramImages.S6));
+        var reports = await ProgramStory.RunAsync("s6", "app", ("s6", UnpackedImages.S6));
 
         AssertBoth(Expected, reports);
     }
