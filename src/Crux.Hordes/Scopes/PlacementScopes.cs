@@ -91,8 +91,11 @@ public static class PlacementScopes
         table.Add<CommandRequest, CommandReply>(CommandDesk.Descriptor, "Run", HordeRights.Deploy, (request, call) =>
             call.Demand(
                 CommandFormat.Read(request.Document.Memory) is not { HasInput: false } command
-                    || call.Owns(command.Exec + command.RemoveVolume)
+                    || call.Owns(CommandFormat.TargetOf(command))
             )
+        );
+        table.Add<OneOffQuery, OneOffPlace>(CommandDesk.Descriptor, "PlaceOneOff", HordeRights.Deploy, (query, call) =>
+            query.Service = call.Qualify(query.Service)
         );
         table.Add<ConnectionPart, ConnectionPart>(ProxyDesk.Descriptor, "Connect", HordeRights.Deploy, (part, call) =>
         {
