@@ -1,5 +1,4 @@
 using Crux.Contracts.Instances;
-using Crux.Launcher.Launching;
 
 namespace Crux.Launcher.Containers;
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Operations.Lists;

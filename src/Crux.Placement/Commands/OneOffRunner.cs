@@ -10,7 +10,6 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
 using Crux.Plumbing;
-using Crux.Scheduling;
 using Crux.Scheduling.Envoys;
 using Crux.Store;
 using Crux.Store.Manifests;
