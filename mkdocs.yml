@@ -46,6 +46,7 @@ nav:
       - concepts/publishing.md
       - concepts/updates.md
       - concepts/order.md
+      - concepts/history.md
       - concepts/safety.md
       - concepts/healing.md
       - concepts/envoys.md
