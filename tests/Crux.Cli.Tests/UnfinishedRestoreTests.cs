@@ -3,6 +3,8 @@ using Crux.Cli.Tests.Manifests;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.Operations;
+using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -46,16 +48,30 @@ public sealed class UnfinishedRestoreTests
         Assert.DoesNotContain(Open, (await shell.RunAsync(Restore, "Add --overwrite", ExitCode.Refused)).Error);
     }
 
+    /// <summary>A restore first looks its name up among the flock's volumes.</summary>
+    internal sealed class NoVolumes : Placements.PlacementsBase
+    {
+        public override Task GetState(
+            StateRequest request,
+            IServerStreamWriter<PlacementState> responseStream,
+            ServerCallContext context
+        ) => responseStream.WriteAsync(new PlacementState(), context.CancellationToken);
+    }
+
     /// <summary>Has one snapshot, and ends each job with a step and an error.</summary>
     internal sealed class FailingDesk : BackupDesk.BackupDeskBase, INodeSystem
     {
         public (string Step, Status Error) Ending { get; set; }
 
-        public IReadOnlyList<ServiceDescriptor> OperatorServices => [BackupDesk.Descriptor];
+        public IReadOnlyList<ServiceDescriptor> OperatorServices => [BackupDesk.Descriptor, Placements.Descriptor];
 
         public void AddServices(IServiceCollection services) => services.AddSingleton(this);
 
-        public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<FailingDesk>();
+        public void MapOperatorServices(IEndpointRouteBuilder routes)
+        {
+            routes.MapGrpcService<FailingDesk>();
+            routes.MapGrpcService<NoVolumes>();
+        }
 
         public Task RunAsync(CancellationToken stopping) => Task.Delay(Timeout.InfiniteTimeSpan, stopping);
 

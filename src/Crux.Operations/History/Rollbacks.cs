@@ -125,7 +125,7 @@ public static class Rollbacks
                 ?? throw new Failure(
                     ExitCode.No,
                     revisions.Count == 1
-                        ? $"The list '{list}' has no earlier revision; nothing was changed."
+                        ? $"The list '{list}' has no earlier revision; nothing was changed. See 'crux history {list}'."
                         : $"The earlier revisions of '{list}' have failed, or differ only in a count; nothing was changed. Name one of 'crux history {list}' with --to."
                 );
 

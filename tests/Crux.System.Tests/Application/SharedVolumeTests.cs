@@ -70,7 +70,8 @@ public sealed class SharedVolumeTests
 
         await site.CutPowerAsync(site.Flock.Nodes.Single(node => node.Name == second));
         await shell.UntilAsync("crux volume ls | grep 'blog.0.files .* unknown'");
-        await shell.UntilAsync($"crux volume restore blog.files --lost --to {first}");
+        // That node still has the old copy from before the drain.
+        await shell.UntilAsync($"crux volume restore blog.files --lost --overwrite --to {first}");
 
         await shell.UntilAsync($"[ $(crux ps | grep -c '{first} *serving') = 3 ]");
         Assert.Empty(written.Except((await shell.RunAsync($"{Read} cat /data/rows")).Split('\n')));

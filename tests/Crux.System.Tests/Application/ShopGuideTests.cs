@@ -62,7 +62,7 @@ public sealed class ShopGuideTests
                     Cancel
                 );
             else
-                Assert.Null(step.MissingIn(await site.Shell.RunAsync(script, step.Fails ? 5 : 0)));
+                Assert.Null(step.MissingIn(await site.Shell.RunAsync(script, step.Fails ? 1 : 0)));
         }
     }
 }
