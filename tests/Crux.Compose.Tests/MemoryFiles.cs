@@ -32,7 +32,18 @@ internal sealed class MemoryFiles : IProjectFiles
     public Translation TranslateWithout(params string[] skipped) =>
         Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]) { Skipped = skipped }, this), this);
 
+    /// <summary>The names of the files and folders that only their owner may read.</summary>
+    public HashSet<string> Private { get; } = [];
+
     public FileEntry? Find(string path) =>
+        Private.Contains(Path.GetRelativePath(Folder, path))
+            ? FindEntry(path)! with
+            {
+                Mode = UnixFileMode.UserRead,
+            }
+            : FindEntry(path);
+
+    private FileEntry? FindEntry(string path) =>
         _files.TryGetValue(path, out var bytes) ? new(false, false, bytes.Length)
         : _files.Keys.Any(other => other.StartsWith($"{path}/", StringComparison.Ordinal)) ? new(true, false, 0)
         : null;

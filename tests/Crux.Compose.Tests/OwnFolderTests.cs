@@ -68,6 +68,27 @@ public sealed class OwnFolderTests
         TranslateWeb($"volumes: ['{entry}']", (file, start + Large)).Says(MessageKind.Todo, words);
 
     [Theory]
+    [InlineData("site/staff/list.csv")]
+    [InlineData("site/staff")]
+    [InlineData("site")]
+    public void A_large_folder_with_something_that_not_all_may_read_is_not_shipped(string closed)
+    {
+        var files = new MemoryFiles(
+            "services: {web: {image: a, volumes: ['./site:/site:ro']}}",
+            ("site/staff/big.js", Large),
+            ("site/staff/list.csv", "ann,41")
+        );
+        Ready(files.Translate()).Has("files \"/site\" from \"site\"");
+
+        files.Private.Add(closed);
+
+        files
+            .Translate()
+            .Has("mount \"/srv/shop/site\" at \"/site\" read-only")
+            .Says(MessageKind.Todo, "not all users may read");
+    }
+
+    [Theory]
     [InlineData("./data")]
     [InlineData("./data/films")]
     public void What_another_service_writes_is_not_copied(string source) =>

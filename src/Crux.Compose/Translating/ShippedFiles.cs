@@ -224,6 +224,9 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         var unfit = secrets.Count > MaxSingleFiles ? secrets[0] : secrets.Find(path => !FitsSecret(path));
         if (unfit is not null)
             return $"seems to hold a secret in {Path.GetFileName(unfit)}";
+        // The role view can read the archive, so it must have nothing that its owner keeps from others.
+        if (isLarge && found.Keys.Except(secrets).FirstOrDefault(path => IsPrivate(path, use.Source)) is { } closed)
+            return $"may hold a secret in {Path.GetFileName(closed)}, which not all users may read";
 
         var inside = PathInList(use.Source);
         var mayBeSingle =
@@ -256,6 +259,11 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         bool FitsSecret(string path) =>
             found[path].SizeBytes <= Statement.MaxSecretBytes && TextOf(files.Read(path, MaxBytes)) is not null;
     }
+
+    // By its own mode, or by that of a folder between it and the top.
+    private bool IsPrivate(string path, string top) =>
+        files.Find(path) is { } entry && !Permissions.IsPublic(entry)
+        || path.Length > top.Length && IsPrivate(Path.GetDirectoryName(path)!, top);
 
     // A list reads nothing outside its folder, and nothing behind a link.
     private string? PathInList(string source)
