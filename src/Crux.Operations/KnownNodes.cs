@@ -7,7 +7,9 @@ namespace Crux.Operations;
 public sealed class KnownNodes
 {
     private readonly KeyCompanion _file;
-    private readonly Dictionary<NodeId, string> _names = [];
+    
+    // Replaced as a whole, because a connection may be checked while a session learns.
+    private volatile Dictionary<NodeId, string> _names = [];
 
     private KnownNodes(string path) => _file = new(path);
 
@@ -21,12 +23,7 @@ public sealed class KnownNodes
     public static KnownNodes Of(string keyPath)
     {
         var known = new KnownNodes(keyPath + ".nodes");
-        foreach (var line in known._file.ReadLines("move it away, and name a node with --node-id once more"))
-        {
-            var words = line.Split(' ', 2);
-            if (NodeId.TryParse(words[0], out var id))
-                known._names[id] = words[^1];
-        }
+        known.Reload();
         return known;
     }
 
@@ -51,7 +48,23 @@ public sealed class KnownNodes
         }
     }
 
+    /// <summary>Reads the file again.</summary>
+    /// <exception cref="Failure">It can't be used; the message says what to do.</exception>
+    public void Reload()
+    {
+        var names = new Dictionary<NodeId, string>();
+        foreach (var line in _file.ReadLines("move it away, and name a node with --node-id once more"))
+        {
+            var words = line.Split(' ', 2);
+            if (NodeId.TryParse(words[0], out var id))
+                names[id] = words[^1];
+        }
+        _names = names;
+    }
+
     public bool Contains(NodeId id) => _names.ContainsKey(id);
+
+    public bool Contains(string id) => NodeId.TryParse(id, out var parsed) && Contains(parsed);
 
     /// <summary>
     /// Takes the word of a known node. It replaces the list, but for that of a node that sees less than half of it or does not know everybody: one that was
@@ -63,12 +76,12 @@ public sealed class KnownNodes
     /// <exception cref="Failure">It can't be written.</exception>
     public void Learn(IReadOnlyCollection<(NodeId Id, string Name)> members, bool isWhole, IEnumerable<NodeId> shutOut)
     {
-        if (isWhole && 2 * members.Count >= _names.Count)
-            _names.Clear();
+        Dictionary<NodeId, string> names = isWhole && 2 * members.Count >= _names.Count ? [] : new(_names);
         foreach (var (id, name) in members)
-            _names[id] = name;
+            names[id] = name;
         foreach (var id in shutOut)
-            _names.Remove(id);
+            names.Remove(id);
+        _names = names;
         _file.WriteLines(_names.Select(member => $"{member.Key} {member.Value}").Order(StringComparer.Ordinal));
     }
 }

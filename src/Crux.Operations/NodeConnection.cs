@@ -16,7 +16,9 @@ public sealed class NodeConnection : IDisposable
     // A whole registry comes in one answer: tens of thousands of entries fit.
     private const int MaxAnswerBytes = 64 << 20;
 
-    private static readonly TimeSpan ElectionLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ElectionLimit = TimeSpan.FromSeconds(30),
+        PingDelay = TimeSpan.FromSeconds(10),
+        EarlyPingDelay = TimeSpan.FromSeconds(1);
 
     private readonly GrpcChannel _channel;
     private readonly AsyncLocal<string?> _hordeOfFlow = new();
@@ -25,25 +27,36 @@ public sealed class NodeConnection : IDisposable
     private HordeListing? _hordeRecords;
     private string _horde = "";
 
-    private NodeConnection(Stream first, Func<CancellationToken, Task<Stream>> connect, DateTime deadline, TimeSpan timeout, Interceptor? signer)
+    private NodeConnection(
+        Stream first,
+        Func<CancellationToken, Task<Stream>> connect,
+        DateTime deadline,
+        TimeSpan timeout,
+        Interceptor? signer,
+        TimeSpan pingDelay
+    )
     {
         Deadline = deadline;
         _timeout = timeout;
         Stream? opened = first;
-        _channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-        {
-            MaxReceiveMessageSize = MaxAnswerBytes,
-            DisposeHttpClient = true,
-            HttpHandler = new SocketsHttpHandler
+        _channel = GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions
             {
-                // A proxy of the environment is for the network; this goes where it was told to.
-                UseProxy = false,
-                // Whoever watches takes silence for nothing that happens: that somebody is there has to be asked.
-                KeepAlivePingDelay = TimeSpan.FromSeconds(10),
-                KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-                ConnectCallback = async (_, token) => Interlocked.Exchange(ref opened, null) ?? await connect(token),
-            },
-        });
+                MaxReceiveMessageSize = MaxAnswerBytes,
+                DisposeHttpClient = true,
+                HttpHandler = new SocketsHttpHandler
+                {
+                    // A proxy of the environment is for the network; this goes where it was told to.
+                    UseProxy = false,
+                    // Whoever watches takes silence for nothing that happens: that somebody is there has to be asked.
+                    KeepAlivePingDelay = pingDelay,
+                    KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+                    ConnectCallback = async (_, token) =>
+                        Interlocked.Exchange(ref opened, null) ?? await connect(token),
+                },
+            }
+        );
         var signed = signer is null ? _channel.CreateCallInvoker() : _channel.Intercept(signer);
         var invoker = Invoker = signed.Intercept(WithOwnHeaders);
         Operator = new Operator.OperatorClient(invoker);
@@ -95,19 +108,57 @@ public sealed class NodeConnection : IDisposable
 
     /// <summary>Connects to the node behind the socket.</summary>
     /// <exception cref="Failure">Nobody is there; the message says what to do.</exception>
-    public static Task<NodeConnection> OpenAsync(string path, TimeSpan timeout, CancellationToken cancellationToken, Interceptor? signer = null) =>
-        OpenAsync(async token => new NetworkStream(await NodeSocket.ConnectAsync(path, timeout, token), ownsSocket: true), timeout, signer, cancellationToken);
+    public static Task<NodeConnection> OpenAsync(
+        string path,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Interceptor? signer = null
+    ) =>
+        OpenAsync(
+            async token => new NetworkStream(await NodeSocket.ConnectAsync(path, timeout, token), ownsSocket: true),
+            timeout,
+            signer,
+            cancellationToken
+        );
 
     /// <summary>Connects to a node at a distance.</summary>
     /// <exception cref="Failure">Nobody is there, or somebody else; the message says what to do.</exception>
-    public static Task<NodeConnection> OpenAsync(RemoteNode node, TimeSpan timeout, CancellationToken cancellationToken, Interceptor? signer = null) =>
-        OpenAsync(node.ConnectAsync, timeout, signer, cancellationToken);
+    public static Task<NodeConnection> OpenAsync(
+        RemoteNode node,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Interceptor? signer = null
+    ) => OpenAsync(node.ConnectAsync, timeout, signer, cancellationToken);
+
+    /// <summary>Connects to the first node that answers. That one gets the whole timeout.</summary>
+    /// <exception cref="Failure">None does; the message says what to do.</exception>
+    internal static async Task<NodeConnection> OpenAsync(
+        NodeFailover nodes,
+        SessionOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        var first = await nodes.ConnectAsync(cancellationToken);
+        var pingDelay = options.FailsOverEarly ? EarlyPingDelay : PingDelay;
+        return new(
+            first,
+            nodes.ConnectAsync,
+            DateTime.UtcNow + options.Timeout,
+            options.Timeout,
+            options.Interceptor,
+            pingDelay
+        );
+    }
 
     private static async Task<NodeConnection> OpenAsync(
-        Func<CancellationToken, Task<Stream>> connect, TimeSpan timeout, Interceptor? signer, CancellationToken cancellationToken)
+        Func<CancellationToken, Task<Stream>> connect,
+        TimeSpan timeout,
+        Interceptor? signer,
+        CancellationToken cancellationToken
+    )
     {
         var deadline = DateTime.UtcNow + timeout;
-        return new NodeConnection(await connect(cancellationToken), connect, deadline, timeout, signer);
+        return new NodeConnection(await connect(cancellationToken), connect, deadline, timeout, signer, PingDelay);
     }
 
     /// <summary>When the command's time is over.</summary>
@@ -120,7 +171,8 @@ public sealed class NodeConnection : IDisposable
     public string Unheard { get; set; } = "";
 
     /// <summary>Who has that order, as the end of a sentence.</summary>
-    public string Spread => Unheard.Length == 0 ? "every member has it within seconds" : "only those that this node reaches have it";
+    public string Spread =>
+        Unheard.Length == 0 ? "every member has it within seconds" : "only those that this node reaches have it";
 
     /// <summary>The ids of the doubts in which the operator takes the node's word.</summary>
     public IReadOnlyList<string> Believed { get; set; } = [];
@@ -134,7 +186,13 @@ public sealed class NodeConnection : IDisposable
     /// <summary>What the node says of operators and orders; it is asked once.</summary>
     /// <remarks>The call gets the whole timeout, because a command may need it only after long local work, such as building an image.</remarks>
     public async Task<ClaimedAuthority> GetAuthorityAsync(CancellationToken cancellationToken) =>
-        _authority ??= new(await Operator.GetAuthorityAsync(new(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken));
+        _authority ??= new(
+            await Operator.GetAuthorityAsync(
+                new(),
+                deadline: DateTime.UtcNow + _timeout,
+                cancellationToken: cancellationToken
+            )
+        );
 
     /// <summary>Call it before work that an older node would do without this release's checks.</summary>
     /// <exception cref="Failure">The node, or another live one, runs an earlier release.</exception>
@@ -142,7 +200,10 @@ public sealed class NodeConnection : IDisposable
     {
         var flock = (await GetAuthorityAsync(cancellationToken)).Reply;
         var node = flock.OldestNode.Length > 0 ? flock.OldestNode : "this node";
-        if (ProtocolVersion.FindRefusal($"The fulcrum on {node}", flock.Protocol, ProtocolVersion.Current) is { } refusal)
+        if (
+            ProtocolVersion.FindRefusal($"The fulcrum on {node}", flock.Protocol, ProtocolVersion.Current) is
+            { } refusal
+        )
             throw new Failure(ExitCode.Refused, $"{refusal} Until then, use the crux of its release.");
     }
 
@@ -154,14 +215,21 @@ public sealed class NodeConnection : IDisposable
             return Scrutiny;
         using var key = OperatorOrders.Read(keyPath);
         var known = new KnownFlocks(keyPath);
-        return Scrutiny = new(await GetAuthorityAsync(cancellationToken), known, OperatorRoster.KeyOf(key.PublicKey), Believed);
+        return Scrutiny = new(
+            await GetAuthorityAsync(cancellationToken),
+            known,
+            OperatorRoster.KeyOf(key.PublicKey),
+            Believed
+        );
     }
 
     /// <summary>For a call that is one question and one answer.</summary>
-    public CallOptions Within(CancellationToken cancellationToken) => new(deadline: Deadline, cancellationToken: cancellationToken);
+    public CallOptions Within(CancellationToken cancellationToken) =>
+        new(deadline: Deadline, cancellationToken: cancellationToken);
 
     /// <summary>For a call that reaches group info, which retries through an election before it says what is wrong.</summary>
-    public CallOptions WithinElection(CancellationToken cancellationToken) => new(deadline: new[] { Deadline, DateTime.UtcNow + ElectionLimit }.Max(), cancellationToken: cancellationToken);
+    public CallOptions WithinElection(CancellationToken cancellationToken) =>
+        new(deadline: new[] { Deadline, DateTime.UtcNow + ElectionLimit }.Max(), cancellationToken: cancellationToken);
 
     public void Dispose()
     {

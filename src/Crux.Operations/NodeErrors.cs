@@ -54,7 +54,7 @@ public static class NodeErrors
             ),
             StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
             StatusCode.Unavailable
-            or StatusCode.Internal when problem.Status.DebugException is not null && options.Host is { } host => (
+            or StatusCode.Internal when problem.Status.DebugException is not null && options.AskedHost is { } host => (
                 ExitCode.Refused,
                 $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, "
                     + "the network failed, or the node is stopping. "

@@ -50,15 +50,31 @@ public sealed class Session(SessionOptions options, ICaller caller) : IDisposabl
     {
         if (options.Host is { } host)
             _remote = new(host, options.KeyPath, options.NodeId, Timeout) { IsForHorde = options.Horde.Length > 0 };
-        _node = _remote is null
-            ? await NodeConnection.OpenAsync(options.SocketPath, Timeout, cancellationToken, options.Interceptor)
-            : await NodeConnection.OpenAsync(_remote, Timeout, cancellationToken, options.Interceptor);
+        _node = await OpenAsync(cancellationToken);
         _node.Believed = options.Believed;
         _node.IsDryRun = options.IsDryRun;
         await _node.EnterAsync(options.Horde, cancellationToken);
-        if (_remote is { IsToTell: true })
-            await LearnAsync(_remote.Known, cancellationToken);
+        if (_remote is not null && (_remote.IsToTell || options.Contacts is { IsOld: true }))
+            await LearnAsync(_node.Within(cancellationToken));
         await caller.NoteConnectedAsync(_node, cancellationToken);
+    }
+
+    /// <summary>Keeps the remembered members current, for a session that lasts. It ends only when it is cancelled.</summary>
+    public async Task FollowMembersAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(FlockContacts.MaxAge, cancellationToken);
+            try
+            {
+                if (_remote is not null)
+                    await LearnAsync(new(deadline: DateTime.UtcNow + Timeout, cancellationToken: cancellationToken));
+            }
+            catch (RpcException)
+            {
+                // The members that are remembered stay.
+            }
+        }
     }
 
     /// <summary>Runs an operation, and accounts for the orders that it has given. Returns the exit code.</summary>
@@ -101,12 +117,29 @@ public sealed class Session(SessionOptions options, ICaller caller) : IDisposabl
         _remote?.Dispose();
     }
 
-    private async Task LearnAsync(KnownNodes known, CancellationToken cancellationToken)
+    private Task<NodeConnection> OpenAsync(CancellationToken cancellationToken)
     {
-        var reply = await Node.Operator.ListMembersAsync(new ListMembersRequest(), Node.Within(cancellationToken));
-        var keys = await Node.Operator.GetKeysAsync(new GetKeysRequest(), Node.Within(cancellationToken));
+        if (_remote is null)
+            return NodeConnection.OpenAsync(options.SocketPath, Timeout, cancellationToken, options.Interceptor);
+        if (options.Contacts is not { } contacts)
+            return NodeConnection.OpenAsync(_remote, Timeout, cancellationToken, options.Interceptor);
+        var nodes = new NodeFailover(_remote, contacts, options, caller);
+        return NodeConnection.OpenAsync(nodes, options, cancellationToken);
+    }
+
+    private async Task LearnAsync(CallOptions call)
+    {
+        var reply = await Node.Operator.ListMembersAsync(new ListMembersRequest(), call);
+        var keys = await Node.Operator.GetKeysAsync(new GetKeysRequest(), call);
+        var seen = reply
+            .Members.OrderBy(member => member.Unreachable)
+            .Select(member => new FlockContact($"{NodeId.Read(member.NodeId.Span)}", member.Name, member.Address));
+        var known = _remote!.Known;
+        var isDue = _remote.IsToTell;
         try
         {
+            // Another command may have revoked a node since this session began.
+            known.Reload();
             known.Learn(
                 [.. reply.Members.Select(member => (NodeId.Read(member.NodeId.Span), member.Name))],
                 reply.Settled && reply.Unnamed == 0,
@@ -116,7 +149,9 @@ public sealed class Session(SessionOptions options, ICaller caller) : IDisposabl
         catch (Failure unkept)
         {
             // The key is on a read-only medium. This node answers all the same, and the next one has to be named again.
-            caller.LogWarning(unkept.Message);
+            if (isDue)
+                caller.LogWarning(unkept.Message);
         }
+        options.Contacts?.Learn(seen, known);
     }
 }

@@ -15,6 +15,15 @@ public sealed record SessionOptions(string SocketPath, TimeSpan Timeout)
     /// <summary>The id that the node at <see cref="Host"/> must have; null for any that the key knows.</summary>
     public string? NodeId { get; init; }
 
+    /// <summary>The members that are asked when <see cref="Host"/> does not answer; null if only that node will do.</summary>
+    public FlockContacts? Contacts { get; init; }
+
+    /// <summary>The address of the node that answered last; null for the one behind the socket.</summary>
+    public string? AskedHost => Contacts?.Current?.Address ?? Host;
+
+    /// <summary>With <see cref="Contacts"/>: whether a connection that has fallen silent is given up sooner, for another member.</summary>
+    public bool FailsOverEarly { get; init; }
+
     public string? KeyPath { get; init; }
 
     /// <summary>Empty for the whole flock.</summary>

@@ -28,7 +28,8 @@ internal static class SiteRestoreCommand
         };
         var command = new TaughtCommand(
             "restore",
-            "Gives a new, sealed flock a whole site from its backups. Needs the root key, and restic."
+            "Gives a new, sealed flock a whole site from its backups. Needs the root key, and restic.",
+            Traits.OnNamedNode
         )
         {
             Arguments = { place.Url },

@@ -10,6 +10,7 @@ namespace Crux.Cli.Commands;
 internal sealed class ContextCommand(Terminal terminal, GlobalOptions options)
 {
     private readonly ContextStore _store = new(terminal);
+    private readonly MemberStore _members = new(terminal);
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
@@ -59,6 +60,7 @@ internal sealed class ContextCommand(Terminal terminal, GlobalOptions options)
                         ),
                 stop
             );
+            _members.Forget(context.Name);
             var next =
                 list.Current == context.Name ? "" : $" 'crux context use {context.Name}' makes it the current one.";
             Say(run, list, $"Stored the context {context.Name}: {WayOf(context)}.{next}");
@@ -149,6 +151,7 @@ internal sealed class ContextCommand(Terminal terminal, GlobalOptions options)
         {
             var removed = run.Parsed.GetValue(name)!;
             var list = await _store.ChangeAsync(stored => stored.Without(stored.Get(removed).Name), stop);
+            _members.Forget(removed);
             Say(run, list, $"Removed the context {removed}.{(list.Current is null ? " No context is current." : "")}");
         });
     }

@@ -12,7 +12,7 @@ internal static class FlockAbsorbCommand
     {
         var survivor = new Argument<string>("UUID") { Description = "The UUID of the flock that remains, from 'crux flock show' on one of its nodes" };
         var yes = new Option<bool>("--yes") { Description = "Make the change; without this, only show what would be lost" };
-        var command = new TaughtCommand("absorb", "Dissolves this flock and moves its nodes into another sealed flock.")
+        var command = new TaughtCommand("absorb", "Dissolves this flock and moves its nodes into another sealed flock.", Traits.OnNamedNode)
         {
             Examples =
             [

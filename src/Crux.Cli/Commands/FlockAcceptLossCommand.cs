@@ -11,7 +11,7 @@ internal static class FlockAcceptLossCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("accept-loss", "Removes all unreachable members when no majority is left to evict them. A removed node that is still alive rejoins.")
+        var command = new TaughtCommand("accept-loss", "Removes all unreachable members when no majority is left to evict them. A removed node that is still alive rejoins.", Traits.OnNamedNode)
         {
             Examples = [("crux flock accept-loss --operator-key prod.operator", "after losing half of the machines; see 'crux members' first")],
         };

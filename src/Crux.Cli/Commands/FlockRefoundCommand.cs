@@ -13,7 +13,7 @@ internal static class FlockRefoundCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var yes = new Option<bool>("--yes") { Description = "Make the change; without this, only show the plan" };
-        var command = new TaughtCommand("refound", "Appoints new voters after a permanent loss of quorum.")
+        var command = new TaughtCommand("refound", "Appoints new voters after a permanent loss of quorum.", Traits.OnNamedNode)
         {
             Examples =
             [

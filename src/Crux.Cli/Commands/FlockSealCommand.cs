@@ -13,7 +13,7 @@ internal static class FlockSealCommand
     {
         var expect = new Option<uint?>("--expect") { Description = "Wait until this many nodes are members, then seal", HelpName = "N" };
         var solo = new Option<bool>("--solo") { Description = "Seal a flock of one node; refused while it sees another node" };
-        var command = new TaughtCommand("seal", "Gives the flock a permanent identity. A sealed flock never merges with another sealed flock by itself.")
+        var command = new TaughtCommand("seal", "Gives the flock a permanent identity. A sealed flock never merges with another sealed flock by itself.", Traits.OnNamedNode)
         {
             Examples =
             [

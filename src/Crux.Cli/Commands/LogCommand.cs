@@ -35,7 +35,7 @@ internal static class LogCommand
         var time = new Option<string?>("--for") { Description = "The same as 'for TIME'", HelpName = "TIME" };
         
         var command = new TaughtCommand("set", "Sets the log level of a category and its subcategories for a limited time.",
-            checkWith: "crux log list")
+            Traits.OnNamedNode, checkWith: "crux log list")
         {
             Examples =
             [

@@ -14,7 +14,7 @@ internal static class NodeAttributeCommands
         var pairs = new Argument<string[]>("KEY=VALUE") { Description = "Attributes to set; up to 64 keys, 1,200 bytes in all", Arity = ArgumentArity.OneOrMore };
         
         var command = new TaughtCommand("set", "Sets attributes of this node. They apply at once and survive restarts.",
-            checkWith: "crux members --attributes")
+            Traits.OnNamedNode, checkWith: "crux members --attributes")
         {
             Examples = [("crux node set zone=b disk=nvme", "see them with 'crux members --attributes'")],
         };
@@ -29,7 +29,7 @@ internal static class NodeAttributeCommands
     {
         var keys = new Argument<string[]>("KEY") { Description = "Attributes to remove", Arity = ArgumentArity.OneOrMore };
         var command = new TaughtCommand("unset", "Removes attributes of this node.",
-            checkWith: "crux members --attributes") { Examples = [("crux node unset zone", "as if it had never been set")] };
+            Traits.OnNamedNode, checkWith: "crux members --attributes") { Examples = [("crux node unset zone", "as if it had never been set")] };
         command.Add(keys);
         command.Add(options.AllowStop);
         command.Reads(terminal, options, values => new SetAttributesRequest { Unset = { values.Get(keys)! } })

@@ -15,7 +15,7 @@ internal static class NodeSafeToStopCommand
         var command = new TaughtCommand(
             "safe-to-stop",
             "Says whether a node can be powered off without the loss of a quorum. Exit code 1 if not.",
-            Traits.OnlyReads
+            Traits.OnlyReads | Traits.OnNamedNode
         )
         {
             Examples =

@@ -13,7 +13,7 @@ internal static class TrustRotateCommand
     {
         var service = new Argument<string>("SERVICE") { Description = "An instance ('galumph2_3') or a client's name; omit it for all processes of this node", Arity = ArgumentArity.ZeroOrOne };
         var atOnce = new Option<bool>("--at-once") { Description = "Invalidate the old keys now, after a theft; calls in flight that use them fail" };
-        var command = new TaughtCommand("rotate", "Rotates the keys of this node's processes without interrupting them. This also happens automatically, daily by default.")
+        var command = new TaughtCommand("rotate", "Rotates the keys of this node's processes without interrupting them. This also happens automatically, daily by default.", Traits.OnNamedNode)
         {
             Examples = [("crux trust rotate", "everybody here"), ("crux trust rotate galumph2_3 --at-once", "somebody may have read this service's memory"), ("crux trust rotate --host 10.0.0.17 --operator-key prod.operator", "the processes of another node; takes the role 'operate'")],
         };

@@ -13,6 +13,7 @@ namespace Crux.Cli.Contexts;
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
 )]
 [JsonSerializable(typeof(ContextList))]
+[JsonSerializable(typeof(RememberedMembers))]
 [JsonSerializable(typeof(ContextListingJson))]
 [JsonSerializable(typeof(ContextShownJson))]
 internal sealed partial class ContextsJson : JsonSerializerContext;

@@ -28,7 +28,7 @@ internal static class ApiCommand
         var command = new TaughtCommand(
             "api",
             "Serves a JSON API for scripts on this machine, until Ctrl-C.",
-            Traits.InHorde
+            Traits.InHorde | Traits.Serves
         )
         {
             Options = { listen, tokenFile, describe },

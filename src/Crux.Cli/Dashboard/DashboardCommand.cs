@@ -17,7 +17,7 @@ internal static class DashboardCommand
         var command = new TaughtCommand(
             "dashboard",
             "Serves a web page of the flock on this machine, until Ctrl-C.",
-            Traits.InHorde
+            Traits.InHorde | Traits.Serves
         )
         {
             Options = { listen },

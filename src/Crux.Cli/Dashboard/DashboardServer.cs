@@ -31,6 +31,7 @@ internal sealed class DashboardServer : IAsyncDisposable
     private readonly DashboardGate _gate;
     private readonly ApiServer _api;
     private readonly WebApplication _app;
+    private readonly Task _following;
 
     private DashboardServer(IPEndPoint address, DashboardGate gate, ApiTarget target, IReadOnlyList<ApiRoute> routes)
     {
@@ -54,6 +55,7 @@ internal sealed class DashboardServer : IAsyncDisposable
         _app.UseStatusCodePages(refused => ApiServer.ExplainAsync(refused.HttpContext));
         _app.UseRouting();
         _api.Map(_app);
+        _following = target.Shared.FollowMembersAsync(_stopping.Token);
     }
 
     public string FlockId { get; }
@@ -100,6 +102,7 @@ internal sealed class DashboardServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
+        await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var limit = new CancellationTokenSource(StopLimit);
         await _app.StopAsync(limit.Token);
         await _app.DisposeAsync();

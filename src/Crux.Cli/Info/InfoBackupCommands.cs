@@ -63,7 +63,8 @@ internal static class InfoBackupCommands
         };
         var command = new TaughtCommand(
             "restore",
-            "Replaces group info with a backup. Needs the root key, and no keeper."
+            "Replaces group info with a backup. Needs the root key, and no keeper.",
+            Traits.OnNamedNode
         )
         {
             Arguments = { file },

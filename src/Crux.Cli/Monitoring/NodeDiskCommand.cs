@@ -28,7 +28,11 @@ internal static class NodeDiskCommand
         {
             Description = "First remove ended instances with their logs, and unused programs",
         };
-        var command = new TaughtCommand("disk", "Shows what uses a node's disk, and frees what has ended.")
+        var command = new TaughtCommand(
+            "disk",
+            "Shows what uses a node's disk, and frees what has ended.",
+            Traits.OnNamedNode
+        )
         {
             Arguments = { name },
             Options = { prune },

@@ -36,6 +36,7 @@ internal sealed class CallSetup(TaughtCommand command, string path, Values value
         return options with
         {
             Horde = chosen,
+            Contacts = command.Has(Traits.OnNamedNode) ? null : options.Contacts,
             Believed = ValueOf<string[]>(GlobalOptions.BelieveName) ?? [],
             AllowsStop = ValueOf<bool>(GlobalOptions.AllowStopName),
             IsDryRun = ValueOf<bool>("--dry-run"),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Cli.Contexts;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Operations;
@@ -39,8 +40,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             (Option Option, string? Value)[] settings =
             [
                 (options.Socket, Host is null ? SocketPath : null),
-                (options.Host, Host),
-                (options.NodeId, parsed.GetValue(options.NodeId)),
+                (options.Host, AskedHost),
+                (options.NodeId, Contacts?.Current?.Id ?? parsed.GetValue(options.NodeId)),
                 (options.OperatorKey, parsed.GetValue(options.OperatorKey)),
                 (options.Timeout, IsGiven(options.Timeout) ? parsed.GetResult(options.Timeout)!.Tokens[0].Value : null),
             ];
@@ -61,7 +62,13 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             Host = Host,
             NodeId = parsed.GetValue(options.NodeId),
             KeyPath = parsed.GetValue(options.OperatorKey),
+            Contacts = Contacts,
+            FailsOverEarly = Taught?.Has(Traits.Serves) is true,
         };
+
+    private string? AskedHost => Contacts?.Current?.Address ?? Host;
+
+    private FlockContacts? Contacts => field ??= FindContacts();
 
     private TaughtCommand? Taught => parsed.CommandResult.Command as TaughtCommand;
 
@@ -275,8 +282,18 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             terminal.Error,
             terminal,
             new Cell($"Context {context.Name}:"),
-            $"flock {flock.Bloc}/{flock.Flock} at {Host ?? SocketPath}{horde}"
+            $"flock {flock.Bloc}/{flock.Flock} at {AskedHost ?? SocketPath}{horde}"
         );
+    }
+
+    // Who names a node on the command line means that node, except for a server that goes on running.
+    private FlockContacts? FindContacts()
+    {
+        if (Host is null)
+            return null;
+        if (options.ChosenContext is { } context && !IsGiven(options.Host) && !IsGiven(options.NodeId))
+            return new MemberStore(terminal).Open(context);
+        return Taught?.Has(Traits.Serves) is true ? new([]) : null;
     }
 
     private bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };

@@ -14,4 +14,10 @@ internal enum Traits
 
     /// <summary>Its first argument names what it changes. A node audits that only if the call names the horde.</summary>
     ChangesNamed = 4,
+
+    /// <summary>It would do something else on another node, so it never goes to one in the place of the named node.</summary>
+    OnNamedNode = 8,
+
+    /// <summary>It is a server, and turns to another member when its node dies, also without a context.</summary>
+    Serves = 16,
 }
