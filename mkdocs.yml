@@ -21,6 +21,7 @@ nav:
       - guides/from-nomad.md
       - guides/from-kubernetes.md
       - guides/ingress.md
+      - guides/shared-address.md
       - guides/deploy-from-ci.md
       - guides/instances.md
       - guides/rotate-a-secret.md

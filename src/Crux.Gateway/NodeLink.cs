@@ -28,6 +28,11 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
     // What the connected daemon has said last; null while none has.
     private GatewayFacts? _heard;
 
+    private long _leaderSeenMs;
+
+    /// <summary>When the daemon last said that it has an elected leader; 0 if it never has. Only an ingress node's says so.</summary>
+    public long LeaderSeenMs => Volatile.Read(ref _leaderSeenMs);
+
     public GatewayFacts Facts => _facts.Current;
 
     /// <summary>Called only while a daemon listens. Set it before <see cref="RunAsync"/>.</summary>
@@ -132,6 +137,8 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
                 is { Version: GatewayFolder.Version } message
         )
         {
+            if (message.HasLeader)
+                Volatile.Write(ref _leaderSeenMs, Libc.BootMs);
             var facts = message.State is null ? null : Facts.After(message.State, Libc.BootMs);
             lock (_gate)
             {

@@ -13,7 +13,7 @@ public static class IngressGateway
         GatewayHost.RunAsync(
             launcherFolder,
             folder,
-            (node, dialer, own, retiring) => IngressServer.StartAsync(node, dialer, own, retiring),
+            (node, dialer, own, retiring) => IngressServer.StartAsync(node, dialer, own, launcherFolder, retiring),
             stopping
         );
 }

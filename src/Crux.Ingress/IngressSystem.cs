@@ -50,15 +50,17 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         _manifests = manifests;
         _proctor = proctor;
         var totals = new Totals();
+        var addresses = new AddressStates(node);
         _node = node;
         _tables = new(node, info, manifests, gateway, ingress);
-        _own = new(node, gateway, _tables, totals);
+        _own = new(node, gateway, _tables, totals, addresses);
         _flock = new(node, () => _tables.Table is not null);
         _metrics = new(_tables, totals, node.Clock.Time);
         gateway.Links.IngressReported += bytes =>
         {
             var report = IngressReport.Parser.ParseFrom(bytes);
             totals.Add(report, _tables.Table, node.Clock.Now());
+            addresses.Add(report.Addresses);
             foreach (var route in report.Routes.Where(route => route.Route.Length > 0))
                 node.RequestsRouted?.Invoke(
                     Serving.RouteCounter.ServiceOf(route.Route),

@@ -17,7 +17,7 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
     private const int AddressPreferences = 72, PreferPublic = 2;
 
     // Addresses for documentation: nobody has them, so they lie beyond the default route (RFC 5737, RFC 3849).
-    private static readonly IPAddress FarAway = IPAddress.Parse("192.0.2.1"), FarAwayV6 = IPAddress.Parse("2001:db8::1");
+    internal static readonly IPAddress FarAway = IPAddress.Parse("192.0.2.1"), FarAwayV6 = IPAddress.Parse("2001:db8::1");
 
     /// <summary>Whether the kernel sends from this address what has no nearer way.</summary>
     public bool IsWayOut { get; init; }
@@ -31,11 +31,12 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
     /// <summary>Whether the kernel forwards what arrives on it, so that other machines may use this one as their router.</summary>
     public bool Forwards { get; init; }
 
-    /// <summary>The addresses of all interfaces, in the system's order.</summary>
+    /// <summary>The addresses of all interfaces, in the system's order, without the <see cref="SharedAddresses"/>.</summary>
     public static IReadOnlyList<LocalInterface> List()
     {
         var found = new List<LocalInterface>();
         NetAddress?[] waysOut = [SourceFor(FarAway), SourceFor(FarAwayV6)];
+        var sharedBefore = ListShared();
         foreach (var card in NetworkInterface.GetAllNetworkInterfaces())
         {
             // Tunnels and dummies report Unknown, and are up as far as anybody can tell.
@@ -52,7 +53,9 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
                 });
             }
         }
-        return found;
+        // One may have come or gone meanwhile.
+        var shared = sharedBefore.Union(ListShared()).ToHashSet();
+        return found.FindAll(local => !shared.Contains(local.Address));
     }
 
     /// <summary><c>eth0 10.0.0.5/24</c>.</summary>
@@ -73,6 +76,22 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
         catch (SocketException)
         {
             return null;
+        }
+    }
+
+    private static List<NetAddress> ListShared()
+    {
+        if (!OperatingSystem.IsLinux())
+            return [];
+        try
+        {
+            using var kernel = new Netlink(Netlink.Routing);
+            return SharedAddresses.List(kernel).ConvertAll(shared => NetAddress.From(shared.Address, 0));
+        }
+        catch (IOException)
+        {
+            // Without netlink, the list of interfaces is empty too.
+            return [];
         }
     }
 

@@ -17,6 +17,16 @@ public sealed class ListStatementTests
         Assert.Equal(port, KhanList.Read(translation.Text).Ingress!.HttpPort);
     }
 
+    [Fact]
+    public void The_top_of_a_file_names_the_shared_address()
+    {
+        var translation = Translate(
+            Services + "x-crux: |\n  let edge = all\n  ingress on edge {\n    address \"10.0.0.100\"\n  }"
+        );
+
+        Assert.Equal(["10.0.0.100"], KhanList.Read(translation.Text).Ingress!.Addresses);
+    }
+
     [Theory]
     [InlineData("x-crux: {ingress: all}", "a statement of khan")]
     [InlineData("x-crux: [let edge = all, ingres on all]", "can't run this as it is written")]

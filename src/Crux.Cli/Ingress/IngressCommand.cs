@@ -71,6 +71,7 @@ internal static class IngressCommand
             );
         }
         nodes.Write(terminal);
+        WriteAddresses(terminal, overview);
         if (overview.Certificates.Count == 0)
             return;
         terminal.Out.WriteLine();
@@ -78,5 +79,23 @@ internal static class IngressCommand
         foreach (var certificate in overview.Certificates)
             given.Add(string.Join(", ", certificate.Names), RouteTables.DayOf(certificate.NotAfterUnixMs));
         given.Write(terminal);
+    }
+
+    private static void WriteAddresses(Terminal terminal, IngressOverview overview)
+    {
+        if (overview.Addresses.Count == 0)
+            return;
+        terminal.Out.WriteLine();
+        var table = new TextTable("SHARED ADDRESS", "HELD BY", "STANDBY");
+        foreach (var shared in overview.Addresses)
+        {
+            var holders = shared.Holders.Count > 0 ? string.Join(", ", shared.Holders) : "none";
+            table.Add(
+                new Cell(shared.Address, Tone.Strong),
+                new Cell(holders, shared.Holders.Count == 1 ? Tone.Good : Tone.Bad),
+                shared.Standbys.Count > 0 ? string.Join(", ", shared.Standbys) : "-"
+            );
+        }
+        table.Write(terminal);
     }
 }

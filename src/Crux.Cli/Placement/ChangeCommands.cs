@@ -3,6 +3,7 @@ using Crux.Cli.Compose;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
 using Crux.Operations;
+using Crux.Operations.Drains;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
 

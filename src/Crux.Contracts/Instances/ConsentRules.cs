@@ -40,7 +40,7 @@ public static class ConsentRules
                     $"Line {index + 1} of {file} is ignored. "
                     + (
                         grants is null
-                            ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME, pid host, host-gateway or publish PORT."
+                            ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME, pid host, host-gateway, address \"IP\", address none or publish PORT."
                             : $"The file may have {PortConsent.MaxPorts} ports and {MaxGrants} entries besides; name the directories above them."
                     );
         }
@@ -116,6 +116,8 @@ public static class ConsentRules
     // Null if the line is not valid.
     private static string? GrantOf(string line)
     {
+        if (SharedAddressRules.ReadGrant(WordsOf(line)) is { } address)
+            return address;
         var parts = line.Split('"');
         var (before, path) = (WordsOf(parts[0]), parts.ElementAtOrDefault(1)?.TrimEnd('/') ?? "");
         if (parts.Length == 1 || parts[0].Contains('#'))

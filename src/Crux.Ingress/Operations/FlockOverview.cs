@@ -52,6 +52,7 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
         }
         var heard = answers.Select(it => it.Answer).OfType<IngressOverview>().ToList();
         overview.Troubles.AddRange(heard.SelectMany(answer => answer.Troubles).Distinct());
+        AddressStates.Join(heard.SelectMany(answer => answer.Addresses), overview);
         overview.Certificates.AddRange(heard.SelectMany(answer => answer.Certificates).Distinct());
         overview.Routes.AddRange(
             heard

@@ -8,7 +8,13 @@ using Crux.Picket.Proxy;
 namespace Crux.Ingress.Operations;
 
 /// <summary>What one ingress node knows of itself, its routes and their certificates.</summary>
-internal sealed class NodeOverview(NodeContext node, GatewayDriver gateway, TableDriver tables, Totals totals)
+internal sealed class NodeOverview(
+    NodeContext node,
+    GatewayDriver gateway,
+    TableDriver tables,
+    Totals totals,
+    AddressStates addresses
+)
 {
     private const int MaxInstancesNamed = 8,
         MaxTroubles = 50;
@@ -37,6 +43,7 @@ internal sealed class NodeOverview(NodeContext node, GatewayDriver gateway, Tabl
             : !_gateway.Listening.IngressPorts.SequenceEqual([self.HttpPort, self.HttpsPort]) ? "starting"
             : table.Draining ? "draining"
             : "serving";
+        addresses.Describe(table, name, overview);
         var certificates = StatesOf(table);
         var routes = table.Routes.Where(route => Matches(route.Service, request.Horde, request.Service)).ToList();
         var hosts = routes.Where(route => !route.Plain).Select(route => route.Host).Distinct().ToList();

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Crux.Gateway;
+using Crux.Ingress.Addresses;
 using Crux.Khan;
 using Crux.Linux;
 using Google.Protobuf;
@@ -48,10 +49,17 @@ internal sealed class IngressServer : HttpSide
     private readonly ClientLimits _limits = new();
     private readonly Counters _counters = new();
     private readonly SiteDriver _sites;
+    private readonly AddressSet _addresses;
     private readonly WebApplication _application;
     private readonly Task _running;
 
-    private IngressServer(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring)
+    private IngressServer(
+        NodeLink node,
+        Dialer dialer,
+        GatewayFolder folder,
+        string launcherFolder,
+        CancellationToken retiring
+    )
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = folder.Root });
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(Configure);
@@ -64,7 +72,14 @@ internal sealed class IngressServer : HttpSide
         _sites.Take(node.Facts);
         var log = new AccessLog(folder);
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
-        _application.Run(new RequestHandler(_sites, forwarder, _counters, log, this, retiring).HandleAsync);
+        var handler = new RequestHandler(_sites, forwarder, _counters, log, this, retiring);
+        _addresses = new(node, this, launcherFolder);
+        retiring.Register(_addresses.Retire);
+        _application.Run(context =>
+        {
+            _addresses.NoteRequest();
+            return handler.HandleAsync(context);
+        });
         _running = Task.WhenAll(log.RunAsync(_ending.Token), FollowAsync(node));
     }
 
@@ -72,10 +87,11 @@ internal sealed class IngressServer : HttpSide
         NodeLink node,
         Dialer dialer,
         GatewayFolder folder,
+        string launcherFolder,
         CancellationToken retiring
     )
     {
-        var server = new IngressServer(node, dialer, folder, retiring);
+        var server = new IngressServer(node, dialer, folder, launcherFolder, retiring);
         await server._application.StartAsync(CancellationToken.None);
         return server;
     }
@@ -104,7 +120,12 @@ internal sealed class IngressServer : HttpSide
         }
     }
 
-    public override ByteString TakeReport() => _counters.Take().ToByteString();
+    public override ByteString TakeReport()
+    {
+        var report = _counters.Take();
+        report.Addresses.AddRange(_addresses.TakeReports());
+        return report.ToByteString();
+    }
 
     public override async ValueTask DisposeAsync()
     {
@@ -180,7 +201,10 @@ internal sealed class IngressServer : HttpSide
         try
         {
             await foreach (var facts in node.WatchAsync(_ending.Token))
+            {
                 _sites.Take(facts);
+                _addresses.Take(facts.State.Ingress is { HttpPort: > 0 } ? _sites.Current.Table : null);
+            }
         }
         catch (Exception problem) when (problem is not OperationCanceledException)
         {

@@ -72,6 +72,7 @@ internal sealed class TableRules(NodeId self)
             Acme = statement.Acme,
             Email = statement.Email,
             Proxies = { statement.Proxies },
+            Addresses = { statement.Addresses },
             TimeoutMs = (long)statement.Timeout.TotalMilliseconds,
         };
 

@@ -19,6 +19,9 @@ public sealed record IngressSettings(NodeSet On)
     /// <summary>The load balancers whose <c>X-Forwarded-</c> headers are believed, as ranges such as <c>10.0.0.0/8</c>.</summary>
     public IReadOnlyList<string> Proxies { get; init; } = [];
 
+    /// <summary>The IP addresses of which each is held by one ingress node at a time, in standard spelling.</summary>
+    public IReadOnlyList<string> Addresses { get; init; } = [];
+
     /// <summary>How long an ordinary request may move no byte.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(2);
 

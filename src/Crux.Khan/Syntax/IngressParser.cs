@@ -1,4 +1,5 @@
 using System.Net;
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
@@ -10,7 +11,7 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
         MaxTextLength = 200;
     private const string Example = "ingress on label(edge)";
 
-    private static readonly string[] Words = ["port", "acme", "email", "proxy", "timeout"];
+    private static readonly string[] Words = ["address", "port", "acme", "email", "proxy", "timeout"];
 
     private readonly ValueParser _values = new(tokens);
     private Token? _first;
@@ -102,12 +103,13 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
         if (name == "port")
             name = Array.Find(["http", "https"], tokens.TryTake)
                 ?? throw tokens.Unexpected("'http' or 'https'", "port https = 8443", "http", "https");
-        if (!seen.Add(name) && name != "proxy")
+        if (!seen.Add(name) && name is not ("proxy" or "address"))
             throw new SyntaxException(word, "The block already has this setting.", "Remove one of the two lines.");
         settings = name switch
         {
             "http" => settings with { HttpPort = Port() },
             "https" => settings with { HttpsPort = Port() },
+            "address" => settings with { Addresses = [.. settings.Addresses, Address(settings)] },
             "acme" => settings with { Acme = Acme() },
             "email" => settings with { Email = Email() },
             "proxy" => settings with { Proxies = [.. settings.Proxies, Proxy(settings)] },
@@ -129,6 +131,27 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
     {
         tokens.TryTake("=");
         return _values.Whole(1, ushort.MaxValue, "a port number", "port https = 8443");
+    }
+
+    private string Address(IngressSettings settings)
+    {
+        const string Line = "address \"10.0.0.100\"";
+        var (token, text) = (tokens.Next, _values.PlainString("an IP address in quotes", Line));
+        if (SharedAddressRules.Read(text) is not { } address)
+            throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not an IP address that a node can hold.",
+                $"Write a free address of the nodes' network, without a prefix length or a port: {Line}"
+            );
+        if (settings.Addresses.Contains($"{address}"))
+            throw new SyntaxException(token, "The block already has this address.", "Remove one of the two lines.");
+        if (settings.Addresses.Count == SharedAddressRules.MaxAddresses)
+            throw new SyntaxException(
+                token,
+                $"The block has at most {SharedAddressRules.MaxAddresses} 'address' lines.",
+                "All routes are served at each address, so one of IPv4 and one of IPv6 are usually enough."
+            );
+        return $"{address}";
     }
 
     private string Acme()

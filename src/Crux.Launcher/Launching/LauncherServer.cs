@@ -174,6 +174,8 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 break;
             case Request.CallOneofCase.Router:
                 return new() { Router = site.Networks.Answer(request.Router) };
+            case Request.CallOneofCase.Address:
+                return new() { Address = site.Addresses.Answer(request.Address, site.Consent.Last.Grants) };
             case Request.CallOneofCase.Start:
                 Start(request.Start, stream);
                 break;
@@ -326,6 +328,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private void ShutDown()
     {
         _shuttingDown = true;
+        site.Addresses.ShutDown();
         var began = Libc.BootMs;
         while (true)
         {

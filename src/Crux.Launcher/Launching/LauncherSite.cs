@@ -1,3 +1,4 @@
+using Crux.Launcher.Addresses;
 using Crux.Launcher.Containers;
 using Crux.Launcher.Networks;
 
@@ -33,6 +34,8 @@ public sealed record LauncherSite(
     public SidecarTable Sidecars { get; } = new();
 
     public GatewayKeeper Gateways { get; } = new(Folder, NodeUser, Runtime, Log);
+
+    public AddressKeeper Addresses { get; } = new(Log);
 
     /// <summary>Whether this machine allows private networks now.</summary>
     public bool HasPrivateNetworks => Isolation.Mounts && NetworkTable.IsPossible;

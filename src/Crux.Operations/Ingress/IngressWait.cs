@@ -7,11 +7,14 @@ using Grpc.Core;
 
 namespace Crux.Operations.Ingress;
 
-/// <summary>The part of <c>crux apply --wait</c> that waits for the nodes of an <c>ingress</c> statement.</summary>
+/// <summary>The parts of <c>crux apply --wait</c> and <c>crux node drain --wait</c> that wait for the ingress nodes.</summary>
 internal static class IngressWait
 {
     /// <summary>So long a problem may last, because a node may only be catching up.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
+
+    /// <summary>The nodes listen and probe before one takes a new address.</summary>
+    private static readonly TimeSpan AddressTolerance = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(150);
 
@@ -31,21 +34,36 @@ internal static class IngressWait
         {
             var overview = await LookAsync(client, cancellationToken);
             var late = overview.Nodes.FirstOrDefault(node => !Serves(node, wanted));
-            if (overview is { Unavailable: "", Nodes.Count: > 0 } && late is null)
+            var holders = wanted
+                .Addresses.Select(address => (Address: address, Name: HolderOf(overview, address)))
+                .ToList();
+            var unheld = holders.Find(holder => holder.Name is null).Address;
+            if (overview is { Unavailable: "", Nodes.Count: > 0 } && late is null && unheld is null)
             {
-                var served = $"the ingress serves on {PlacementText.Count(overview.Nodes.Count, "node")}";
+                foreach (var unfit in overview.Troubles.Where(it => it.Code == "ingress-address"))
+                    client.Session.Warn($"{unfit.Text} {unfit.Advice}");
+                var held = string.Concat(holders.Select(holder => $"; {holder.Name} holds {holder.Address}"));
+                var served = $"the ingress serves on {PlacementText.Count(overview.Nodes.Count, "node")}{held}";
                 return verdict with { Progress = list.Services.Count > 0 ? $"{verdict.Progress}; {served}" : served };
             }
             var trouble = overview.Troubles.FirstOrDefault(it => it.Code is "ingress-port" or "ingress-nodes");
+            var tolerance = trouble is null ? AddressTolerance : Tolerance;
+            if (late is null && unheld is not null)
+                trouble ??= overview.Troubles.FirstOrDefault(it =>
+                    it.Code is "ingress-address" or "ingress-address-split"
+                );
             if (trouble is null)
                 sinceProblem.Reset();
             else
                 sinceProblem.Start();
-            if (sinceProblem.Elapsed > Tolerance)
+            if (sinceProblem.Elapsed > tolerance)
                 return verdict with { IsDone = false, Problem = $"{trouble!.Text} {trouble.Advice}" };
             if (sinceStart.Elapsed > limit)
             {
-                var cause = late is null ? overview.Unavailable : $"The ingress on {late.Name} is {late.State}.";
+                var cause =
+                    late is not null ? $"The ingress on {late.Name} is {late.State}."
+                    : overview.Unavailable.Length > 0 || unheld is null ? overview.Unavailable
+                    : $"No node holds {unheld}.";
                 return verdict with
                 {
                     IsDone = false,
@@ -54,6 +72,36 @@ internal static class IngressWait
             }
         }
     }
+
+    /// <summary>Waits until a drained node has passed its shared addresses on, so that it can be switched off.</summary>
+    /// <param name="verdict">The verdict on its instances, which have gone.</param>
+    public static async Task<WaitVerdict> ConfirmDrainAsync(
+        PlacementClient client,
+        string node,
+        WaitVerdict verdict,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
+    {
+        for (var sinceStart = Stopwatch.StartNew(); ; await Task.Delay(Period, cancellationToken))
+        {
+            var overview = await LookAsync(client, cancellationToken);
+            if (overview.Addresses.FirstOrDefault(it => it.Holders.Contains(node)) is not { } kept)
+                return verdict;
+            var isLast = kept is { Standbys.Count: 0, Holders.Count: 1 } && sinceStart.Elapsed > Tolerance;
+            if (!isLast && sinceStart.Elapsed <= limit)
+                continue;
+            var cause = isLast ? "no other ingress node can take it" : "no other ingress node has taken it";
+            return verdict with
+            {
+                IsDone = false,
+                Problem = $"{node} still holds the address {kept.Address}, because {cause}. See 'crux ingress'.",
+            };
+        }
+    }
+
+    private static string? HolderOf(IngressOverview overview, string address) =>
+        overview.Addresses.FirstOrDefault(it => it.Address == address)?.Holders is [var only] ? only : null;
 
     private static bool Serves(IngressNode node, IngressSettings wanted) =>
         node.State is "serving" or "draining" && (node.HttpPort, node.HttpsPort) == (wanted.HttpPort, wanted.HttpsPort);

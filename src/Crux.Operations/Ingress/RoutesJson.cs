@@ -8,7 +8,8 @@ public sealed record RoutesJson(
     string On,
     List<RoutesJson.Node> Nodes,
     List<RoutesJson.Route> Routes,
-    List<CertificateJson> Certificates
+    List<CertificateJson> Certificates,
+    List<RoutesJson.Shared> Addresses
 )
 {
     public static RoutesJson Of(IngressOverview overview) =>
@@ -24,7 +25,8 @@ public sealed record RoutesJson(
                 )),
             ],
             [.. overview.Routes.Select(RouteOf)],
-            [.. overview.Certificates.Select(CertificateJson.Of)]
+            [.. overview.Certificates.Select(CertificateJson.Of)],
+            [.. overview.Addresses.Select(it => new Shared(it.Address, [.. it.Holders], [.. it.Standbys]))]
         );
 
     private static Route RouteOf(RouteState route) =>
@@ -49,6 +51,8 @@ public sealed record RoutesJson(
             : null;
 
     public sealed record Node(string Name, string Address, int HttpPort, int HttpsPort, string State);
+
+    public sealed record Shared(string Address, List<string> Holders, List<string> Standbys);
 
     public sealed record Route(
         string Host,

@@ -91,6 +91,7 @@ public static class ListChanges
         var name = draft.Body.Name;
         var list = KhanList.Read(draft.Body.Source);
         using var key = OperatorOrders.Read(keyPath);
+        await SharedAddressCheck.DemandFreeAsync(client.Session, list, cancellationToken);
         var revision = await conditions.DemandAsync(client, name, draft.Body, cancellationToken);
         var reply = await SendAsync(client, key, draft, revision, overrides, cancellationToken);
         if (reply.Changed)

@@ -1,3 +1,5 @@
+using Crux.Khan;
+using Crux.Operations.Ingress;
 using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
@@ -38,6 +40,7 @@ public static class ListPlans
         CancellationToken cancellationToken
     )
     {
+        await SharedAddressCheck.DemandFreeAsync(client.Session, KhanList.Read(draft.Body.Source), cancellationToken);
         var preview = await draft.PreviewAsync(client, cancellationToken);
         var judged = Judge(client.Session, preview, overrides, planId);
         return judged with { Value = judged.Value with { Settings = draft.ListSettings() } };

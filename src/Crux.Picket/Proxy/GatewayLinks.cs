@@ -16,7 +16,8 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     private const int MaxLinks = 16,
         LogPauseMs = 1_000;
 
-    private static readonly TimeSpan IntroductionLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IntroductionLimit = TimeSpan.FromSeconds(30),
+        PulsePeriod = TimeSpan.FromSeconds(1);
 
     private readonly Latest<GatewayState> _state = new(new GatewayState());
     private readonly Latest<OpenListeners> _listening = new(new OpenListeners());
@@ -61,7 +62,7 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var writing = new SemaphoreSlim(1);
         var token = ending.Token;
-        await Task.WhenAny(SendStatesAsync(), ReadReportsAsync());
+        await Task.WhenAny(SendStatesAsync(), SendPulsesAsync(), ReadReportsAsync());
         await ending.CancelAsync();
 
         async Task SendAsync(ToGateway message)
@@ -80,6 +81,16 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
             {
                 await SendAsync(new() { State = GatewayStates.Shorten(state, last) });
                 last = state;
+            }
+        }
+
+        // A gateway that misses these for long may have outdated routes, and lets another node have the shared address.
+        async Task SendPulsesAsync()
+        {
+            for (; ; await Task.Delay(PulsePeriod, token))
+            {
+                if (_state.Current.Ingress is { HttpPort: > 0 } && node.View.Current.Grade == LeaderGrade.Fenced)
+                    await SendAsync(new() { HasLeader = true });
             }
         }
 

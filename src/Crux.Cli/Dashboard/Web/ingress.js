@@ -19,6 +19,11 @@ export function ingressPage(visit) {
       Ports: it => it.httpPort ? `${it.httpPort}, ${it.httpsPort}` : '',
       State: it => badge(it.state, tones[it.state] ?? 'bad'),
     })),
+    overview?.addresses?.length > 0 && card('Shared addresses', null, table(overview.addresses, {
+      Address: it => it.address,
+      'Held by': it => badge(it.holders.join(', ') || 'none', it.holders.length === 1 ? 'good' : 'bad'),
+      Standby: it => it.standbys.join(', '),
+    })),
   ];
 }
 

@@ -1,8 +1,10 @@
+using Crux.Operations.Ingress;
+using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
 
-namespace Crux.Operations.Services;
+namespace Crux.Operations.Drains;
 
 /// <summary>Moves the instances off a node, and lets it take instances again.</summary>
 public static class NodeDrains
@@ -31,7 +33,8 @@ public static class NodeDrains
             wait,
             new StateRequest { Node = id.ToString(), IncludeVolumes = withVolumes },
             state => withVolumes ? VolumeMoves.JudgeDrain(state, id, seen) : WaitVerdict.OfDrain(state, id),
-            cancellationToken
+            cancellationToken,
+            verdict => IngressWait.ConfirmDrainAsync(client, name, verdict, wait.Limit, cancellationToken)
         );
     }
 
