@@ -50,6 +50,7 @@ Bench[] benches =
     HealingContest.Bench,
     NetworkContest.Bench,
     IngressContest.Bench,
+    Crux.Bench.Addresses.AddressContest.Bench,
     ComposeContest.Bench,
     ApplicationContest.Bench,
     ProgramsContest.Bench,
