@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Backups;
 using Crux.Cli.Running;
 using Crux.Cli.Text;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Launcher.Disks;
 using Crux.Operations;
@@ -80,6 +81,12 @@ internal static class VolumeCommand
 
     private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(VolumesJson.Volume.Of));
 
+    // Only a named volume has a list of users. Any other belongs to the service in its name.
+    private static string UsersOf(VolumesJson.Volume volume) =>
+        volume.Users.Count > 0 ? string.Join(", ", volume.Users)
+        : volume.State == VolumeStates.InUse && VolumeId.TryParse(volume.Id, out var id) ? id.Service
+        : "-";
+
     private static void Write(Terminal terminal, List<VolumeState> volumes)
     {
         var table = new TextTable("VOLUME", "NODE", "STATE", "SIZE", "PATH", "USED BY");
@@ -92,7 +99,7 @@ internal static class VolumeCommand
                 state,
                 it.Bytes is { } bytes ? DiskText.Size(bytes) : "-",
                 it.Path,
-                it.Users.Count > 0 ? string.Join(", ", it.Users) : "-"
+                UsersOf(it)
             );
         }
         if (volumes.Count == 0)

@@ -18,7 +18,7 @@ public static class VolumeSnapshots
     )
     {
         var client = new BackupClient(session, cancellationToken);
-        var owner = OwnerOf(volume, await VolumeNames.ReadAsync(session, cancellationToken));
+        var owner = OwnerOf(volume, await VolumeNames.ReadAsync(session, volume, cancellationToken));
         var taken = (await client.RunAsync(new() { Snapshot = owner })).Snapshot;
         return new([taken], taken.MissingFiles == 0 ? ExitCode.Ok : ExitCode.No);
     }
@@ -30,7 +30,9 @@ public static class VolumeSnapshots
     )
     {
         var client = new BackupClient(session, cancellationToken);
-        var owner = volume is null ? "" : OwnerOf(volume, await VolumeNames.ReadAsync(session, cancellationToken));
+        var owner = volume is null
+            ? ""
+            : OwnerOf(volume, await VolumeNames.ReadAsync(session, volume, cancellationToken));
         var snapshots = await client.ListAsync(owner);
         return snapshots.FindAll(it => it.Subject != BackupKeys.Site);
     }
@@ -41,10 +43,10 @@ public static class VolumeSnapshots
         CancellationToken cancellationToken
     )
     {
-        var volumes = await VolumeNames.ReadAsync(session, cancellationToken);
+        var volumes = await VolumeNames.ReadAsync(session, recovery.Volume, cancellationToken);
         var subject = OwnerOf(recovery.Volume, volumes);
         var owner = OwnerOf(recovery.Owner ?? recovery.Volume, volumes);
-        var result = await RestoreAsync(session, recovery, subject, owner, cancellationToken);
+        var result = await RestoreAsync(session, recovery, subject, owner, volumes, cancellationToken);
         if (!recovery.IsLost || subject != owner)
             return result;
 
@@ -68,6 +70,7 @@ public static class VolumeSnapshots
                 },
                 lost.Key,
                 lost.Key,
+                volumes,
                 cancellationToken
             );
             session.Warn(
@@ -96,6 +99,7 @@ public static class VolumeSnapshots
         VolumeRecovery recovery,
         string subject,
         string owner,
+        IReadOnlyCollection<VolumeState> volumes,
         CancellationToken cancellationToken
     )
     {
@@ -105,6 +109,7 @@ public static class VolumeSnapshots
         var state = await client.GetStateAsync();
         var node = await ChooseNodeAsync(client, state, recovery.Node, owner, subject);
         var snapshot = Choose(session, await client.ListAsync(subject), subject, recovery.SnapshotId, state.Flock);
+        DemandAllNamed(recovery, owner, snapshot, volumes);
         var order = new RestoreOrder
         {
             Snapshot = snapshot.Id,
@@ -134,6 +139,25 @@ public static class VolumeSnapshots
         }
 
         return new(new(snapshot, owner, node.Name), result.IsPartial ? ExitCode.No : ExitCode.Ok);
+    }
+
+    // A restore replaces the whole folder. Who names only a cache must not lose the uploads beside it.
+    private static void DemandAllNamed(
+        VolumeRecovery recovery,
+        string owner,
+        Snapshot snapshot,
+        IReadOnlyCollection<VolumeState> volumes
+    )
+    {
+        if (!recovery.Overwrites || recovery.IsLost)
+            return;
+        var text = recovery.Owner ?? recovery.Volume;
+        if (VolumeNames.ListUnnamed(text, owner, snapshot.Volumes, volumes) is [_, ..] others)
+            throw new Failure(
+                ExitCode.Refused,
+                $"This would also replace {PlacementText.Names(others)}, because a snapshot holds the whole folder {owner}; nothing was changed. "
+                    + $"To replace all of it, write {owner} for {text}. To get only some files, restore it with --as trial1.0, and copy them."
+            );
     }
 
     private static string OwnerOf(string text, IReadOnlyCollection<VolumeState> volumes) =>

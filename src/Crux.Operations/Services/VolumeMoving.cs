@@ -14,7 +14,7 @@ public static class VolumeMoving
     {
         var client = new PlacementClient(session);
 
-        var volumes = await VolumeNames.ReadAsync(session, cancellationToken);
+        var volumes = await VolumeNames.ReadAsync(session, move.Volume, cancellationToken);
         var request = new MoveRequest
         {
             Volume = VolumeNames.IdOf(move.Volume, volumes),

@@ -33,14 +33,37 @@ internal static class VolumeNames
         };
     }
 
+    /// <summary>Those of a folder's volumes that a text for <see cref="OwnerOf"/> does not name.</summary>
+    /// <param name="names">The volumes in the folder, each without the folder.</param>
+    public static List<string> ListUnnamed(
+        string text,
+        string owner,
+        IEnumerable<string> names,
+        IReadOnlyCollection<VolumeState> volumes
+    )
+    {
+        if (text == owner)
+            return [];
+        var named = VolumeId.TryParse(IdOf(text, volumes), out var id)
+            ? [$"{id}"]
+            : volumes.Where(it => it.Users.Contains(VolumeId.In(text, "any").Service)).Select(it => it.Id);
+        return [.. names.Select(name => $"{owner}.{name}").Except(named)];
+    }
+
     /// <summary>The flock's volumes; none if proctor can't say.</summary>
+    /// <param name="text">The name that is to be looked up.</param>
+    /// <exception cref="Failure">Only proctor knows what that name means, and it can't say.</exception>
     public static async Task<IReadOnlyCollection<VolumeState>> ReadAsync(
         Session session,
+        string text,
         CancellationToken cancellationToken
     )
     {
         var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
-        return (await new PlacementClient(session).GetStateAsync(request, cancellationToken)).Volumes;
+        var state = await new PlacementClient(session).GetStateAsync(request, cancellationToken);
+        return state.Unavailable.Length > 0 && OwnerOf(text, []) is null
+            ? throw new Failure(ExitCode.Refused, state.Unavailable)
+            : state.Volumes;
     }
 
     public static VolumeId Parse(VolumeState volume) => VolumeId.TryParse(volume.Id, out var id) ? id : default;
