@@ -15,6 +15,14 @@ public sealed class VolumeAccess(PicketSystem picket)
     public IReadOnlyList<IncomingCopy> Incoming =>
         [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
 
+    /// <summary>The folders whose volumes a one-off command has now.</summary>
+    public IEnumerable<string> OneOffOwners =>
+        picket
+            .Last.Instances.Where(view => view.Spec.OneOff && view.State.Phase != InstancePhase.Stopped)
+            .SelectMany(view => view.Spec.VolumeOwners)
+            .Distinct()
+            .Order(StringComparer.Ordinal);
+
     /// <summary>Whether volumes have uids of their own. If not, all their files belong to the launcher's user.</summary>
     public bool HasOwners => picket.Last.Group != 0;
 

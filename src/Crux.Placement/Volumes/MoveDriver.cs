@@ -48,6 +48,7 @@ public sealed class MoveDriver(NodeContext node, VolumeAccess? access) : IDispos
         {
             Obstacle = Access.FindObstacle(CopyCommands.Program) ?? "",
             Incoming = { _receivers.Select(it => it.Progress).UnionBy(stored, it => (it.Owner, it.Id)) },
+            OneOffOwners = { Access.OneOffOwners },
         };
     }
 

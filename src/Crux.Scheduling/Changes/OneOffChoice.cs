@@ -1,6 +1,8 @@
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Changes;
 
@@ -16,6 +18,8 @@ public sealed class OneOffChoice(Situation situation, int? index, string node)
         if (situation.Catalog.Services.GetValueOrDefault(name)?.Effective is not { } service)
             throw new RefusalException($"No applied list runs '{name}'. 'crux lists' shows what they run.");
         var input = situation.InputFor(service);
+        if (FindCutover(service) is { } move)
+            throw new RefusalException($"The volumes of {name} are switching to {move.To}. Try again in a moment.");
 
         // Any other node would have no data, or an old copy.
         var homes = input.Bound.Where(it => IsAsked(it.Slot)).OrderBy(it => it.Slot.Index).ToList();
@@ -38,6 +42,11 @@ public sealed class OneOffChoice(Situation situation, int? index, string node)
     }
 
     private string Where => node.Length > 0 ? $"on {node}" : "now";
+
+    // A command that began now would hold up the last pass, while the service's instances are stopped.
+    private VolumeMove? FindCutover(ListedService service) =>
+        situation.VolumesOf(service.Name).Moves.FindCutover(index ?? 0)
+        ?? (new NamedVolumeBook(service, situation.Storage).Move is { Phase: MovePhase.Cutover } move ? move : null);
 
     private RefusalException Unreachable(string name, string rule) =>
         new(

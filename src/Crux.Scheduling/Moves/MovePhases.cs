@@ -158,6 +158,9 @@ internal sealed class MovePhases(
             return _move.Undo(problem);
         if (Group?.FindDelay(To) is { } busy)
             return Wait(busy);
+        // The last pass can't begin before that command ends, so the instances would be down until then.
+        if (situation.Book.Nodes[From].Report.Moves?.OneOffOwners.Contains(moves.OwnerOf(index)) is true)
+            return Wait($"a one-off command on {_move.From} to end");
 
         var next = new VolumeMove(_move) { Phase = MovePhase.Cutover };
         next.Services.AddRange([.. Group?.Running.Except(_move.Services) ?? []]);

@@ -1,5 +1,7 @@
 using Crux.Intent;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
+using Crux.Scheduling.Changes;
 
 namespace Crux.Placement.Tests.NamedVolumes;
 
@@ -66,6 +68,28 @@ public sealed class GroupMoveTests
 
         Assert.Equal(pids, world.Flock.Pids("app1"));
         Assert.Equal("the job report1 to end", world.States.First(it => it.Id == "shop.0.uploads").Move.WaitsFor);
+        Assert.Equal("Done", world.Finish());
+    }
+
+    [Fact]
+    public void The_users_keep_serving_while_a_one_off_command_has_the_volume_and_none_begins_once_they_have_stopped()
+    {
+        var world = new SharingFlock();
+        var (home, pids) = (world.NodeOf("app1"), world.Flock.Pids("app1"));
+        home.Disk.OneOffOwners.Add("shop.0");
+
+        world.Move("shop.0");
+        world.Flock.Run(200);
+        Assert.Equal(pids, world.Flock.Pids("app1"));
+        Assert.Equal(
+            $"a one-off command on {home.Name} to end",
+            world.States.First(it => it.Id == "shop.0.uploads").Move.WaitsFor
+        );
+
+        home.Disk.OneOffOwners.Clear();
+        world.Flock.RunUntil(() => world.Flock.Where("app1") == "");
+        var choice = new OneOffChoice(world.Flock.Proctor.Snapshot.Situation, index: null, node: "");
+        Assert.Contains("are switching to", Assert.Throws<RefusalException>(() => choice.Choose("app1")).Message);
         Assert.Equal("Done", world.Finish());
     }
 

@@ -42,10 +42,14 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
     /// <summary>Why its node can't move volumes; empty if it can.</summary>
     public string Obstacle { get; set; } = "";
 
+    /// <summary>The folders whose volumes a one-off command has.</summary>
+    public List<string> OneOffOwners { get; } = [];
+
     public MoveReport Report() =>
         new()
         {
             Obstacle = Obstacle,
+            OneOffOwners = { OneOffOwners },
             Incoming =
             {
                 _incoming.Select(it => new MoveProgress
