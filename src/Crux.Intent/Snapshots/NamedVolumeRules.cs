@@ -17,14 +17,11 @@ internal sealed class NamedVolumeRules(IntentSnapshot intent, AppliedList list, 
             where other.Name == service.Name || other.Program.Beside == service.Name
             from mount in other.Program.NamedVolumes
             select new VolumeUse(other, mount, storage.IdOf(other, mount));
-        var found = uses.SelectMany(use =>
-            (Objection?[])
-                [
-                    service.IsSingle ? null : CheckGrowth(use, findPresent),
-                    use.Service.Name == service.Name ? CheckOtherList(use) : null,
-                    use.Service.Name == service.Name ? CheckLeftBehind(use) : null,
-                ]
-        );
+        var growth = uses.Where(use => !service.IsSingle && GainsWriter(use, findPresent))
+            .GroupBy(use => use.Service.Name)
+            .Select(ObjectToGrowth);
+        var own = uses.Where(use => use.Service.Name == service.Name);
+        var found = growth.Concat(own.SelectMany(use => new[] { CheckOtherList(use), CheckLeftBehind(use) }));
         return found.Append(CheckNodes(service)).Append(CheckOwn(service)).OfType<Objection>();
     }
 
@@ -34,23 +31,28 @@ internal sealed class NamedVolumeRules(IntentSnapshot intent, AppliedList list, 
 
     private bool HasData(VolumeId id) => intent.Volumes.GetValueOrDefault(id.ToString()) is { Created: true };
 
-    private Objection? CheckGrowth(VolumeUse use, Func<string, ListedService?> findPresent)
+    private bool GainsWriter(VolumeUse use, Func<string, ListedService?> findPresent)
     {
         var name = use.Service.Name;
         var known = intent.NamedVolumesAt(use.Id.Service).Select(it => it.Volume).Where(it => it.Id == use.Id).ToList();
         if (!use.Mount.IsStorage || known.Exists(it => it.ReplicatedWriters.Contains(name)))
-            return null;
+            return false;
 
         // An instance that was applied a moment ago may have data that the store does not know of yet.
         var runsAlone =
             findPresent(use.Main)?.Statement is { IsSingle: true, Count: not Count.Number { Value: 0 } }
             && findPresent(name)?.Statement.Program.AllVolumes.Any(it => it.Name == use.Mount.Name) is true;
         var wasOwn = known.Count == 0 && use.Id.Service == use.Main && HasData(use.Id);
-        if (!runsAlone && !wasOwn && !known.Exists(it => it.SingleWriters.Contains(name)))
-            return null;
+        return runsAlone || wasOwn || known.Exists(it => it.SingleWriters.Contains(name));
+    }
+
+    private static Objection ObjectToGrowth(IGrouping<string, VolumeUse> uses)
+    {
+        var names = string.Join(", ", uses.Select(use => use.Mount.Name));
+        var volumes = uses.Count() == 1 ? $"the volume {names}" : $"the volumes {names}";
         return Object(
-            use.Main,
-            $"Several instances of {NameOf(name)} would write to the volume {use.Mount.Name} at once, which destroys a database. "
+            uses.First().Main,
+            $"Several instances of {NameOf(uses.Key)} would write to {volumes} at once, which destroys a database. "
                 + "If that is safe here, as for uploads, add 'shared' to its 'mount' line. In a Compose file, give the volume, or the entry in its long form, 'x-crux: shared'."
         );
     }

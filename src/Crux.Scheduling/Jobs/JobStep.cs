@@ -171,9 +171,10 @@ internal sealed class JobStep : ServiceStep
         }
     }
 
-    // One that has begun may finish, whatever happens to its statement or its node.
+    // One that has begun may finish, whatever happens to its statement or its node. What it does to an orphaned copy is no result.
     private bool Stays(PlacedInstance instance, HashSet<int> done) =>
         done.Contains(instance.Assignment.Index)
             ? instance.State == InstanceStates.Exited && !Facts.IsDraining(instance.Node)
-            : HasEnded(instance) || !Facts.Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
+            : !Facts.IsOnOrphan(instance)
+                && (HasEnded(instance) || !Facts.Intent.HasRestarted(Service.Name, instance.Assignment.Restart));
 }

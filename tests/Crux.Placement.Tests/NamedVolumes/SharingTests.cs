@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
+using Google.Protobuf;
 
 namespace Crux.Placement.Tests.NamedVolumes;
 
@@ -313,5 +314,35 @@ public sealed class SharingTests
         world.Flock.Run(30);
         Assert.Equal([next, next], [world.NodeOf("app1"), world.NodeOf("worker1")]);
         Assert.Equal(2, world.States.Count(it => it.State == "orphaned"));
+    }
+
+    [Fact]
+    public void A_job_stops_when_its_copy_is_no_longer_the_volume_and_runs_again_on_the_one_that_is()
+    {
+        var world = new SharingFlock("volume files\nonce fill1 { exec \"/fill\"\n mount files }");
+        var home = world.NodeOf("fill1");
+        var next = world.Nodes.First(node => node != home);
+        world.Flock.Invariant = () => { };
+
+        // As 'crux volume restore --lost' does it, while the old node is only cut off.
+        home.IsConnected = false;
+        world.Flock.Run(5);
+        next.Volumes.Add("fill1.0.files");
+        var binding = world.Flock.Proctor.Intent.Volumes["fill1.0.files"].Clone();
+        binding.NodeId = ByteString.CopyFrom(next.Id.ToArray());
+        binding.Node = next.Name;
+        world.Flock.Write(IntentKeys.Volumes + "fill1.0.files", binding.ToByteArray());
+        home.IsConnected = true;
+        world.Flock.Run(60);
+
+        Assert.Equal(next.Name, world.Flock.Where("fill1"));
+    }
+
+    [Fact]
+    public void One_objection_names_all_volumes_that_would_get_a_second_writer()
+    {
+        var objections = new SharingFlock().Objections(SharingFlock.Shop.Replace("run app1", "run app1 x2"));
+
+        Assert.Contains("would write to the volumes static, uploads at once", Assert.Single(objections).Text);
     }
 }
