@@ -119,7 +119,7 @@ public sealed class ListChange
         var cleanups = RecordsOfDropped()
             .Concat(_old?.ReleaseImages(After.Services, now) ?? [])
             .Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
-        var reverts = List is null ? new([], []) : Retries.KeepReverts(_before, List, IsMeant);
+        var reverts = List is null ? new([], []) : Retries.KeepReverts(_before, List, IsMeant, Scaled);
         return new(
             [new(IntentKeys.ListsLock, _before.ListsLock), .. reverts.Conditions],
             [.. writes, .. reverts.Writes, .. Retries.OfJobs(_before, Applied), .. cleanups.Take(MaxCleanups)]

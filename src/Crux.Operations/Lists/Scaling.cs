@@ -11,6 +11,8 @@ namespace Crux.Operations.Lists;
 /// <summary>Signs the applied list again with another count for one service.</summary>
 public static class Scaling
 {
+    private const string Replace = "replace";
+
     public static async Task<Outcome<ListPlan>> PlanAsync(
         Session session,
         ScaleRequest request,
@@ -104,8 +106,8 @@ public static class Scaling
             preview.Services.Remove(other);
         foreach (var other in preview.Objections.Where(it => it.Service != service).ToList())
             preview.Objections.Remove(other);
-        if (preview.Services.Any(IsReplaced))
-            await DemandRollingAsync(client, service, list.Name, cancellationToken);
+        if (preview.Services.FirstOrDefault(IsReplaced) is { } own)
+            await ExplainReplacementAsync(client, own, list.Name, cancellationToken);
         return (list, body, preview);
     }
 
@@ -160,23 +162,32 @@ public static class Scaling
         }
     }
 
-    private static bool IsReplaced(ServiceChange change) => change.Totals.GetValueOrDefault("replace") > 0;
+    private static bool IsReplaced(ServiceChange change) => change.Totals.GetValueOrDefault(Replace) > 0;
 
-    // A rollout that is under way goes on with the new count. One that was reverted or refused would begin again.
-    private static async Task DemandRollingAsync(
+    // A rollout that is under way goes on with the new count, and one that was reverted stays so. A refused one would begin again.
+    private static async Task ExplainReplacementAsync(
         PlacementClient client,
-        string service,
+        ServiceChange change,
         string list,
         CancellationToken cancellationToken
     )
     {
+        var service = change.Name;
         var state = await client.GetStateAsync(new() { Service = service, OmitInstances = true }, cancellationToken);
-        if (state.Services is [{ RefusedChange: "", Rollout.Summary.Phase: RolloutPhase.Rolling }])
+        var phase = state.Services is [{ RefusedChange: "" } found] ? found.Rollout?.Summary.Phase : null;
+        if (phase == RolloutPhase.Rolling)
             return;
+        if (phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
+        {
+            change.Totals.Remove(Replace);
+            foreach (var step in change.Steps.Where(step => step.Action == Replace).ToList())
+                change.Steps.Remove(step);
+            return;
+        }
         throw new Failure(
             ExitCode.No,
             $"Scaling would also replace the instances of {service}, which differ from the list '{list}'; "
-                + $"nothing was changed. After a revert, edit the list and apply it. See 'crux update status {service}'."
+                + $"nothing was changed. Apply a corrected list, or run 'crux rollback {list}'. See 'crux update status {service}'."
         );
     }
 }

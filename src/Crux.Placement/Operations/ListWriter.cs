@@ -108,6 +108,12 @@ internal sealed class ListWriter(
             service.Name
         );
         var resolver = new VersionResolver(intent, signatures);
+        if (
+            listed.TryGetValue(change.Scaled, out var scaled)
+            && change.List!.Services.FirstOrDefault(it => it.Name == change.Scaled) is { } next
+            && Retries.FindScaleRefusal(resolver.VersionsOf(scaled), next) is { } problem
+        )
+            throw PlacementFault.WouldStop(problem);
         var objections = ChangeRules
             .Check(intent.WithManifests(change.Manifests), change.List!, FindPresent)
             .Where(it =>

@@ -1,3 +1,4 @@
+using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using static Crux.Placement.Tests.Order.Shop;
 
@@ -57,6 +58,55 @@ public sealed class RetryTests
         flock.Apply((broken with { WebCount = 0 }).Text);
         flock.Run(30);
         Assert.Equal("3 reverted", StateOf(flock, "db1"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_reverted_service_is_scaled_stopped_and_started_in_the_version_that_works(bool withTable)
+    {
+        var flock = new Shop().Start();
+        var broken = new Shop { Web = "/crash" };
+        flock.Apply(broken.Text);
+        flock.Run(30);
+
+        foreach (var count in new[] { 4, 0, 3 })
+        {
+            Scale(flock, broken with { WebCount = count }, withTable);
+            Assert.Equal((count, "2 reverted"), (flock.Serving("web1"), StateOf(flock, "web1")));
+        }
+        flock.ReplaceProctor();
+        flock.Apply((broken with { WebCount = 3, Web = "/crash again" }).Text);
+        flock.Run(60);
+
+        Assert.Equal((3, "3 reverted"), (flock.Serving("web1"), StateOf(flock, "web1")));
+    }
+
+    [Theory]
+    [InlineData("volume data", 0, false)]
+    [InlineData("volume data", 2, true)]
+    [InlineData("exclusive", 0, true)]
+    public void A_reverted_service_gets_no_count_that_only_its_new_statement_allows(
+        string line,
+        int count,
+        bool refuses
+    )
+    {
+        var flock = new Shop { WebCount = 1, WebLines = line }.Start();
+        var broken = new Shop
+        {
+            WebCount = 1,
+            WebLines = line,
+            Web = "/crash",
+        };
+        flock.Apply(broken.Text);
+        flock.RunUntil(() => StateOf(flock, "web1") == "2 reverted");
+
+        var body = SimulatedFlock.Body((broken with { WebCount = count, WebLines = "" }).Text);
+        var next = SimulatedFlock.ChangeOf(flock.Proctor.Intent, body).List!.Services.Single(it => it.Name == "web1");
+        var refusal = Retries.FindScaleRefusal(flock.Proctor.Snapshot.Situation.Catalog.Services["web1"], next);
+
+        Assert.Equal(refuses, refusal is not null);
     }
 
     [Fact]
