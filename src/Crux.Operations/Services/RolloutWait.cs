@@ -76,6 +76,17 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         };
     }
 
+    /// <summary>For one service. While its rollout is stalled, a restart gives new instances of the old version.</summary>
+    /// <param name="replaced">The ids of its instances before the restart.</param>
+    public static WaitVerdict OfRestart(PlacementState state, IReadOnlySet<string> replaced)
+    {
+        if (state.Services is not [{ Rollout.State: RolloutStates.Stalled }])
+            return WaitVerdict.OfServices(state, 1);
+        var verdict = OfScale(state);
+        var left = state.Instances.Count(it => replaced.Contains(it.Status.Id));
+        return left == 0 ? verdict : verdict with { IsDone = false, Progress = $"{verdict.Progress}, {left} to stop" };
+    }
+
     private static bool IsUnderWay(ServiceState service) =>
         service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
 

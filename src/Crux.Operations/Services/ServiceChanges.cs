@@ -14,14 +14,17 @@ public static class ServiceChanges
     {
         var client = new PlacementClient(session);
         var name = request.Name;
+        var watched = new StateRequest { Service = name };
+        var before = request.Wait.IsAsked ? (await client.GetStateAsync(watched, cancellationToken)).Instances : [];
+        var replaced = before.Select(instance => instance.Status.Id).ToHashSet();
         var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
         return await Waiting.FinishAsync(
             client,
             reply,
             $"Restarting {name}.",
             request.Wait,
-            new StateRequest { Service = name },
-            state => WaitVerdict.OfServices(state, 1),
+            watched,
+            state => RolloutWait.OfRestart(state, replaced),
             cancellationToken
         );
     }

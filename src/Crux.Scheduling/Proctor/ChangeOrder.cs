@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -25,7 +26,7 @@ internal sealed class ChangeOrder(Func<string, ServiceOutcome?> outcomeOf, Situa
         var awaited = Walk(service, it => it.Service != service.Program.Beside && !HasWaitedOut(it));
         // What needs an operator is told first.
         var (wait, unmet) = awaited
-            .Select(it => it.Requested.IsJob ? OfJob(it.Requested) : OfService(it, beganUnixMs))
+            .Select(it => it.Requested.IsJob ? OfJob(it.Requested) : OfService(it, service.Name, beganUnixMs))
             .DefaultIfEmpty()
             .MaxBy(it => it.Wait);
         var outcomes = Walk(service, _ => true).Select(it => outcomeOf(it.Name)).Where(it => it?.Job is null).ToList();
@@ -68,7 +69,7 @@ internal sealed class ChangeOrder(Func<string, ServiceOutcome?> outcomeOf, Situa
         return (wait, $"the job {job.Name} to succeed");
     }
 
-    private (OrderWait Wait, string? Unmet) OfService(ServiceVersions other, long beganUnixMs)
+    private (OrderWait Wait, string? Unmet) OfService(ServiceVersions other, string waiting, long beganUnixMs)
     {
         if (other.Record is not { } record)
             return default;
@@ -78,10 +79,16 @@ internal sealed class ChangeOrder(Func<string, ServiceOutcome?> outcomeOf, Situa
         // The two changes belong together: this one may bring a password that the other service does not have now.
         if (differs && record.Current.Phase == RolloutPhase.Reverted && record.Current.EndedUnixMs >= beganUnixMs)
             return (OrderWait.Revert, $"the update of {other.Name}, which was reverted");
+        if (differs && record.OldManifestCause == "refused" && HaveManifestsOfOneApply(other.Name, waiting))
+            return (OrderWait.Revert, $"the update of {other.Name}, which was refused");
         return outcomeOf(other.Name)?.Availability.IsRestarting == true
             ? (OrderWait.Change, $"the restart of {other.Name} to end")
             : default;
     }
+
+    private bool HaveManifestsOfOneApply(string one, string other) =>
+        situation.Intent.RevisionOf(ManifestKeys.Current + one)
+        == situation.Intent.RevisionOf(ManifestKeys.Current + other);
 
     // Its callers still have the old password, so they would be out of service for as long as it is watched.
     private bool ServesNewSecrets(RolloutRecord record, string name) =>

@@ -33,6 +33,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         ? facts.Plan.Slots.Count(slot => !facts.At(slot.Index).Any(instance => instance.IsUp))
         : 0;
 
+    private bool _hasBegunRestart;
+
     protected override ServiceFacts Facts => facts;
 
     public void Run()
@@ -205,12 +207,18 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private void KeepOld(Slot slot, ListedService? fallback)
     {
         var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
-        var kept = old.Where(instance => !facts.IsDraining(instance.Node))
+        var restarted = ChooseRestarted(slot, old, fallback);
+        var kept = old.Except(restarted)
+            .Where(instance => !facts.IsDraining(instance.Node))
             .MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
         if (kept is null && (facts.IsHeld || facts.Envoy?.Permits(slot.Index) == false))
             return;
+        // What must stop first follows from the old version too, which is the one that starts.
+        var inTheWay = restarted.FindAll(instance =>
+            Conflicts(instance, slot) || fallback!.Statement.StopsFirst || instance.Assignment.FixedPorts.Count > 0
+        );
         Retire(facts.At(slot.Index), instance =>
-            instance == kept || (kept is not { IsReady: true } && old.Contains(instance))
+            instance == kept || (kept is not { IsReady: true } && old.Except(inTheWay).Contains(instance))
         );
         // The new version of an exclusive instance must not start before the changes that it comes after.
         var isExclusive = Plan.Service.Program.IsExclusive || fallback?.Statement.Program.IsExclusive == true;
@@ -219,12 +227,38 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             && fallback is not null
             && (!isExclusive || (wave!.AwaitsOthers && facts.At(slot.Index).Count + facts.Leaving.Count == 0))
             && facts.Order.UnmetOfMain is null
-            && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
+            && facts.At(slot.Index).Where(facts.IsNew).Concat(inTheWay).All(CanStop)
             && !AwaitsOtherNode(slot)
             && facts.FindOccupant(slot) is null
             && facts.ClaimStorage(slot, fallback) is null
         )
             Starts.Add((slot, fallback, TrafficStage.Active));
+    }
+
+    // A rollout that waits for others may do so for days. Meanwhile a restart gives the old version again, one index at a time.
+    private List<PlacedInstance> ChooseRestarted(Slot slot, List<PlacedInstance> old, ListedService? fallback)
+    {
+        var due = old.FindAll(it =>
+            facts.NeedsRestart(it) || facts.Intent.HasRestarted(Service.Name, it.Assignment.Restart)
+        );
+        if (due.Count == 0 || !wave!.AwaitsOthers || fallback is null || facts.IsHeld || facts.Envoy is not null)
+            return [];
+        var hasBegun = due.Count < old.Count || due.Exists(it => it.Stage == TrafficStage.Retiring);
+        if (hasBegun)
+            return due;
+
+        // Never stop what can't start again.
+        var canStart =
+            facts.Signatures.CheckService(fallback) is null
+            && facts.Order.UnmetOfMain is null
+            && due.TrueForAll(it => it.Node == slot.Node);
+        var areOthersSettled = !_hasBegunRestart && Plan.Slots.All(it => it == slot || IsSettled(it));
+        if (!canStart || (due.Exists(it => it.IsServing) && !areOthersSettled))
+            return [];
+        _hasBegunRestart = true;
+        return due;
+
+        bool IsSettled(Slot other) => facts.At(other.Index) is [{ IsServing: true, Stage: TrafficStage.Active }];
     }
 
     // An instance that never passed its trial, or has been replaced, and that no caller depends on.

@@ -14,6 +14,6 @@ public enum OrderWait
     /// <summary>A job has failed. Only an operator ends this wait.</summary>
     FailedJob,
 
-    /// <summary>A dependency's rollout was reverted while this change waited for it. Only an operator ends this wait.</summary>
+    /// <summary>A dependency's rollout was reverted while this change waited for it, or its part of the same apply was refused. Only an operator ends this wait.</summary>
     Revert,
 }

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Placement.Tests.Simulation;
 using static Crux.Placement.Tests.Order.Shop;
@@ -119,6 +120,68 @@ public sealed class ChangeOrderTests
         flock.Write(IntentKeys.JobRequests + "job1", []);
         flock.RunUntil(() => StateOf(flock, "proxy1") == "2 done");
         Assert.Equal("2 done", StateOf(flock, "web1"));
+    }
+
+    [Theory]
+    [InlineData("", 2, 3)]
+    [InlineData("volume data", 1, 2)]
+    public void A_stalled_service_is_restarted_in_its_old_version_one_instance_at_a_time(
+        string line,
+        int leastServing,
+        int mostRunning
+    )
+    {
+        var shop = new Shop { WebLines = line };
+        var flock = shop.Start();
+        flock.Nodes.ForEach(node => node.Crashes.Add("job1"));
+        flock.Apply((shop with { Job = Changed.Job, Web = "/crash" }).Text);
+        flock.RunUntil(() => StateOf(flock, "web1") == "2 stalled");
+        var pids = flock.Pids("web1");
+        flock.Invariant = () =>
+        {
+            Assert.InRange(flock.Serving("web1"), leastServing, mostRunning + 1);
+            Assert.InRange(
+                flock.Running("web1").Count(it => it.Status.Phase != InstancePhase.Stopping),
+                1,
+                mostRunning
+            );
+        };
+
+        flock.Write(IntentKeys.Restarts + "web1", []);
+        flock.Run(60);
+
+        Assert.Empty(pids.Intersect(flock.Pids("web1")));
+        Assert.Equal((2, "2 stalled"), (flock.Serving("web1"), StateOf(flock, "web1")));
+    }
+
+    [Fact]
+    public void A_caller_keeps_the_old_password_while_the_change_of_its_database_is_refused()
+    {
+        const string Line = "env PASSWORD = \"${manifest.PASSWORD}\"";
+        var flock = new SimulatedFlock(3);
+        flock.Commit([
+            SimulatedFlock.ManifestOf("db1", "PASSWORD=old"),
+            SimulatedFlock.ManifestOf("app1", "PASSWORD=old"),
+        ]);
+        var list =
+            $"run db1 {{ exec \"/db\"\n {Line}\n memory 64MiB }}\nrun app1 after db1 {{ exec \"/app\"\n {Line} }}";
+        flock.Apply(list);
+        flock.RunUntil(() => StateOf(flock, "app1") == "1 done");
+        var pids = flock.Pids("app1");
+
+        // As when proctor did not answer the apply's check.
+        var change = SimulatedFlock.ChangeOf(flock.Proctor.Intent, SimulatedFlock.Body(list.Replace("64MiB", "64GiB")));
+        flock.Commit([
+            .. change.ToTransaction(allowsStop: false, default).Writes,
+            SimulatedFlock.ManifestOf("db1", "PASSWORD=new"),
+            SimulatedFlock.ManifestOf("app1", "PASSWORD=new"),
+        ]);
+        flock.Run(60);
+        Assert.Equal(pids, flock.Pids("app1"));
+        Assert.Equal("it waits for the update of db1, which was refused", RolloutOf(flock, "app1").WaitsFor);
+
+        flock.Apply(list);
+        flock.RunUntil(() => StateOf(flock, "app1") == "2 done");
     }
 
     [Fact]

@@ -175,24 +175,21 @@ internal sealed class SimulatedFlock
         Write($"{IntentKeys.Muster}mill/web1/{build.Instance}", Sign(MusterRules.Kind, build, key));
 
     /// <param name="values">KEY=VALUE, separated by spaces.</param>
-    public void SetManifest(string values, string app = "web1")
+    public void SetManifest(string values, string app = "web1") =>
+        Write(ManifestKeys.Current + "web1", ManifestOf(app, values).Value);
+
+    /// <inheritdoc cref="SetManifest"/>
+    public static InfoWrite ManifestOf(string app, string values)
     {
+        var pairs = values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]);
+        var body = new ManifestBody
+        {
+            App = app,
+            Version = 1,
+            Values = { pairs },
+        };
         lock (KeyGate)
-            Write(
-                ManifestKeys.Current + "web1",
-                Manifest
-                    .Sign(
-                        Key.Signer,
-                        FlockId,
-                        new()
-                        {
-                            App = app,
-                            Version = 1,
-                            Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) },
-                        }
-                    )
-                    .Raw.ToArray()
-            );
+            return new(ManifestKeys.Current + app, Manifest.Sign(Key.Signer, FlockId, body).Raw.ToArray());
     }
 
     public string? Control(string action)
