@@ -161,6 +161,9 @@ public sealed class OneOffTests
         }
 
         var audit = await shell.RunAsync("crux audit; crux audit --horde blog");
-        Assert.Matches(@"(?s)exec --fresh idle1\.0.*cp to db1\.0.*cp from db1\.0.*dora.*exec --fresh idle1\.0", audit);
+        Assert.Matches(
+            @"(?s)exec --fresh idle1\.0.*cp to db1\.0.*cp from db1\.0.*dora +exec --fresh blog--idle1\.0",
+            audit
+        );
     }
 }
