@@ -179,6 +179,10 @@ public static class Scaling
             return;
         if (phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
         {
+            // Only the statement's first line, which has the count, takes effect.
+            string[] lines = [.. change.After.Take(1), .. change.Before.Skip(1)];
+            change.After.Clear();
+            change.After.AddRange(lines);
             change.Totals.Remove(Replace);
             foreach (var step in change.Steps.Where(step => step.Action == Replace).ToList())
                 change.Steps.Remove(step);
