@@ -55,6 +55,28 @@ public sealed class UpdateWaitTests
         Assert.True(wait.OfUpdate(StateOf("done", RolloutPhase.Done)).IsDone);
     }
 
+    [Theory]
+    [InlineData("before", false)]
+    [InlineData("after", true)]
+    public void The_restart_of_a_stalled_service_is_done_when_new_instances_of_the_old_version_serve(
+        string id,
+        bool isDone
+    )
+    {
+        var state = StateOf("stalled", RolloutPhase.Rolling);
+        state.Services[0].Wanted = 1;
+        state.Instances.Add(
+            new InstanceState
+            {
+                State = InstanceStates.Serving,
+                Outdated = true,
+                Status = new() { Id = id, Instance = "web1_1" },
+            }
+        );
+
+        Assert.Equal(isDone, RolloutWait.OfRestart(state, new HashSet<string> { "before" }).IsDone);
+    }
+
     [Fact]
     public void An_older_instance_must_be_named()
     {
