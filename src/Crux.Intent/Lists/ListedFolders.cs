@@ -43,7 +43,7 @@ public static class ListedFolders
 
     /// <summary>Comment lines that change with the content.</summary>
     public static IEnumerable<string> Describe(FolderSpec folder, Func<IMessage, string> hashOf) =>
-        folder.Archive.Length > 0 ? [$"# {folder.Path} is {folder.Archive}"]
+        folder.Archive.Length > 0 ? [$"# the folder {folder.Path} is {folder.Archive}"]
         : folder.Entries.Count <= MaxDescribed
             ? folder.Entries.Select(entry =>
                 $"# {folder.Path}/{entry.Path} is {(entry.HasDirectory ? "a folder" : hashOf(entry))}"
