@@ -15,7 +15,9 @@ public static class ServiceChanges
         var client = new PlacementClient(session);
         var name = request.Name;
         var watched = new StateRequest { Service = name };
-        var before = request.Wait.IsAsked ? (await client.GetStateAsync(watched, cancellationToken)).Instances : [];
+        // The old instances of a stalled rollout are unsettled, so a summary has them all.
+        var summary = new StateRequest(watched) { KeepUnsettled = true, SummarizeAbove = SummaryText.MaxInstances };
+        var before = request.Wait.IsAsked ? (await client.GetStateAsync(summary, cancellationToken)).Instances : [];
         var replaced = before.Select(instance => instance.Status.Id).ToHashSet();
         var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
         return await Waiting.FinishAsync(
