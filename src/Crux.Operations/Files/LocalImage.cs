@@ -102,7 +102,9 @@ public sealed class LocalImage : IDisposable
     {
         var holders = new SortedSet<string>(NaturalOrder.Instance);
         foreach (var file in _files)
-            holders.UnionWith(await file.SendAsync(session, node, FileMarks.None, progress, cancellationToken));
+            holders.UnionWith(
+                await file.SendAsync(session, node, FileMarks.None, progress, cancellationToken, isPrivate: true)
+            );
         return [.. holders];
     }
 

@@ -79,13 +79,15 @@ public sealed class Upload : IDisposable
     }
 
     /// <summary>Sends the bytes unless the node has them, and returns when enough nodes have them on disk.</summary>
+    /// <param name="isPrivate">Whether the role view may not get the file.</param>
     /// <returns>The names of those nodes.</returns>
     public Task<IReadOnlyList<string>> SendAsync(
         Session session,
         NodeConnection node,
         FileMarks marks,
         IProgressDisplay progress,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool isPrivate = false
     ) =>
         StallGuard.RunAsync<IReadOnlyList<string>>(
             session,
@@ -102,6 +104,7 @@ public sealed class Upload : IDisposable
                             SizeBytes = SizeBytes,
                             Marks = (uint)marks,
                         },
+                        IsPrivate = isPrivate,
                     }
                 );
                 if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)

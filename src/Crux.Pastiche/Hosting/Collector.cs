@@ -40,7 +40,7 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
                 {
                     // Just after an election, the table lacks files that still exist.
                     if ((index >= MaxRemembered || IsExpired(entry)) && parts.Audit.HaveAllReported)
-                        finished.Add(entry);
+                        finished.AddRange(await ListEntriesOfAsync(entry, stopping));
                     continue;
                 }
                 // A newer reference comes with a use of the file, which protects it only for the grace period.
@@ -68,6 +68,14 @@ internal sealed class Collector(IGroupInfo info, PasticheParts parts, TimeSpan g
             );
         }
     }
+
+    // A file that was stored again since its release stays private.
+    private async Task<InfoEntry[]> ListEntriesOfAsync(InfoEntry release, CancellationToken stopping) =>
+        Checksum.TryParse(release.Key[ReleasedFiles.Prefix.Length..], out var sum, out _)
+        && await new PrivateFileStore(info).FindAsync(sum, stopping) is { } mark
+        && mark.Revision < release.Revision
+            ? [mark, release]
+            : [release];
 
     private bool IsExpired(InfoEntry entry) =>
         !long.TryParse(entry.Value.Span, out var seconds)

@@ -2,6 +2,7 @@ using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Transfers;
 using Crux.Services.Hordes;
+using Crux.Services.Operator;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -12,6 +13,8 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
 {
     /// <summary>How often a caller hears that long work is still going on.</summary>
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(500);
+
+    private readonly PrivateFileStore _private = new(node.Info);
 
     public override async Task Put(
         IAsyncStreamReader<PutRequest> requestStream,
@@ -25,6 +28,7 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         if (header.SizeBytes is < 0 or > PasticheLimits.MaxFileBytes)
             throw PasticheFault.Invalid($"A file may have at most {PasticheLimits.MaxFileBytes >> 30} GiB. Split it.");
         var sum = PasticheFault.Parse(header.Checksum);
+        var isPrivate = requestStream.Current.IsPrivate;
         using var use = node.Store.Use(sum);
         try
         {
@@ -35,6 +39,8 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
             await responseStream.WriteAsync(new PutReply { SendContent = needsContent }, cancellation);
             if (sink is not null)
                 await ReceiveAsync(sum, sink, requestStream, cancellation);
+            if (isPrivate)
+                await _private.AddAsync(sum, cancellation);
             await StoreAsync(sum, sink, (FileMarks)header.Marks, responseStream, cancellation);
         }
         catch (InvalidDataException)
@@ -91,6 +97,8 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
     )
     {
         var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
+        if (!CallerRole.MayOperate(context))
+            await DemandPublicAsync(sum, cancellation);
         using var use = node.Store.Use(sum);
         FileChunk Progress() =>
             new()
@@ -215,6 +223,19 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
             ?? node.Intake.ReplicateAsync(sum, marks, Started, cancellation);
         await WithProgressAsync(storing, replies, Progress, cancellation);
         await replies.WriteAsync(await storing, cancellation);
+    }
+
+    private async Task DemandPublicAsync(Checksum sum, CancellationToken cancellation)
+    {
+        if (await _private.FindAsync(sum, cancellation) is null)
+            return;
+        // With 'crux files put', an operator has stored the same content for all.
+        var listing = await node.Lookup.ListAsync([sum], cancellation);
+        if (listing.Files.Any(file => ((FileMarks)file.Marks).HasFlag(FileMarks.Standalone)))
+            return;
+        const string Reason =
+            "This file is part of an image or a shipped folder, so reading it needs the role operate in the flock. Use such a key.";
+        throw new RpcException(new Status(StatusCode.PermissionDenied, Reason));
     }
 
     private async Task<bool> TryFetchFromFlockAsync(Checksum sum, CancellationToken cancellation)
