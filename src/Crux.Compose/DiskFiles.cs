@@ -13,7 +13,7 @@ public sealed class DiskFiles(Func<string, (uint User, uint Group)>? ownerOf = n
                 ? null
                 : File.ResolveLinkTarget(path, returnFinalTarget: true);
             var file = new FileInfo(link?.FullName ?? path);
-            return Directory.Exists(path) ? new(true, link is not null, 0)
+            return Directory.Exists(path) ? WithAccess(new(true, link is not null, 0), new DirectoryInfo(file.FullName))
                 : file.Exists ? WithAccess(new(false, link is not null, file.Length), file)
                 : null;
         }
@@ -42,7 +42,7 @@ public sealed class DiskFiles(Func<string, (uint User, uint Group)>? ownerOf = n
             return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
         });
 
-    private FileEntry WithAccess(FileEntry entry, FileInfo file) =>
+    private FileEntry WithAccess(FileEntry entry, FileSystemInfo file) =>
         ownerOf is null ? entry : entry with { Mode = file.UnixFileMode, Owner = ownerOf(file.FullName) };
 
     private static T Reading<T>(Func<T> read)

@@ -15,7 +15,7 @@ public static class ManifestRules
     public const int MaxValues = 2048;
 
     /// <summary>The most secrets of one application.</summary>
-    public const int MaxSecrets = 320;
+    public const int MaxSecrets = 1_024;
 
     /// <summary>The most services that may read another's secrets.</summary>
     public const int MaxAllowedServices = 256;

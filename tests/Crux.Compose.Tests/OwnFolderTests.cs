@@ -26,23 +26,23 @@ public sealed class OwnFolderTests
     }
 
     [Theory]
-    [InlineData("./site:/site:ro", "site/big.js", "files \"/site\" from \"site\"")]
-    [InlineData("./app.jar:/app.jar:ro", "app.jar", "files \"/app.jar\" from \"app.jar\"")]
+    [InlineData("./site:/site:ro", "site/big.js", "files \"/site\" from \"site\" private")]
+    [InlineData("./app.jar:/app.jar:ro", "app.jar", "files \"/app.jar\" from \"app.jar\" private")]
     public void What_is_too_large_for_a_list_is_shipped_like_an_image(string entry, string file, string line) =>
         Ready(TranslateWeb($"volumes: ['{entry}']", (file, Large))).Has(line).Says(MessageKind.Note, "like an image");
 
     [Fact]
-    public void A_file_or_a_folder_that_many_services_have_counts_once()
+    public void What_many_services_have_goes_into_archives_before_it_fills_the_store()
     {
         var services = Enumerable
             .Range(0, 20)
             .Select(n => $"s{n}: {{image: a, volumes: ['./conf:/conf:ro', './a.conf:/a.conf:ro']}}");
         var text = new string('x', 100 << 10);
 
-        var lines = Ready(Translate($"services: {{{string.Join(", ", services)}}}", ("conf/a", text), ("a.conf", text)))
-            .Lines();
+        var translation = Translate($"services: {{{string.Join(", ", services)}}}", ("conf/a", text), ("a.conf", text));
 
-        Assert.Equal(20, lines.Count(line => line.StartsWith("file \"/a.conf\" from", StringComparison.Ordinal)));
+        Assert.InRange(Ready(translation).Secrets.Sum(secret => secret.Value!.Length), 1, 1 << 20);
+        Assert.Equal(40, translation.Lines().Count(line => line.Split(' ')[0] is "file" or "files"));
     }
 
     [Fact]
@@ -54,39 +54,18 @@ public sealed class OwnFolderTests
             ("site/conf/db.js", "postgres://app:pear@db")
         );
 
-        Ready(translation).Has("files \"/site\" from \"site\"", "file \"/site/conf/db.js\" = \"${secret.db.js}\"");
+        Ready(translation)
+            .Has("files \"/site\" from \"site\" private", "file \"/site/conf/db.js\" = \"${secret.db.js}\"");
         Assert.Equal("postgres://app:pear@db", Assert.Single(translation.Secrets).Value);
     }
 
     [Theory]
-    [InlineData("./site:/site:ro", "site/dump.txt", "password = pear\n", "seems to hold a secret")]
     [InlineData("./site:/site:ro", "site/lib.js", "-----BEGIN PRIVATE KEY-----", "seems to hold a secret")]
     [InlineData("./a.p12:/a.p12:ro", "a.p12", "\0", "seems to hold a secret")]
     [InlineData("./site:/site:ro", "site/shop.sqlite", "", "may be data")]
     [InlineData("./site:/site", "site/a.html", "", "may be data")]
     public void What_may_be_secret_or_data_is_not_shipped(string entry, string file, string start, string words) =>
         TranslateWeb($"volumes: ['{entry}']", (file, start + Large)).Says(MessageKind.Todo, words);
-
-    [Theory]
-    [InlineData("site/staff/list.csv")]
-    [InlineData("site/staff")]
-    [InlineData("site")]
-    public void A_large_folder_with_something_that_not_all_may_read_is_not_shipped(string closed)
-    {
-        var files = new MemoryFiles(
-            "services: {web: {image: a, volumes: ['./site:/site:ro']}}",
-            ("site/staff/big.js", Large),
-            ("site/staff/list.csv", "ann,41")
-        );
-        Ready(files.Translate()).Has("files \"/site\" from \"site\"");
-
-        files.Private.Add(closed);
-
-        files
-            .Translate()
-            .Has("mount \"/srv/shop/site\" at \"/site\" read-only")
-            .Says(MessageKind.Todo, "not all users may read");
-    }
 
     [Theory]
     [InlineData("./data")]
@@ -107,7 +86,7 @@ public sealed class OwnFolderTests
                     ("checks/redis.sh", "#!/bin/sh")
                 )
             )
-            .Has("files \"/app\" from \"web\"", "files \"/checks\" from \"checks\"")
+            .Has("files \"/app\" from \"web\" private", "folder \"/checks\"")
             .Says(MessageKind.Note, "x-crux: mount");
 
     [Fact]
@@ -119,7 +98,7 @@ public sealed class OwnFolderTests
                     ("conf/a", "a")
                 )
             )
-            .Has("files \"/etc/app\" from \"conf\"", "file \"/etc/app/b.conf\" from \"b.conf\" verbatim");
+            .Has("files \"/etc/app\" from \"conf\" private", "file \"/etc/app/b.conf\" = \"${secret.shipped.b.conf}\"");
 
     [Fact]
     public void State_in_a_hidden_folder_of_the_home_becomes_volumes_and_empty_folders()

@@ -85,7 +85,7 @@ public sealed class RestrictionTests
         WithGrants(keys)
             .Has(
                 $"file \"/run/secrets/key\" = \"${{secret.key}}\"{words}",
-                $"file \"/site\" from \"site.conf\" verbatim{words}",
+                $"file \"/site\" = \"${{secret.shipped.site}}\"{words}",
                 "file-links off"
             );
 

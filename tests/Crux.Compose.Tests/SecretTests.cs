@@ -34,9 +34,7 @@ public sealed class SecretTests
 
         Assert.Contains(translation.Secrets, secret => secret.Value!.Contains(Value, StringComparison.Ordinal));
         Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
-        Assert.DoesNotContain(translation.Lines(), line =>
-            line.Contains(" from \"", StringComparison.Ordinal) && !line.Contains("b.conf", StringComparison.Ordinal)
-        );
+        Assert.DoesNotContain(translation.Lines(), line => line.Contains(" from \"", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -131,9 +129,9 @@ public sealed class SecretTests
     [Fact]
     public void Every_variable_of_a_service_can_be_a_secret()
     {
-        var variables = string.Concat(Enumerable.Range(0, 256).Select(number => $"V{number}={number}\n"));
+        var variables = string.Concat(Enumerable.Range(0, 1_000).Select(number => $"V{number}={number}\n"));
 
-        Assert.Equal(256, TranslateWeb("env_file: .env", (".env", variables)).Has().Secrets.Count);
+        Assert.Equal(1_000, TranslateWeb("env_file: .env", (".env", variables)).Has().Secrets.Count);
     }
 
     [Theory]
@@ -173,13 +171,19 @@ public sealed class SecretTests
         translation.Has(
             "file \"/run/secrets/db\" = \"${secret.db}\"",
             "file \"/etc/motd\" = \"hello\"",
-            "file \"/site\" from \"conf/b.conf\" verbatim"
+            "file \"/site\" = \"${secret.shipped.site}\""
         );
         translation
             .Says(MessageKind.Todo, "crux secret set shop-web outside")
             .Says(MessageKind.Todo, "crux secret set shop-web SESSION");
         Assert.Equal(
-            [("SESSION", null), ("db", $"login {Value}\n"), ("mail", Value), ("outside", null)],
+            [
+                ("SESSION", null),
+                ("db", $"login {Value}\n"),
+                ("mail", Value),
+                ("outside", null),
+                ("shipped.site", "plain\n"),
+            ],
             translation.Secrets.Select(it => (it.Key, it.Value))
         );
     }

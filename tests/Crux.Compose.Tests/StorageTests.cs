@@ -36,11 +36,16 @@ public sealed class StorageTests
         "./app.conf:/etc/app.conf",
         "app.conf",
         "root ${dir};",
-        "file \"/etc/app.conf\" from \"app.conf\" verbatim"
+        "file \"/etc/app.conf\" = \"${secret.shipped.app.conf}\""
     )]
-    [InlineData("../app.conf:/app.conf", "../app.conf", "a=${b}\n", "file \"/app.conf\" = \"a=$${b}\\n\"")]
-    [InlineData("./conf:/etc/app", "conf/a/b.conf", "x", "files \"/etc/app\" from \"conf\"")]
-    [InlineData("./site:/srv:ro", "site/index.html", "x", "files \"/srv\" from \"site\"")]
+    [InlineData(
+        "../app.conf:/app.conf",
+        "../app.conf",
+        "a=${b}\n",
+        "file \"/app.conf\" = \"${secret.shipped.app.conf}\""
+    )]
+    [InlineData("./conf:/etc/app", "conf/a/b.conf", "x", "file \"/etc/app/a/b.conf\" = \"${secret.shipped.b.conf}\"")]
+    [InlineData("./site:/srv:ro", "site/index.html", "x", "folder \"/srv\"")]
     [InlineData(
         "{type: bind, source: ./data, target: /db, x-crux: volume}",
         "data/table",

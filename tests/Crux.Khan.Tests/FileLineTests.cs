@@ -22,6 +22,7 @@ public sealed class FileLineTests
     [InlineData("file \"a\" from \"a\" mode 0680", "is not a mode")]
     [InlineData("file \"a\" from \"a\" mode 0200", "could not read")]
     [InlineData("files \"a\" from \"a\" mode 0600", "has no 'mode'")]
+    [InlineData("files \"a\" from \"a\" private", "at an absolute path")]
     [InlineData("files \"a\" from \"/etc\"", "in the list's folder")]
     [InlineData("files \"a\" from \"../a\"", "can't be used as a path")]
     [InlineData("files \"a\" from \"a\"\nfile \"a/b\" from \"b\"", "earlier 'files' line")]

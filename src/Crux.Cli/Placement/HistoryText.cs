@@ -1,5 +1,7 @@
 using Crux.Cli.Text;
+using Crux.Compose;
 using Crux.Operations.History;
+using Crux.Operations.Lists;
 using Crux.Operations.Services;
 
 namespace Crux.Cli.Placement;
@@ -72,13 +74,18 @@ internal static class HistoryText
                     .Select(line => (change.Service, Subject: SubjectOf(line, change)))
             )
             .Concat(
-                revision.Settings.Select(it =>
-                    (it.Service, Subject: $"{(it.Kind == "secret" ? "secret" : "setting")} {it.Key}")
-                )
+                revision
+                    .Settings.OrderBy(it => !ServiceSecret.IsShipped(it.Key))
+                    .Select(it => (it.Service, Subject: SubjectOf(it)))
             );
         foreach (var service in subjects.Distinct().GroupBy(it => it.Service, it => it.Subject))
             yield return $"changed {service.Key}: {string.Join(", ", service)}";
     }
+
+    private static string SubjectOf(ServiceSettingJson setting) =>
+        setting.Kind != "secret" ? $"setting {setting.Key}"
+        : ServiceSecret.IsShipped(setting.Key) ? "files"
+        : $"secret {setting.Key}";
 
     // The comments are those with which a plan shows the checksums of the image and the files.
     private static string SubjectOf(string line, RevisionChangeJson change) =>

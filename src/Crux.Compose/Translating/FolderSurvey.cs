@@ -34,6 +34,9 @@ internal sealed class FolderSurvey
 
     public long SizeBytes { get; private set; }
 
+    /// <summary>Whether a file is only there so that git keeps its folder.</summary>
+    public static bool IsPlaceholder(string path) => Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep";
+
     private string? Add(string path, FileEntry? entry, Stack<string> open)
     {
         // .NET has put U+FFFD in place of the bytes, so the path leads to no file or to another.

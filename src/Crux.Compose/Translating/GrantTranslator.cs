@@ -1,12 +1,11 @@
 using Crux.Compose.Reading;
-using Crux.Khan;
 
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates a service's <c>secrets</c> and <c>configs</c> into files.</summary>
 internal sealed class GrantTranslator(ComposeProject project, IProjectFiles files)
 {
-    private readonly ShippedFiles _shipped = new(project, files);
+    private readonly SecretFiles _secrets = new(project, files);
 
     public void Translate(Statement statement)
     {
@@ -33,35 +32,18 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
         var path = declared["file"] is { } file ? file.AsPlain("file") : null;
         try
         {
-            if (kind == "configs" && path is not null)
-            {
-                if (_shipped.ShipFile(statement, grant, path, target, access) is { } problem)
-                    throw new ComposeException(
-                        declared.Place,
-                        "configs",
-                        $"{path} {problem}. Put it into the image, or into 'volumes'."
-                    );
-                return;
-            }
             if (access.Length == 0 && path is not null && files.Find(path) is { } entry)
                 access = Permissions.AccessText(entry);
-            var content = declared["content"]
-                ?? (
-                    path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null
-                );
+            // A secret's file may be missing here, because the flock can have its value.
+            var hasFile = path is not null && (kind == "configs" || files.Find(path) is not null);
+            var content = hasFile ? declared.With(Read(path!, declared, kind)) : declared["content"];
             var text = content is { IsMissing: false } ? content.AsText("content") : null;
-            var isPlain =
-                text == ""
-                || (
-                    kind == "configs"
-                    && text is not null
-                    && content is { Secret: null, IsFromOutside: false }
-                    && !_shipped.HoldsSecret("", text)
-                );
-            statement.Add(
-                grant,
-                $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}{access}"
-            );
+            var key = kind == "configs" && hasFile ? _secrets.KeyOf(path!, name) : name;
+            var isWritten = !hasFile && content is { Secret: null, IsFromOutside: false };
+            if (text is not null && kind == "configs" && isWritten && !_secrets.HoldsSecret("", text))
+                statement.Files.AddPlain(grant, target, text, access);
+            else
+                statement.Files.AddSecret(grant, target, key, text, access);
         }
         catch (IOException problem)
         {
@@ -69,11 +51,11 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
         }
     }
 
-    private string ReadSecret(string path, Node at) =>
-        ShippedFiles.TextOf(files.Read(path, Statement.MaxSecretBytes + 1))
+    private string Read(string path, Node at, string kind) =>
+        FileLines.ReadText(files, path)
         ?? throw new ComposeException(
             at.Place,
-            "secrets",
-            $"{path} is not text, which a secret must be. Encode it in base64, or mount it from the node."
+            kind,
+            $"{path} is not text of up to {FileLines.MaxBytes >> 10} KiB. Encode it in base64, or put it into the image or into 'volumes'."
         );
 }

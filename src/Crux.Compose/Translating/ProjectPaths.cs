@@ -62,7 +62,8 @@ internal sealed class ProjectPaths(ComposeProject project, ShippedFiles shipped,
         var writer = WritersAt[use.Source].FirstOrDefault(other => other.Service != use.Service);
         if (writer is not null && use.IsReadOnly && ShippedFiles.ChoiceOf(use) is null && !kept.WasShipped(use))
             return $"may be changed by '{writer.Service.Name}'";
-        return shipped.TryShip(use, own.Exists(other => IsWithin(other.Target, use.Target)), FindWriter(use));
+        var inner = own.Select(other => other.Target).Where(target => IsWithin(target, use.Target)).ToList();
+        return shipped.TryShip(use, inner, FindWriter(use));
     }
 
     private IEnumerable<VolumeUse> ListWriters() =>

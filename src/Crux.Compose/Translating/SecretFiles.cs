@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Guesses whether a file holds a secret.</summary>
+/// <summary>Judges which files are likely to hold a secret. No file is left to the role <c>view</c> on this ground.</summary>
 internal sealed class SecretFiles(ComposeProject project, IProjectFiles files)
 {
     /// <summary>A shorter value would be found in any file.</summary>
@@ -13,27 +13,44 @@ internal sealed class SecretFiles(ComposeProject project, IProjectFiles files)
     private const int MaxSearchedBytes = 16 << 20;
 
     private static readonly string[] NameParts = ["env", "key", "htpasswd", "p12", "pfx", "jks", "keystore", "keytab"];
-    private static readonly Regex Confidential = new(
+    private static readonly Regex Words = new(
         @"PRIVATE KEY-----|(passw(or)?d|secret|token|requirepass|api_?key)\w*[""']?[ \t]*[:=>'""][ \t""']*[^\s""'$<{]|requirepass \S|://[^/\s:@]*:[^\s@$]+@",
         RegexOptions.IgnoreCase | RegexOptions.NonBacktracking
     );
-    private static readonly Regex Library = new(@"\.(m?js|css|map)$|lock\.(json|yaml)$");
 
-    private readonly Dictionary<string, bool> _known = [];
+    private readonly Dictionary<string, (bool HasEvidence, bool HasWords)> _known = [];
 
+    /// <summary>A guess.</summary>
     public bool HoldsSecret(string path, string text) =>
-        text.Length > 0 && (HasEvidence(path, text) || Confidential.IsMatch(text));
+        text.Length > 0 && (HasEvidence(path, text) || Words.IsMatch(text));
 
+    /// <summary>The same for a file. Words count only in a small one.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
-    public bool HoldsSecret(string path)
+    public bool HoldsSecret(string path) => Examine(path) is { HasEvidence: true } or { HasWords: true };
+
+    /// <summary>Whether it must not be in an archive. Words such as 'password' are not enough, because every program has them.</summary>
+    /// <exception cref="IOException">It can't be read.</exception>
+    public bool IsConfidential(string path) => IsPrivate(path) || Examine(path).HasEvidence;
+
+    /// <summary>Whether not all users may read it, by its own mode or by that of a folder between it and the project's.</summary>
+    public bool IsPrivate(string path) =>
+        (files.Find(path) is { } entry && !Permissions.IsPublic(entry))
+        || (
+            Path.GetDirectoryName(path) is { } above && ProjectPaths.IsWithin(above, project.Folder) && IsPrivate(above)
+        );
+
+    /// <summary>The key of the secret that a file becomes.</summary>
+    /// <exception cref="IOException">It can't be read.</exception>
+    public string KeyOf(string path, string name) => HoldsSecret(path) ? name : FileLines.ShippedKey(name);
+
+    private (bool HasEvidence, bool HasWords) Examine(string path)
     {
         if (_known.TryGetValue(path, out var known))
             return known;
         var bytes = files.Read(path, MaxSearchedBytes);
         var text = Encoding.UTF8.GetString(bytes);
-        // Every large program has words such as 'password'.
-        var isProgram = bytes.Length > Statement.MaxSecretBytes && (Library.IsMatch(path) || bytes.Contains((byte)0));
-        return _known[path] = isProgram ? HasEvidence(path, text) : HoldsSecret(path, text);
+        var hasWords = bytes.Length <= Statement.MaxSecretBytes && Words.IsMatch(text);
+        return _known[path] = (text.Length > 0 && HasEvidence(path, text), hasWords);
     }
 
     private bool HasEvidence(string path, string text) =>

@@ -1,21 +1,18 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Crux.Compose.Reading;
 using Crux.Khan;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Decides whether a file or a folder beside the Compose file is configuration, and then ships it with the list.</summary>
-/// <remarks>The role <c>view</c> can read a list with its files. So a file that seems to hold a secret is shipped as one.</remarks>
+/// <summary>Decides whether a file or a folder beside the Compose file is configuration, and then has it shipped.</summary>
 internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 {
-    /// <summary>What fits into a list. Anything larger is shipped like an image.</summary>
+    /// <summary>A folder with more is large: a sign that it may hold data counts against it.</summary>
     private const int MaxBytes = 256 << 10,
-        MaxListBytes = 300 << 10,
         MaxEntries = 1_000;
 
-    /// <summary>So many files of one folder may have a line of their own.</summary>
-    private const int MaxSingleFiles = 16;
+    /// <summary>So many entries of a folder are looked at before all of it is read.</summary>
+    private const int SampleSize = 16;
 
     private static readonly Regex FileName = new(@"^\.env|file$|(?<!^)\.(?!d$)[A-Za-z][A-Za-z0-9]{0,9}$");
     private static readonly Regex DataFile = new(@"\.(db|sqlite3?|log|rdb|dat)$|acme\.json$");
@@ -24,20 +21,14 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
     );
     private static readonly Regex Script = new(@"\.(sh|bash|py|rb|pl|lua|sql)$|/(README[^/]*|\.gitkeep|\.gitignore)$");
 
-    private readonly SecretFiles _secrets = new(project, files);
+    private readonly FileCopies _copies = new(project, files);
     private readonly Dictionary<string, FolderSurvey> _surveys = [];
-    private readonly HashSet<string> _inList = [];
-    private long _bytesLeft = MaxListBytes;
 
     /// <summary>What the entry's <c>x-crux</c> asks for; null if it has none.</summary>
     public static string? ChoiceOf(VolumeUse use) =>
         use.At["x-crux"]?.Text is "volume" or "files" or "mount" or "shared" or "snapshot" or "no-snapshot"
             ? use.At["x-crux"]!.Text
             : null;
-
-    /// <summary>Null for bytes that are not UTF-8 text.</summary>
-    public static string? TextOf(byte[] bytes) =>
-        System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Whether the source is an empty folder, or is missing and not named like a file or like configuration.</summary>
     public bool IsEmptyFolder(VolumeUse use)
@@ -68,28 +59,28 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
     }
 
     /// <summary>Adds the lines that ship it. Returns why it can't be shipped; null if it is.</summary>
-    /// <param name="hasInner">Whether the service mounts something below it.</param>
+    /// <param name="inner">The targets of what the service mounts below it.</param>
     /// <param name="writer">Another service that may write above or below its source; null if there is none.</param>
-    public string? TryShip(VolumeUse use, bool hasInner, Statement? writer)
+    public string? TryShip(VolumeUse use, List<string> inner, Statement? writer)
     {
         if (use.At["x-crux"] is { } choice && ChoiceOf(use) is null)
             throw choice.Wrong("x-crux", "volume, files, mount, shared, snapshot or no-snapshot");
         if (ChoiceOf(use) is not (null or "volume" or "files"))
             return $"has 'x-crux: {ChoiceOf(use)}'";
         if (files.Find(use.Source) is not { } entry)
-            return !IsData(use) && !hasInner && writer is null && IsEmptyFolder(use)
+            return !IsData(use) && inner.Count == 0 && writer is null && IsEmptyFolder(use)
                 ? ShipNothing(use)
                 : "does not exist here";
         if (IsData(use))
-            return "may be data that the program changes (add :ro to ship it with the list)";
+            return "may be data that the program changes (add :ro to ship it)";
         try
         {
-            var problem = entry.IsFolder ? ShipFolder(use, hasInner, writer) : ShipSingle(use, entry, writer);
+            var problem = entry.IsFolder ? ShipFolder(use, inner, writer) : ShipSingle(use, entry, writer);
             if (problem is null && !use.IsReadOnly)
                 use.Service.Note(
                     use.At,
                     "bind as files",
-                    $"{use.Relative} is taken for configuration or code: it is shipped with the list, and is read-only. "
+                    $"{use.Relative} is taken for configuration or code: it is shipped, and is read-only. "
                         + "If the program writes there, give the entry 'x-crux: mount'."
                 );
             return problem;
@@ -99,41 +90,6 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
             return "can't be read here";
         }
     }
-
-    /// <summary>The same for one file.</summary>
-    /// <exception cref="IOException">It can't be read.</exception>
-    /// <param name="access">The end of its line, with its mode and its owner; empty for the file's own.</param>
-    public string? ShipFile(Statement statement, Node at, string source, string target, string access = "")
-    {
-        var bytes = files.Read(source, MaxBytes + 1);
-        const string Unfit = "is too large for a list, or is not text";
-        if (bytes.Length > MaxBytes || TextOf(bytes) is not { } text)
-            return Unfit;
-        var isSecret = HoldsSecret(source, text);
-        if (isSecret && bytes.Length > Statement.MaxSecretBytes)
-            return "seems to hold a secret, and is too large for one";
-        // A list has each file once, however many services name it. A secret is not in the list.
-        var cost = isSecret || _inList.Contains(source) ? 0 : bytes.Length;
-        if (cost > _bytesLeft)
-            return Unfit;
-        _bytesLeft -= cost;
-        if (!isSecret && PathInList(source) is not null)
-            _inList.Add(source);
-        if (access.Length == 0 && files.Find(source) is { } entry)
-            access = Permissions.AccessText(entry);
-        var content =
-            isSecret ? $"= {statement.AddSecret(at, Path.GetFileName(target), text)}"
-            : PathInList(source) is { } path ? $"from {KhanText.Quote(path)} verbatim"
-            : $"= {KhanText.Quote(text)}";
-        statement.Add(
-            at,
-            $"file {KhanText.Quote(target)} {content}{access}",
-            isSecret ? $"{Path.GetRelativePath(project.Folder, source)} seems to hold a secret" : ""
-        );
-        return null;
-    }
-
-    public bool HoldsSecret(string path, string text) => _secrets.HoldsSecret(path, text);
 
     // Docker would create the folder.
     private static string? ShipNothing(VolumeUse use)
@@ -150,17 +106,6 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         : paths.FirstOrDefault(DataFile.IsMatch) is { } path ? $"is large, and {Path.GetFileName(path)} may be data"
         : null;
 
-    private static void AddFolderLine(VolumeUse use, string inside, bool isLarge)
-    {
-        if (isLarge)
-            use.Service.Note(
-                use.At,
-                "large files",
-                $"{use.Relative} is shipped like an image, and the role 'view' can read it."
-            );
-        use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
-    }
-
     // A guide may have its reader make a few levels of folders.
     private bool IsEmpty(string folder, int depth)
     {
@@ -169,7 +114,7 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         var paths = files.List(folder, MaxWidth + 1);
         return paths.Count <= MaxWidth
             && paths.All(path =>
-                Path.GetFileName(path) is ".gitkeep" or ".gitignore" or ".keep"
+                FolderSurvey.IsPlaceholder(path)
                 || (
                     depth < MaxDepth
                     && files.Find(path) is { IsFolder: true, IsLink: false }
@@ -185,7 +130,7 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         try
         {
             // The first entries rule out most folders of data, which may be huge.
-            if (!isBuilt && !files.List(source, MaxSingleFiles).All(Script.IsMatch))
+            if (!isBuilt && !files.List(source, SampleSize).All(Script.IsMatch))
                 return false;
             var found = Survey(source).Files.Keys;
             return found.Count > 0 && (isBuilt ? !found.Any(DataFile.IsMatch) : found.All(Script.IsMatch));
@@ -201,81 +146,18 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 
     private string? ShipSingle(VolumeUse use, FileEntry entry, Statement? writer)
     {
-        if (ShipFile(use.Service, use.At, use.Source, use.Target) is not { } problem)
-            return null;
-        if (entry.SizeBytes > FolderSurvey.MaxBytes || PathInList(use.Source) is not { } inside)
-            return problem;
-        if (FindSignOfData(use, [use.Source], writer) is { } sign)
-            return sign;
-        if (_secrets.HoldsSecret(use.Source) || !Permissions.IsPublic(entry))
-            return "seems to hold a secret, and is too large for one, or is not text";
-        AddFolderLine(use, inside, isLarge: true);
-        return null;
+        if (entry.SizeBytes > FolderSurvey.MaxBytes)
+            return "is too large to ship";
+        var isSmallText = FileLines.ReadText(files, use.Source) is not null;
+        return (isSmallText ? null : FindSignOfData(use, [use.Source], writer)) ?? _copies.TryAddFile(use);
     }
 
-    private string? ShipFolder(VolumeUse use, bool hasInner, Statement? writer)
+    private string? ShipFolder(VolumeUse use, List<string> inner, Statement? writer)
     {
         var survey = Survey(use.Source);
-        var found = survey.Files;
         var isLarge = survey.SizeBytes > MaxBytes || survey.Entries > MaxEntries;
-        if ((survey.Problem ?? (isLarge ? FindSignOfData(use, found.Keys, writer) : null)) is { } problem)
-            return problem;
-        var secrets = found.Keys.Where(_secrets.HoldsSecret).Take(MaxSingleFiles + 1).ToList();
-        var unfit = secrets.Count > MaxSingleFiles ? secrets[0] : secrets.Find(path => !FitsSecret(path));
-        if (unfit is not null)
-            return $"seems to hold a secret in {Path.GetFileName(unfit)}";
-        // The role view can read the archive, so it must have nothing that its owner keeps from others.
-        if (isLarge && found.Keys.Except(secrets).FirstOrDefault(path => IsPrivate(path, use.Source)) is { } closed)
-            return $"may hold a secret in {Path.GetFileName(closed)}, which not all users may read";
-
-        var inside = PathInList(use.Source);
-        var mayBeSingle =
-            !hasInner
-            && found.Count > 0
-            && found.Count + survey.EmptyFolders.Count <= MaxSingleFiles
-            && found.Sum(file => _inList.Contains(file.Key) ? 0 : file.Value.SizeBytes) <= _bytesLeft
-            && !isLarge
-            && found.Keys.All(path => TextOf(files.Read(path, MaxBytes)) is not null);
-        // Only a line of its own gives a file its mode.
-        if (mayBeSingle && (inside is null || secrets.Count > 0 || !found.Values.All(Permissions.IsPublic)))
-        {
-            // Without these lines, a new file beside the shipped ones could be written, and would be lost with the instance.
-            foreach (var path in survey.EmptyFolders.Prepend(use.Source))
-                use.Service.Add(use.At, $"folder {KhanText.Quote(TargetOf(path))}");
-            foreach (var path in found.Keys)
-                ShipFile(use.Service, use.At, path, TargetOf(path));
-            return null;
-        }
-        if (inside is null)
-            return "is not below the project's folder";
-        // The copy of the folder has an empty file in the place of each of these.
-        AddFolderLine(use, inside, isLarge);
-        foreach (var path in secrets)
-            ShipFile(use.Service, use.At, path, TargetOf(path));
-        return null;
-
-        string TargetOf(string path) => use.Target + path[use.Source.Length..];
-
-        bool FitsSecret(string path) =>
-            found[path].SizeBytes <= Statement.MaxSecretBytes && TextOf(files.Read(path, MaxBytes)) is not null;
-    }
-
-    // By its own mode, or by that of a folder between it and the top.
-    private bool IsPrivate(string path, string top) =>
-        files.Find(path) is { } entry && !Permissions.IsPublic(entry)
-        || path.Length > top.Length && IsPrivate(Path.GetDirectoryName(path)!, top);
-
-    // A list reads nothing outside its folder, and nothing behind a link.
-    private string? PathInList(string source)
-    {
-        var relative = Path.GetRelativePath(project.Folder, source);
-        if (relative.Split('/')[0] is "." or "..")
-            return null;
-        for (var path = relative; path.Length > 0; path = Path.GetDirectoryName(path)!)
-        {
-            if (files.Find(Path.Join(project.Folder, path)) is { IsLink: true })
-                return null;
-        }
-        return relative;
+        return survey.Problem
+            ?? (isLarge ? FindSignOfData(use, survey.Files.Keys, writer) : null)
+            ?? _copies.TryAddFolder(use, survey, inner);
     }
 }

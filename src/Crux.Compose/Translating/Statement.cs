@@ -8,7 +8,7 @@ namespace Crux.Compose.Translating;
 internal sealed class Statement(string name, string api, Node service, MessageLog log, ListBudget budget)
 {
     /// <summary>The limits of a manifest.</summary>
-    public const int MaxSecrets = 320,
+    public const int MaxSecrets = 1_024,
         MaxSecretBytes = 32 << 10;
 
     private readonly HashSet<string> _comments = [];
@@ -57,6 +57,9 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     public List<(string Code, string Comment, Place Place)> Lines { get; } = [];
 
     public List<ServiceSecret> Secrets { get; } = [];
+
+    /// <summary>Its <c>file</c> lines.</summary>
+    public FileLines Files => field ??= new(this);
 
     /// <summary>The names of its TCP ports, by number.</summary>
     public OrderedDictionary<int, string> Ports { get; } = [];

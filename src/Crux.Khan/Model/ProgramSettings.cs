@@ -118,6 +118,9 @@ public sealed record ProgramSettings
     /// <summary>Folders to copy, each with its path beside the list.</summary>
     public IReadOnlyList<(string Path, string Source)> Folders { get; init; } = [];
 
+    /// <summary>The sources of those folders whose content must stay out of the list.</summary>
+    public IReadOnlyList<string> PrivateSources { get; init; } = [];
+
     /// <summary>The signal for a changed file; 0 for none, and null to replace the instance.</summary>
     public int? ChangeSignal { get; init; }
 

@@ -7,7 +7,7 @@ namespace Crux.Khan.Syntax;
 /// <param name="head">What the statement's first line has said.</param>
 public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
-    private const int MaxVariables = 256,
+    private const int MaxVariables = 1_000,
         MaxCores = 1_024,
         MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
@@ -187,7 +187,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "image" => _program with { Image = _resources.Image() },
             "volume" => _resources.Volume(_program),
             "file" => _program with { Files = [.. _program.Files, _resources.File(_program, _values)] },
-            "files" => _program with { Folders = [.. _program.Folders, _resources.Folder(_program)] },
+            "files" => _resources.Folder(_program),
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
             "join" => _network.Join(word, _program),

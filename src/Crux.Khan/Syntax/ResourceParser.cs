@@ -130,17 +130,31 @@ internal sealed class ResourceParser(TokenReader tokens)
         return line with { Owner = new RightsParser(tokens).Owner(), IsReadable = tokens.TryTake("readable") };
     }
 
-    public (string, string) Folder(ProgramSettings program)
+    public ProgramSettings Folder(ProgramSettings program)
     {
         const string Example = "files \"conf.d\" from \"conf.d\"";
-        var folder = (Target(program, Example, isFolder: true), Source("The folder", Example));
-        return tokens.Next.Is("mode")
-            ? throw new SyntaxException(
+        var path = Target(program, Example, isFolder: true);
+        var source = Source("The folder", Example);
+        if (tokens.Next.Is("mode"))
+            throw new SyntaxException(
                 tokens.Next,
                 "'files' has no 'mode'.",
                 "Remove it. Give a file that needs a mode a 'file' line."
-            )
-            : folder;
+            );
+        program = program with { Folders = [.. program.Folders, (path, source)] };
+        var word = tokens.Next;
+        if (!tokens.TryTake("private"))
+            return program;
+        return path[0] == '/'
+            ? program with
+            {
+                PrivateSources = [.. program.PrivateSources, source],
+            }
+            : throw new SyntaxException(
+                word,
+                "Only a container can have a private folder, and at an absolute path.",
+                "For example: files \"/srv/site\" from \"site\" private"
+            );
     }
 
     public int? OnChange()

@@ -61,7 +61,7 @@ public sealed class ArtifactStore(string root)
     public void EnsureFolders(InstanceSpec spec, Func<int, IEnumerable<ReadOnlyMemory<byte>>> fileAt)
     {
         foreach (var (index, folder) in spec.ArchivedFolders.Index())
-            Ensure(SpecOf(folder), fileAt(1 + spec.Layers.Count + index));
+            Ensure(SpecOf(folder), fileAt(1 + spec.Layers.Count + index), isFolder: true);
     }
 
     /// <summary>The directories that an artifact needs: its own, and those of its shared layers.</summary>
@@ -79,15 +79,16 @@ public sealed class ArtifactStore(string root)
     }
 
     /// <summary>Unpacks the artifact unless it is there. <paramref name="archive"/> is enumerated only if it is needed, and again for each layer of an image.</summary>
+    /// <param name="isFolder">Whether a container gets it as a read-only mount.</param>
     /// <exception cref="InstanceRefusedException">The bytes don't match the checksum.</exception>
-    public void Ensure(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive)
+    public void Ensure(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, bool isFolder = false)
     {
         if (PlacesOf(spec) is not [var first, ..] places)
             return;
         using IDisposable? held = _locks.Enter(first),
             second = spec.Image ? _locks.Enter(places[1]) : null;
         if (!places.Any(Directory.Exists))
-            Unpack(spec, archive, spec.Image && !Layers.Works() ? places[1] : first);
+            Unpack(spec, archive, spec.Image && !Layers.Works() ? places[1] : first, isFolder);
         Directory.SetLastWriteTimeUtc(PathOf(spec)!, DateTime.UtcNow);
     }
 
@@ -159,7 +160,7 @@ public sealed class ArtifactStore(string root)
             return listed;
         });
 
-    private void Unpack(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
+    private void Unpack(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, string path, bool isFolder)
     {
         var (expected, partial) = (Checksum.Parse(spec.Artifact), path + Partial);
         Discard(partial);
@@ -185,7 +186,8 @@ public sealed class ArtifactStore(string root)
                 }
                 ArtifactArchive.Unpack(copy, tree);
             }
-            Seal(new DirectoryInfo(tree));
+            // The mount protects a folder. Its files keep the usual modes, because 'cp' gives those to a copy.
+            Seal(new DirectoryInfo(tree), isFolder ? UnixFileMode.UserWrite : 0);
             Directory.Move(tree, path);
         }
         finally
@@ -210,16 +212,17 @@ public sealed class ArtifactStore(string root)
     }
 
     // Makes a tree readable for all and writable for no instance.
-    private static void Seal(FileSystemInfo entry)
+    private static void Seal(FileSystemInfo entry, UnixFileMode added)
     {
         if (entry.LinkTarget is not null)
             return;
-        entry.UnixFileMode =
+        var mode =
             entry is DirectoryInfo ? Modes.Listable
             : entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Modes.Runnable
             : Modes.Readable;
+        entry.UnixFileMode = mode | added;
         foreach (var child in (entry as DirectoryInfo)?.GetFileSystemInfos() ?? [])
-            Seal(child);
+            Seal(child, added);
     }
 
     private static void Discard(string directory) => Trash.Delete(directory);

@@ -25,7 +25,9 @@ public static class SpecRules
             return $"The templates and folders of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
         // The names have a limit of their own, and grow with the other services of the list.
         var namesBytes = spec.Uses.Where(use => use.Name.Length > 0).Sum(use => use.CalculateSize());
-        if (spec.CalculateSize() - filesBytes - namesBytes > MaxSpecBytes)
+        // These only say which secrets the values have come from. The process gets none of it.
+        var referenceBytes = spec.Secrets.Sum(secret => secret.CalculateSize());
+        if (spec.CalculateSize() - filesBytes - namesBytes - referenceBytes > MaxSpecBytes)
             return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
         if (
             spec.Id.Length is 0 or > MaxIdLength

@@ -1,3 +1,4 @@
+using Crux.Compose;
 using Crux.Documents;
 using Crux.Operations.Lists;
 using Crux.Operations.Manifests;
@@ -33,7 +34,7 @@ internal static class EarlierSettings
         {
             if (present?.Secrets.ContainsKey(key) != true)
                 return true;
-            return !keepsSecrets && body.Unset(key);
+            return (!keepsSecrets || ServiceSecret.IsShipped(key)) && body.Unset(key);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Compose;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Operations.Lists;
@@ -186,7 +187,7 @@ public static class Rollbacks
         );
         var secrets = draft
             .ListSettings()
-            .Where(it => it.Kind == "secret")
+            .Where(it => it.Kind == "secret" && !ServiceSecret.IsShipped(it.Key))
             .Select(it => $"{it.Key} of {it.Service}")
             .ToList();
         if (secrets.Count > 0)

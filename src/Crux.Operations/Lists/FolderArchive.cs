@@ -8,7 +8,7 @@ using Crux.Plumbing.Archives;
 
 namespace Crux.Operations.Lists;
 
-/// <summary>The source of <c>files</c> lines that goes into pastiche: a large folder, one with something mounted in it, or a file.</summary>
+/// <summary>The source of <c>files</c> lines that goes into pastiche: a large or private folder, one with something mounted in it, or a file.</summary>
 internal sealed class FolderArchive
 {
     private readonly SortedDictionary<string, ArtifactEntry> _entries = new(StringComparer.Ordinal);
@@ -66,7 +66,14 @@ internal sealed class FolderArchive
             cancellationToken
         );
         if (!isPreview)
-            await upload.SendAsync(client.Session, client.Node, FileMarks.None, progress, cancellationToken);
+            await upload.SendAsync(
+                client.Session,
+                client.Node,
+                FileMarks.None,
+                progress,
+                cancellationToken,
+                isPrivate: true
+            );
         return new() { Archive = upload.Checksum.ToString(), IsFile = _isFile };
     }
 
@@ -111,7 +118,7 @@ internal sealed class FolderArchive
                 throw new IOException($"The service has something below {parent}, which is no folder.");
         }
         var empty = new ArtifactEntry(place.Path) { Source = place.IsFile ? "/dev/null" : null };
-        // Everybody with the role view can read the archive, so it must not have the file that a secret replaces.
+        // Nodes store the archive unencrypted, so it must not have the file that a secret replaces.
         if (place.IsWithheld && _entries.GetValueOrDefault(place.Path) is not { Source: null, LinkTarget: null })
             _entries[place.Path] = empty;
         else

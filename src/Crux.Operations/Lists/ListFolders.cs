@@ -85,6 +85,9 @@ internal sealed class ListFolders(string folder, KhanList list, ListBody applied
             Inline[source] = kept;
             return;
         }
+        var isPrivate = users.Any(it => it.Service.Program.PrivateSources.Contains(source));
+        if (isPrivate && !MayBeArchive(users))
+            throw new IOException("One line calls it private, and another has it at a relative path.");
         if (!Path.Exists(path) || !MayBeArchive(users))
         {
             Inline[source] = FolderReader.Read(path).ToByteString();
@@ -97,19 +100,15 @@ internal sealed class ListFolders(string folder, KhanList list, ListBody applied
         var inner = places.SelectMany(it => it).ToList();
         var hasPlaces = inner.TrueForAll(it => !it.IsShipped && Path.Exists(Path.Join(path, it.Path)));
         var fitBytes = users.Select(it => FolderRules.MaxTotalBytes - SizeOf(it.Service)).Append(roomBytes).Min();
-        if (hasPlaces && TryReadInline(path) is { } bytes && bytes.Length <= fitBytes)
+        if (!isPrivate && hasPlaces && TryReadInline(path) is { } bytes && bytes.Length <= fitBytes)
         {
             Inline[source] = bytes;
             return;
         }
-        // The services share one archive, so each would find such a file empty.
-        var withheld = inner.Where(it => it.IsWithheld && File.Exists(Path.Join(path, it.Path))).Select(it => it.Path);
-        if (
-            withheld.Distinct().FirstOrDefault(name => places.Exists(own => own.TrueForAll(it => it.Path != name))) is
-            { } name
-        )
-            throw new IOException($"One service replaces {name} in it. Give the others a 'file' line for that too.");
-        Archives[source] = new(path, inner);
+        Archives[source] = new(path, inner.Select(it => it with { IsWithheld = it.IsWithheld && AllReplace(it) }));
+
+        // The services share one archive, so one that does not replace a file would find it empty.
+        bool AllReplace(InnerPlace place) => places.TrueForAll(own => own.Exists(it => it.Path == place.Path));
     }
 
     private bool IsFile(string source) => File.Exists(Path.Join(folder, source));

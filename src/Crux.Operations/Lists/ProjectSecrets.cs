@@ -119,7 +119,9 @@ internal sealed class ProjectSecrets
                 changed.RemoveAll(key =>
                     !running.Lines.Any(line => line.Contains($"${{secret.{key}}}", StringComparison.Ordinal))
                 );
-            var dropped = changed.Except(pending[own.Key].Select(it => it.Key));
+            var dropped = changed
+                .Except(pending[own.Key].Select(it => it.Key))
+                .Where(key => !ServiceSecret.IsShipped(key));
             foreach (var unset in own)
             {
                 if (
@@ -157,6 +159,10 @@ internal sealed class ProjectSecrets
             var body = present.Manifest?.CopyBody() ?? new ManifestBody();
             foreach (var key in body.Values.Keys.Where(IsDigest).ToList())
                 body.Values.Remove(key);
+            // Otherwise files whose names change with each build would fill the manifest.
+            var read = _secrets.Where(it => it.Api == present.App).Select(it => it.Key);
+            foreach (var key in body.Secrets.Keys.Where(ServiceSecret.IsShipped).Except(read).ToList())
+                body.Secrets.Remove(key);
             List<OpenSecret> secrets = [];
             foreach (var secret in pending[present.App])
             {

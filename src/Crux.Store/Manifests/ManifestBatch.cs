@@ -98,7 +98,8 @@ public sealed class ManifestBatch
         {
             throw new SecretException(
                 $"The earlier value of the secret {key} of {manifest.App} was deleted, so nothing was changed. "
-                    + $"Set it with 'crux secret set {manifest.App} {key}', and add --keep-secrets."
+                    + $"Set it with 'crux secret set {manifest.App} {key}', and add --keep-secrets. "
+                    + "If it is a shipped file, apply that version of the project instead."
             );
         }
     }

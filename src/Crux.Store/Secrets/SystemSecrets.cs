@@ -11,8 +11,8 @@ namespace Crux.Store.Secrets;
 /// <param name="app">A name that no service can have. <see cref="ManifestSystem.RunsApplication"/> says which nodes get its secrets.</param>
 public sealed class SystemSecrets(NodeContext node, ManifestSystem manifests, string app)
 {
-    /// <summary>The most secrets that one call reads.</summary>
-    public const int MaxPerRead = ManifestRules.MaxSecrets;
+    /// <summary>The most secrets that one call reads. A leader of the last release serves no more.</summary>
+    public const int MaxPerRead = 320;
 
     /// <summary>Encrypts a text and gives its key to the voters. The caller commits the write together with what holds the reference.</summary>
     /// <exception cref="SecretException">The leader or most voters are away.</exception>

@@ -109,7 +109,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         flock.Build("guard", "app", "1");
         var former = await flock.AddOperatorAsync("former", "operate");
         await DeployAsync("guard", "1", former);
-        await DeployAsync("guard", "2", more: $"db: {{{ApplyFlock.Nowhere}, volumes: [/data]}}");
+        await DeployAsync("guard", "2", more: $"db: {{{ApplyFlock.Nowhere}, volumes: [/data]}}", conf: "");
         await flock.RefuseAsync("guard", "rollback guard", "--remove-orphans");
 
         await flock.Root.RunAsync("operator remove former");
@@ -179,10 +179,16 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
     private async Task<JsonArray> ReadAsync(string list) =>
         JsonNode.Parse((await flock.Root.RunAsync($"history {list} --json")).Out)!["revisions"]!.AsArray();
 
-    private async Task DeployAsync(string project, string version, string options = "", string more = "")
+    private async Task DeployAsync(
+        string project,
+        string version,
+        string options = "",
+        string more = "",
+        string? conf = null
+    )
     {
         flock.Write($"{project}/.env", $"PW=pear{version}\n");
-        flock.Write($"{project}/app.conf", $"version {version}\n");
+        flock.Write($"{project}/app.conf", conf ?? $"version {version}\n");
         var text = $$$"""
             services:
               app: {build: ., {{{ApplyFlock.Nowhere}}}, volumes: ["./app.conf:/etc/app.conf:ro"], environment: {PASSWORD: "${PW}"}}

@@ -16,7 +16,7 @@ public sealed class PartialApplyTests(ApplyFlock flock) : IClassFixture<ApplyFlo
 
         await flock.RefuseAsync("part", $"{apply} --only ap", "It has: app, extra, migrate, worker", ExitCode.Usage);
         var plan = await flock.Root.RunAsync($"{apply.Replace("apply ", "plan ")} --only app", code: ExitCode.No);
-        Assert.Single(plan.Out.Split('\n'), line => line.Contains("~ secret"));
+        Assert.Single(plan.Out.Split('\n'), line => line.Contains("~ secret PASSWORD"));
         await flock.Root.RunAsync($"{apply} --only app {other}", "add --only part-migrate");
         var after = await flock.ReadDigestsAsync("part");
         Assert.Equal(["part-app"], after.Except(before).Select(it => it.Key));

@@ -48,7 +48,7 @@ public sealed class LargeFolderTests
             "postgres://app:pear@db\nextra\n",
             await shell.RunAsync($"{Inside} cat /site/conf/db.txt /site/more/extra.conf")
         );
-        Assert.Equal("0\n", await shell.RunAsync($"{Inside} stat -c %u /site/big.bin"));
+        Assert.Equal("0:644\n", await shell.RunAsync($"{Inside} stat -c %u:%a /site/big.bin"));
         await shell.RunAsync($"{Inside} touch /site/cache/new && {Inside} ls /missing && ! {Inside} touch /site/new");
         Assert.Contains("is unchanged", await shell.RunAsync("crux apply compose.yaml"));
 
