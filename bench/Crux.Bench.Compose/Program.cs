@@ -3,7 +3,7 @@ using Crux.Bench.Compose;
 using Crux.Compose;
 using Crux.Compose.Tests;
 
-if (args is not [var crux, var folder] || !Directory.Exists(folder))
+if (args is not [var folder] || !Directory.Exists(folder))
 {
     Console.Error.WriteLine(
         "Usage: bench/compose-files FOLDER\nImports each Compose file below FOLDER, which has one folder for each repository."
@@ -22,7 +22,7 @@ var files = Directory
 var results = files
     .AsParallel()
     .AsOrdered()
-    .Select(path => FileResult.Measure(crux, path, Path.GetRelativePath(folder, path)))
+    .Select(path => FileResult.Measure(path, Path.GetRelativePath(folder, path)))
     .ToList();
 
 foreach (var result in results)
