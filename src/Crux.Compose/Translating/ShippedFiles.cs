@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Crux.Compose.Reading;
 using Crux.Khan;
 
 namespace Crux.Compose.Translating;

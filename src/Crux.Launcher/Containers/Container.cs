@@ -80,7 +80,7 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         Directory.CreateDirectory(Bundle);
         Directory.CreateDirectory(folder.Files);
         foreach (var path in stored.Start.Spec.Container?.FileFolders.AsEnumerable() ?? [])
-            Directory.CreateDirectory(folder.Files + path);
+            CreateFileFolder(folder.Files + path);
         _layer.Prepare(stored.User);
         Own(Directory.CreateDirectory(State, Modes.Private).FullName);
         var image = UserNamespace.Detach(Load().Source);
@@ -227,6 +227,21 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
                 tmpfs.Mode = (uint)mode;
         }
         return container;
+    }
+
+    private void CreateFileFolder(string path)
+    {
+        Directory.CreateDirectory(path);
+        // The launcher writes there. With further capabilities, an owner might make the mount writable, and put a link in its way.
+        if (Settings.Capabilities.Count > 0)
+            return;
+        var search = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        foreach (var directory in Directory.GetDirectories(path, "*", search).Append(path))
+            Own(directory);
     }
 
     private void Own(string path) => Libc.GiveTo(path, stored.User, stored.User);
