@@ -43,6 +43,7 @@ public sealed class LargeFlockTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public void A_rollout_on_more_nodes_than_proctor_steps_at_once_ends_with_every_instance_replaced()
     {
         var flock = Started(nodes: 150, "run web1 x300");

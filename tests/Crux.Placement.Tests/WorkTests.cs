@@ -33,6 +33,7 @@ public sealed class WorkTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Length", "Long")]
     public void A_change_of_all_services_has_one_check_of_fit_and_a_bounded_number_of_plans_for_each(bool withTable)
     {
         var flock = Started(20, ListOf(1_000, count: 2));

@@ -7,7 +7,7 @@ build_tests() {
     if $is_whole; then
         .ci/format || return 1
         say "Building (Release)"
-        compile build Crux.slnx -nodeReuse:false
+        compile build Crux.slnx -nodeReuse:false -p:CruxSkipReadyToRun=$((CRUX_TEST_LONG ? 0 : 1))
     elif [ ${#projects[@]} -gt 0 ]; then
         say "Building (Release)"
         for project in "${projects[@]}"; do
@@ -23,8 +23,9 @@ needs_programs() { [[ $1 =~ ^Crux\.(Daemon|Monitoring|System)\.Tests$ ]]; }
 # They are built beside the other projects' tests, and give way to them.
 start_programs() {
     local command
-    # UpgradeTests runs the last release. Users get native programs, in which reflection can fail only at run time.
-    ! chosen Crux.System.Tests || programs+=("tests/build-release 5cb88fe7")
+    # UpgradeTests, which are long, run the last release.
+    [ "$CRUX_TEST_LONG" = 0 ] || ! chosen Crux.System.Tests || programs+=("tests/build-release 5cb88fe7")
+    # Users get native programs, in which reflection can fail only at run time.
     ! $is_whole || programs+=(deploy/build)
     set -m
     for command in "${programs[@]}"; do

@@ -53,6 +53,7 @@ public sealed class HostileDatagrams
     });
 
     [Fact]
+    [Trait("Length", "Long")]
     public void A_million_truncated_datagrams() => Attack(_fresh, (buffer, captured) =>
     {
         captured.CopyTo(buffer);
@@ -60,6 +61,7 @@ public sealed class HostileDatagrams
     });
 
     [Fact]
+    [Trait("Length", "Long")]
     public void A_million_datagrams_with_flipped_bits() => Attack(_fresh, (buffer, captured) =>
     {
         captured.CopyTo(buffer);

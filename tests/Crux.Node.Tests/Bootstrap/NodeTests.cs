@@ -21,6 +21,8 @@ public sealed class NodeTests : IAsyncDisposable
         foreach (var node in nodes)
             await Eventually.True(async () => await Found(node) is { Count: 3 }, "every node to find the three instances");
 
+        // Two nodes elect a successor only if they are a majority of the voters.
+        await Eventually.True(() => nodes.All(node => node.View.Current.Voters.Length == 3), "all three nodes to vote");
         var leader = nodes.Single(node => node.Id == nodes[0].View.Current.Leader);
         await leader.AbortAsync();
         var left = nodes.Where(node => node != leader).ToArray();

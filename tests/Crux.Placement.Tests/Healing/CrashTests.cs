@@ -42,7 +42,7 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public void A_program_that_crashes_everywhere_is_tried_on_three_nodes_at_once_then_rarely_then_on_no_more()
+    public void A_program_that_crashes_everywhere_is_tried_on_three_nodes_at_once()
     {
         _flock.Nodes.ForEach(node => node.Crashes.Add("web1"));
         _flock.Apply("run web1");
@@ -50,6 +50,13 @@ public sealed class CrashTests
         Assert.Equal(3, Starts);
         Assert.Contains("it crashes on other nodes too", Why);
         Assert.False(Assert.Single(_flock.State.Instances).Movable);
+    }
+
+    [Fact]
+    [Trait("Length", "Long")]
+    public void After_those_three_it_is_tried_rarely_and_then_on_no_more()
+    {
+        A_program_that_crashes_everywhere_is_tried_on_three_nodes_at_once();
 
         _flock.Run(2.5 * 3_600);
         Assert.Equal(9, Starts);

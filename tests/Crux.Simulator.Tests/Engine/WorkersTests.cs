@@ -32,6 +32,7 @@ public sealed class WorkersTests
 
     [Theory]
     [InlineData(2, true)]
+    [Trait("Length", "Long")]
     public void A_history_is_the_same_for_one_worker_and_for_several(ulong seed, bool perLink)
     {
         var one = Tell(seed, 1, perLink);

@@ -11,14 +11,11 @@ public sealed class ScenarioRunTests
     [Theory]
     [InlineData("mishaps", 30)]
     [InlineData("steady", 20)]
-    [InlineData("crash-ten", 200)]
     [InlineData("partition-heal", 40)]
     [InlineData("staged-racks", 80)]
     [InlineData("late-switch", 60)]
     [InlineData("dead-link", 30)]
     [InlineData("latecomer", 60)]
-    [InlineData("half-crash", 40)]
-    [InlineData("leader-pause", 60)]
     [InlineData("clone", 50)]
     [InlineData("leader-crash", 20)]
     [InlineData("leader-cut-off", 20)]
@@ -29,13 +26,10 @@ public sealed class ScenarioRunTests
     [InlineData("cross-wired", 40)]
     [InlineData("cross-wired-sealed", 100)]
     [InlineData("keys-apart", 30)]
-    [InlineData("sick-deaf-long", 24)]
     [InlineData("long-cut", 5)]
     [InlineData("long-sleep", 40)]
     [InlineData("garbage-flood", 10)]
     [InlineData("cold-1k-aes", 40)]
-    [InlineData("cold-1k-ipv6", 60)]
-    [InlineData("cold-1k-scattered", 120)]
     public void What_ships_holds_on_a_small_flock(string name, int nodes)
     {
         var scenario = ScenarioLibrary.Read(name);
@@ -49,6 +43,12 @@ public sealed class ScenarioRunTests
     [InlineData("in-service-10k", 60)]
     [InlineData("sick-flip-flop-long", 24)]
     [InlineData("flapping-rack", 60)]
+    [InlineData("cold-1k-scattered", 120)]
+    [InlineData("crash-ten", 200)]
+    [InlineData("cold-1k-ipv6", 60)]
+    [InlineData("sick-deaf-long", 24)]
+    [InlineData("leader-pause", 60)]
+    [InlineData("half-crash", 40)]
     [Trait("Length", "Long")]
     public void The_longer_scenarios_hold_on_a_small_flock(string name, int nodes) => What_ships_holds_on_a_small_flock(name, nodes);
 

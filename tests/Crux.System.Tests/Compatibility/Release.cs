@@ -5,7 +5,7 @@ namespace Crux.System.Tests.Compatibility;
 /// <summary>The daemon and the CLI of one release.</summary>
 internal sealed record Release(string Fulcrum, string Cli)
 {
-    /// <summary>The commit of the last release. <c>./test</c> names it too, and builds it before any test runs.</summary>
+    /// <summary>The commit of the last release. <c>./test --long</c> names it too, and builds it before any test runs.</summary>
     private const string OldCommit = "5cb88fe7";
 
     public static Release Today => new(Programs.Fulcrum, Programs.CruxCli);

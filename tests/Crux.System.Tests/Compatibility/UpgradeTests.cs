@@ -8,6 +8,7 @@ namespace Crux.System.Tests.Compatibility;
 public sealed class UpgradeTests
 {
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Node_by_node_and_with_either_release_leading_nothing_is_restarted_or_lost()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");

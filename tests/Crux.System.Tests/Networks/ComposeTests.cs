@@ -98,7 +98,10 @@ public sealed class ComposeTests
         Assert.Contains("is unchanged", await shell.RunAsync("crux apply compose.yaml"));
         Assert.Contains("Nothing would change", await shell.RunAsync("crux plan compose.yaml"));
         Assert.DoesNotContain("pear", await shell.RunAsync("crux lists shop; crux manifest get shop-web"));
-        Assert.Contains("+ env DATABASE_URL", await shell.RunAsync("DB_PASSWORD=plum crux plan compose.yaml"));
+        Assert.Contains(
+            "~ secret DATABASE_URL changed",
+            await shell.RunAsync("DB_PASSWORD=plum crux plan compose.yaml")
+        );
         Assert.Contains(
             "shop-cache.0.results",
             await shell.RunAsync(

@@ -61,6 +61,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Nodes_of_the_last_release_call_and_are_called()
     {
         await using var flock = await RunningFlock.CreateAsync(2);

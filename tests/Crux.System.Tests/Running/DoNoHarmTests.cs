@@ -10,6 +10,7 @@ public sealed class DoNoHarmTests
         Late = "/bin/sleep 7202";
 
     private const int ServicesPerList = 1_000,
+        KeptRevisions = 10,
         Edits = 20;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -39,8 +40,11 @@ public sealed class DoNoHarmTests
     {
         var list = WriteLargeList(flock, "red", first: 0, others: 0);
         await flock.CruxAsync("apply", list, "--wait");
+        // The store grows until the list's history is full, and no further.
+        for (var edit = 1; edit <= KeptRevisions; edit++)
+            await flock.CruxAsync("apply", WriteLargeList(flock, "red", first: edit, others: 0));
         var bytesBefore = await ReadSettledBytesAsync(flock);
-        for (var edit = 1; edit <= Edits; edit++)
+        for (var edit = KeptRevisions + 1; edit <= Edits; edit++)
             await flock.CruxAsync("apply", WriteLargeList(flock, "red", first: edit, others: 0));
 
         // Proctor deletes what a change has replaced a moment later.
