@@ -49,14 +49,18 @@ internal sealed class RunningShop(IComposeEngine engine, string up)
     /// <summary>Runs a script in the project's folder, under load.</summary>
     public async Task<ShopChange> MeasureAsync(string script, CancellationToken cancellationToken)
     {
-        await using var load = engine.Start($"exec python3 {ShopImages.Sources}/load.py {Site}");
+        var load = engine.Start($"exec python3 {ShopImages.Sources}/load.py {Site}");
         await UntilQuietAsync(load, since: 0, cancellationToken);
         var began = Order.Now;
         var milliseconds = await ComposeRuns.TimeAsync(() => engine.Start($"cd shop; {script}"), cancellationToken);
         await UntilQuietAsync(load, Order.Now, cancellationToken);
+        load.Signal(LabSignal.Kill);
         var orders = Order.ReadAll(load.Out).FindAll(order => order.End >= began);
         var failed = orders.FindAll(order => order.HasFailed);
         var outage = failed.Count == 0 ? 0 : failed.Max(order => order.Start) - failed.Min(order => order.Start);
+        Console.WriteLine(
+            $"      {milliseconds:F0} ms; {failed.Count} of {orders.Count} orders failed within {outage:F1} s"
+        );
         return new(milliseconds, orders.Count, failed.Count, outage * 1_000);
     }
 
