@@ -46,6 +46,7 @@ public sealed class NamedVolumeTests
     [InlineData("volume data\nrun a1 { mount data\n volume data }", "conflicts with an earlier")]
     [InlineData("volume data\nrun a1 { mount data at \"/d\"\n tmpfs \"/d\" }", "is at")]
     [InlineData("volume data\nrun a1 { mount data snapshot }", "Expected 'at', 'read-only', 'shared'")]
+    [InlineData("volume data\nrun a1 { mount data shared at \"/d\" }", "The path comes right after the name")]
     [InlineData("volume data { before snapshot \"./dump\" }", "runs inside an instance")]
     [InlineData("volume data {\n snapshot never\nrun a1", "not closed")]
     public void A_mistake_is_named_with_what_to_write(string text, string part)

@@ -84,6 +84,12 @@ internal sealed class ResourceParser(TokenReader tokens)
                 mount = mount with { IsShared = true };
             else if (mount.Path.Length > 0 && tokens.TryTake("from"))
                 program = FromImage(name, program);
+            else if (tokens.Next.Is("at"))
+                throw new SyntaxException(
+                    tokens.Next,
+                    "The path comes right after the name.",
+                    $"For example: {Example}"
+                );
             else
                 throw tokens.Unexpected(
                     "'at', 'read-only', 'shared', 'from image' or the end of the line",
