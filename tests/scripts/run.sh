@@ -60,12 +60,12 @@ run_next() {
 run_projects() {
     local project fillers=() in_gaps=(chrt --idle 0 nice -n 19)
     for project in "${projects[@]}"; do
-        # Real daemons wait for their timers. What runs in virtual time gets the cores whenever they want none, and only then.
+        # Real daemons wait for their timers, and the native compiler often uses one core. What runs in virtual time gets the cores whenever they want none, and only then.
         if is_virtual "$project" && chosen Crux.System.Tests && "${in_gaps[@]}" true 2>/dev/null; then
             fillers+=("$project")
+            start "$project" "${in_gaps[@]}"
         fi
     done
-    [ ${#fillers[@]} -lt 1 ] || start "${fillers[0]}" "${in_gaps[@]}"
     for project in "${projects[@]}"; do
         [[ " ${fillers[*]} " == *" $project "* ]] || needs_programs "$project" || run_next "$project"
     done
@@ -78,9 +78,6 @@ run_projects() {
         ! chosen $project || run_next $project
     done
     collect_down_to 0
-    for project in "${fillers[@]:1}"; do
-        start "$project" "${in_gaps[@]}"
-    done
     # The system tests use both cores, so they run last.
     ! chosen Crux.System.Tests || run_next Crux.System.Tests
     collect_down_to 0

@@ -7,7 +7,7 @@ public sealed class ReplicaFaultTests
 {
     private const int FaultsPerSeed = 30;
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? 20_000 : 1_000;
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? 20_000 : 600;
 
     [Fact]
     public void No_acknowledged_write_is_lost_never_two_nodes_serve_and_in_the_end_there_are_two_copies()

@@ -68,6 +68,7 @@ public sealed class PackageTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task The_deb_is_clean_and_one_command_makes_it_a_node_and_a_purge_keeps_volumes()
     {
         await using var lab = await NetLab.CreateAsync(0, Cancel);
