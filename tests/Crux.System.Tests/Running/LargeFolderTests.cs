@@ -53,7 +53,7 @@ public sealed class LargeFolderTests
         Assert.Contains("is unchanged", await shell.RunAsync("crux apply compose.yaml"));
 
         var archive = await shell.RunAsync(
-            "echo 1 >>site/big.bin; crux plan compose.yaml 2>/dev/null | grep -oP -- '- *# /site is \\Ksha256:\\w+'"
+            "echo 1 >>site/big.bin; crux plan compose.yaml 2>/dev/null | grep -oP -- '- *# the folder /site is \\Ksha256:\\w+'"
         );
         await shell.RunAsync(
             $"crux files get {archive.Trim()} --out site.tar && tar tf site.tar conf/db.txt && ! grep -a pear@db site.tar"
