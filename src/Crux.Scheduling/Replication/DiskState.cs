@@ -18,6 +18,7 @@ public enum DiskState
     /// <summary>Whole, but attached again since it last saw its peer. The peer may have acknowledged writes meanwhile.</summary>
     Consistent,
 
-    /// <summary>It has missed no write, unless the peer was allowed to go on alone. A reboot keeps this only on a copy whose peer is known to be behind.</summary>
+    /// <summary>It has missed no write, unless the peer was allowed to go on alone.</summary>
+    /// <remarks>A reboot keeps this only on a copy whose peer is known to be behind.</remarks>
     UpToDate,
 }
