@@ -59,6 +59,9 @@ public static class IntentKeys
     /// <summary>Followed by an api and an index, as in <c>db1.0</c>; the value is a <see cref="VolumeMove"/>.</summary>
     public const string Moves = Prefix + "moves/";
 
+    /// <summary>Followed by an api and an index; the value is a <see cref="ReplicaSet"/>.</summary>
+    public const string Replicas = Prefix + "replicas/";
+
     /// <summary>Written with each of proctor's changes to rollouts, jobs and volumes, so that a delayed one fails.</summary>
     public const string RolloutsLock = Prefix + "rollouts-lock";
 

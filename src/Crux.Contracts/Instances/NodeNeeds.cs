@@ -12,6 +12,9 @@ public static class NodeNeeds
     /// <summary>A node has it if both its daemon and its launcher are of this release.</summary>
     public const string CurrentLauncher = "launcher-0.4";
 
+    /// <summary>A node has it if it can keep a copy of a folder: it has DRBD, WireGuard and their tools.</summary>
+    public const string Replicas = "volume-copies";
+
     private const string InitAttribute = "container-init",
         ConsentPrefix = "consent ";
 
@@ -65,7 +68,7 @@ public static class NodeNeeds
 
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     public static bool IsOwn(string attribute) =>
-        attribute is InitAttribute or ImageSettings or CurrentLauncher or UnprovedLinks
+        attribute is InitAttribute or ImageSettings or CurrentLauncher or UnprovedLinks or Replicas
         || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
 
     /// <summary>The attributes of a node.</summary>

@@ -147,7 +147,9 @@ public sealed record Catalog
             (IntentKeys.Volumes or IntentKeys.Mounts, var name) => VolumeId.TryParse(name, out var id)
                 ? [id.Service]
                 : [],
-            (IntentKeys.Moves, var name) => VolumeId.TryParse($"{name}.any", out var id) ? [id.Service] : [],
+            (IntentKeys.Moves or IntentKeys.Replicas, var name) => VolumeId.TryParse($"{name}.any", out var id)
+                ? [id.Service]
+                : [],
             // The horde may be the flock's own group.
             _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal)
                     && key.Split('/') is [_, _, var horde, var api, _] => [api, HordeNames.Qualify(horde, api)],

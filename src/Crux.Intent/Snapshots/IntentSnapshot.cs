@@ -72,6 +72,9 @@ public sealed record IntentSnapshot
     /// <summary>By api and index, as in <c>db1.0</c>.</summary>
     public ImmutableSortedDictionary<string, VolumeMove> Moves { get; init; } = Maps.ByName<VolumeMove>();
 
+    /// <summary>By api and index.</summary>
+    public ImmutableSortedDictionary<string, ReplicaSet> Replicas { get; init; } = Maps.ByName<ReplicaSet>();
+
     /// <summary>By application.</summary>
     public ImmutableSortedDictionary<string, EnvoyRecord> Envoys { get; init; } = Maps.ByName<EnvoyRecord>();
 
@@ -251,6 +254,7 @@ public sealed record IntentSnapshot
             IntentKeys.Mounts => this with { Mounts = Set(Mounts, name, entry, Parse<VolumeBinding>) },
             IntentKeys.LastImages => this with { LastImages = Set(LastImages, name, entry, Parse<LastImage>) },
             IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
+            IntentKeys.Replicas => this with { Replicas = Set(Replicas, name, entry, Parse<ReplicaSet>) },
             IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
             IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },
             IntentKeys.Updates => this with { Updates = Set(Updates, name, entry, ReadDocument) },

@@ -1,4 +1,5 @@
-using static Crux.Scheduling.Replication.ReplicaCommand;
+using Crux.Contracts.Instances;
+using static Crux.Contracts.Instances.ReplicaCommand;
 
 namespace Crux.Scheduling.Replication;
 
@@ -187,7 +188,7 @@ public sealed class ReplicaMachine(NodeId self)
         var isDone = wanted == record.Secondary && wanted == status.Peer;
         if (isDone || record.IsMirrored || !facts.HasStore)
             return null;
-        if (status.Link != LinkState.StandAlone)
+        if (status.Link != CopyLink.StandAlone)
             return Run(Disconnect);
         // Otherwise a reboot would leave this copy waiting for a peer that it no longer connects to.
         if (!status.IsPeerBehind)
@@ -208,7 +209,7 @@ public sealed class ReplicaMachine(NodeId self)
             return Run(Attach);
         }
         // DRBD can't compare generations without a disk, and would let a frozen primary go on that has lost its place.
-        if (status.Link != LinkState.StandAlone || status.Disk == DiskState.Diskless || now < _connectAt)
+        if (status.Link != CopyLink.StandAlone || status.Disk == DiskState.Diskless || now < _connectAt)
             return null;
         _connectAt = now + ConnectPeriod;
         var isStale = facts.Record is { IsRestored: false, IsMirrored: false } record && record.Primary != status.Id;

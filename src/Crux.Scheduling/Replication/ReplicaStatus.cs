@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+
 namespace Crux.Scheduling.Replication;
 
 /// <summary>The copy on this node, as read after the last command has ended.</summary>
@@ -8,7 +10,7 @@ public sealed record ReplicaStatus(ReplicaId Id, ReplicaId Peer)
 
     public DiskState PeerDisk { get; init; }
 
-    public LinkState Link { get; init; }
+    public CopyLink Link { get; init; }
 
     /// <summary>How long it has not been connected.</summary>
     public TimeSpan ApartFor { get; init; }
@@ -28,7 +30,7 @@ public sealed record ReplicaStatus(ReplicaId Id, ReplicaId Peer)
     /// <summary>The file system is mounted, and instances may use it.</summary>
     public bool IsOpen { get; init; }
 
-    public bool IsConnected => Link == LinkState.Connected;
+    public bool IsConnected => Link == CopyLink.Connected;
 
     /// <summary>DRBD knows that the peer is behind, and remembers that across a reboot.</summary>
     public bool IsPeerBehind => PeerDisk is DiskState.Outdated or DiskState.Inconsistent;

@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+
 namespace Crux.Scheduling.Replication;
 
 /// <summary>The next thing that a node does about a replicated folder.</summary>

@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+
 namespace Crux.Scheduling.Replication;
 
 /// <summary>Says when a current secondary stops waiting for its primary. No write depends on these times.</summary>

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Machines;
 using Crux.Scheduling.Replication;
 
@@ -44,7 +45,7 @@ internal sealed class ModelConnection(ModelDrbd one, ModelDrbd two, SeededRandom
             // The next ping may be due at any moment of its interval.
             _silence[index] += _silence[index] == TimeSpan.Zero ? step + random.Next(TimeSpan.FromSeconds(1)) : step;
             if (_silence[index] >= LongestSilence)
-                side.Drop(now, LinkState.Connecting);
+                side.Drop(now, CopyLink.Connecting);
             return;
         }
         _silence[index] = TimeSpan.Zero;
@@ -103,8 +104,8 @@ internal sealed class ModelConnection(ModelDrbd one, ModelDrbd two, SeededRandom
 
     private void Refuse(Instant now)
     {
-        one.Drop(now, LinkState.StandAlone);
-        two.Drop(now, LinkState.StandAlone);
+        one.Drop(now, CopyLink.StandAlone);
+        two.Drop(now, CopyLink.StandAlone);
     }
 
     // Null if the copies are equal, or if both have changed and nobody gives way.

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using System.Collections.Immutable;
 using System.Numerics;
 using Crux.Scheduling.Replication;

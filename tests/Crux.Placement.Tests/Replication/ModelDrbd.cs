@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using System.Numerics;
 using Crux.Scheduling.Replication;
 
@@ -17,7 +18,7 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
 
     public DiskState PeerDisk { get; private set; }
 
-    public LinkState Link { get; private set; }
+    public CopyLink Link { get; private set; }
 
     /// <summary>Set until this side has noticed that the connection is gone.</summary>
     public ModelConnection? Connection { get; private set; }
@@ -59,7 +60,7 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
             Disk = Disk,
             PeerDisk = PeerDisk,
             Link = Link,
-            ApartFor = Link == LinkState.Connected ? TimeSpan.Zero : now - ApartSince,
+            ApartFor = Link == CopyLink.Connected ? TimeSpan.Zero : now - ApartSince,
             IsPrimary = IsPrimary,
             IsPeerPrimary = IsPeerPrimary,
             IsFrozen = IsFrozen,
@@ -93,14 +94,14 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
                 Attach(now);
                 break;
             case ReplicaCommand.Connect
-            or ReplicaCommand.ConnectDiscarding when Link == LinkState.StandAlone && Disk != DiskState.Diskless:
-                Link = LinkState.Connecting;
+            or ReplicaCommand.ConnectDiscarding when Link == CopyLink.StandAlone && Disk != DiskState.Diskless:
+                Link = CopyLink.Connecting;
                 Discards = step.Command == ReplicaCommand.ConnectDiscarding;
                 break;
             case ReplicaCommand.Disconnect:
                 Disconnect(now);
                 break;
-            case ReplicaCommand.ChangePeer when Link == LinkState.StandAlone:
+            case ReplicaCommand.ChangePeer when Link == CopyLink.StandAlone:
                 stored.Peer = step.Peer;
                 break;
             case ReplicaCommand.SkipFirstResync
@@ -140,8 +141,8 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
         if (Disk == DiskState.Diskless)
             return;
         SetDisk(DiskState.Diskless);
-        if (Link == LinkState.Connecting)
-            Link = LinkState.StandAlone;
+        if (Link == CopyLink.Connecting)
+            Link = CopyLink.StandAlone;
         Connection?.ExchangeStates();
     }
 
@@ -161,13 +162,13 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
     public void Join(ModelConnection connection)
     {
         Connection = connection;
-        Link = LinkState.Connected;
+        Link = CopyLink.Connected;
         Discards = false;
         IsFrozen = false;
     }
 
     /// <summary>This side notices that the connection has ended.</summary>
-    public void Drop(Instant now, LinkState next)
+    public void Drop(Instant now, CopyLink next)
     {
         Link = next;
         if (Connection is null)
@@ -247,7 +248,7 @@ internal sealed class ModelDrbd(ModelDisk stored, Instant bootedAt)
             Connection!.ExchangeStates();
             primary.BeginGeneration();
         }
-        Drop(now, LinkState.StandAlone);
+        Drop(now, CopyLink.StandAlone);
     }
 
     private void Promote(bool isForced)

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Scheduling.Replication;
 
 namespace Crux.Placement.Tests.Replication;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using System.Numerics;
 using Crux.Machines;
 using Crux.Scheduling.Replication;
@@ -129,7 +130,7 @@ internal sealed class ReplicaRun
         var isReachable =
             peer.IsRunning && Now >= LinkCutUntil && Now >= node.IsolatedUntil && Now >= peer.IsolatedUntil;
         own.Connection?.Tick(own, Now, Step, isReachable);
-        if (!isReachable || own.Link != LinkState.Connecting || peer.Drbd is not { Link: LinkState.Connecting } other)
+        if (!isReachable || own.Link != CopyLink.Connecting || peer.Drbd is not { Link: CopyLink.Connecting } other)
             return;
         var nameEachOther = own.Stored.Peer == other.Stored.Id && other.Stored.Peer == own.Stored.Id;
         if (nameEachOther && Random.Next(20) == 0)
