@@ -108,6 +108,12 @@ find_servers() {
     unpack_packages "$PWD/artifacts/servers" "${programs[@]}" "${libraries[@]}" && export CRUX_TEST_SERVERS=$PWD/artifacts/servers
 }
 
+# Sets CRUX_TEST_GUESTS to a folder with user-mode Linux and the tools that its guests need.
+find_guests() {
+    unset CRUX_TEST_GUESTS
+    unpack_packages "$PWD/artifacts/guests" user-mode-linux drbd-utils kmod libkmod2 socat libwrap0 && export CRUX_TEST_GUESTS=$PWD/artifacts/guests
+}
+
 find_peers() {
     if { chosen Crux.Compose.Tests || chosen Crux.System.Tests; } && ! find_compose; then
         say "Missing: Docker Compose 2 or later, so the tests that compare with it are skipped. Install it or micromamba, or name it in CRUX_TEST_COMPOSE."
@@ -117,6 +123,9 @@ find_peers() {
     fi
     if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_servers; then
         say "Missing: Debian's MariaDB, PHP and s6, so their tests are skipped. Check that 'apt-get download mariadb-server php-fpm s6' works."
+    fi
+    if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_guests; then
+        say "Missing: Debian's user-mode Linux and DRBD, so the tests in guests are skipped. Check that 'apt-get download user-mode-linux drbd-utils' works."
     fi
     if chosen Crux.System.Tests && ! find_minio; then
         say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."
