@@ -21,6 +21,7 @@ public sealed class NodeConnection : IDisposable
         EarlyPingDelay = TimeSpan.FromSeconds(1);
 
     private readonly GrpcChannel _channel;
+    private readonly bool _hasSigner;
     private readonly AsyncLocal<string?> _hordeOfFlow = new();
     private readonly TimeSpan _timeout;
     private ClaimedAuthority? _authority;
@@ -57,6 +58,7 @@ public sealed class NodeConnection : IDisposable
                 },
             }
         );
+        _hasSigner = signer is not null;
         var signed = signer is null ? _channel.CreateCallInvoker() : _channel.Intercept(signer);
         var invoker = Invoker = signed.Intercept(WithOwnHeaders);
         Operator = new Operator.OperatorClient(invoker);
@@ -193,6 +195,10 @@ public sealed class NodeConnection : IDisposable
                 cancellationToken: cancellationToken
             )
         );
+
+    /// <summary>Like <see cref="Invoker"/>, and it signs changes. A connection that has a signer keeps its own.</summary>
+    public CallInvoker SignedBy(Interceptor signer) =>
+        _hasSigner ? Invoker : _channel.Intercept(signer).Intercept(WithOwnHeaders);
 
     /// <summary>Call it before work that an older node would do without this release's checks.</summary>
     /// <exception cref="Failure">The node, or another live one, runs an earlier release.</exception>

@@ -122,6 +122,8 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
     /// <summary>What keeps it from the disk.</summary>
     public string? Unwritten { get; set; }
 
+    public Task NoteNeededAsync(NetAddress address, CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task<string?> FindUnwrittenAsync(CancellationToken cancellationToken) => Task.FromResult(Unwritten);
 
     public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken)

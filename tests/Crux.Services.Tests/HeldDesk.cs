@@ -44,5 +44,7 @@ internal sealed class HeldDesk(INodeSigner root) : IOrderDesk
 
     public Task<(RefoundTerms? Terms, string? Problem)> PlanRefoundingAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public Task NoteNeededAsync(NetAddress address, CancellationToken cancellationToken) => throw new NotSupportedException();
+
     public Task<string?> FindUnwrittenAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 }

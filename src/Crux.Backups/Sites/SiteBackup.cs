@@ -26,6 +26,8 @@ public sealed class SiteBackup
         IntentKeys.Nodes,
         IntentKeys.Drains,
         IntentKeys.Moves,
+        // A restore gives plain folders, from which proctor makes two new copies.
+        IntentKeys.Replicas,
         IntentKeys.NodeHold,
         BackupKeys.Parts,
         BackupKeys.Restored,

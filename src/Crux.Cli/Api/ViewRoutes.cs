@@ -42,6 +42,7 @@ internal static class ViewRoutes
             Of("lost", "The nodes that fell silent in the last hour.", FlockViews.ListLostAsync),
             Of("health", "Availability in the last hour.", FlockViews.ReadHealthAsync, Service),
             Of("volumes", "The volumes.", FlockViews.ListVolumesAsync, Service),
+            Of("losses", "Which single node's loss takes what down.", FlockViews.SurveyLossesAsync),
             Of("ingress", "The routes and the ingress nodes.", FlockViews.ReadIngressAsync),
             Of("usage", "CPU and memory now.", FlockViews.ReadUsageAsync, Service, Node, Limit),
             Of("events", "The newest events.", FlockViews.ListEventsAsync, Service, Node, Limit),

@@ -27,6 +27,11 @@ internal sealed class SettingsOptions
         Description = "Its quota of memory, such as 64GiB; 0 for no limit",
         HelpName = "SIZE",
     };
+    private readonly Option<string?> _disk = new("--disk")
+    {
+        Description = "Its quota for 'disk' lines and both copies of volumes, such as 500GiB; 0 for no limit",
+        HelpName = "SIZE",
+    };
     private readonly Option<uint?> _instances = new("--instances")
     {
         Description = "Its quota of instances; 0 for no limit",
@@ -53,7 +58,7 @@ internal sealed class SettingsOptions
     {
         _nodes.Required = isNew;
         Array.ForEach<Option>(
-            [_nodes, _exclusive, _cpu, _memory, _instances, _publishers, .. _modes.Values],
+            [_nodes, _exclusive, _cpu, _memory, _disk, _instances, _publishers, .. _modes.Values],
             command.Add
         );
     }
@@ -65,6 +70,7 @@ internal sealed class SettingsOptions
             values.Get(_exclusive),
             values.Get(_cpu),
             values.Get(_memory),
+            values.Get(_disk),
             values.Get(_instances),
             HordeClient.Split(values.Get(_publishers)),
             _modes.ToDictionary(it => it.Key, it => HordeClient.Split(values.Get(it.Value)))

@@ -18,6 +18,7 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(AccessView))]
 [JsonSerializable(typeof(HistoryView))]
 [JsonSerializable(typeof(VolumesJson))]
+[JsonSerializable(typeof(Operations.Lists.LossesJson))]
 [JsonSerializable(typeof(DashboardAnswers.SignedIn))]
 [JsonSerializable(typeof(DashboardAnswers.HordeChoices))]
 [JsonSerializable(typeof(List<DashboardAnswers.MemberRow>))]

@@ -19,6 +19,7 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(KhanFormatJson))]
 [JsonSerializable(typeof(ListsJson))]
 [JsonSerializable(typeof(LogLineJson))]
+[JsonSerializable(typeof(LossesJson))]
 [JsonSerializable(typeof(PlanJson))]
 [JsonSerializable(typeof(PsJson))]
 [JsonSerializable(typeof(UpdatesJson))]

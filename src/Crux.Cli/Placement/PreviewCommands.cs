@@ -8,7 +8,7 @@ using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 
-/// <summary><c>crux plan</c> and <c>crux whatif</c>: what proctor would do. Neither changes anything.</summary>
+/// <summary><c>crux plan</c>, and the text of what proctor would do.</summary>
 internal static class PreviewCommands
 {
     private static readonly string[] Actions = ["start", "replace", "move", "stop"];
@@ -30,33 +30,6 @@ internal static class PreviewCommands
             .Reads(terminal, options, values => new PlanListRequest(project.Read(values), flags.Read(values)))
             .Answers(ListPlans.PlanAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan));
         return command;
-    }
-
-    public static Command CreateWhatIf(Terminal terminal, GlobalOptions options)
-    {
-        var key = new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" };
-        var value = new Argument<string>("VALUE") { Description = "The nodes with this value are lost" };
-        (string, string)[] examples =
-        [
-            ("crux whatif lose rack r7", "exit code 1 if an instance would have no node"),
-            ("crux whatif lose node n2", "one machine"),
-        ];
-        var lose = new TaughtCommand(
-            "lose",
-            "Shows where instances would go if some nodes were lost.",
-            Traits.OnlyReads
-        )
-        {
-            Arguments = { key, value },
-            Examples = examples,
-        };
-        lose.Reads(terminal, options, values => new LossRequest(values.GetNonEmpty(key)!, values.GetNonEmpty(value)!))
-            .Answers(ListPlans.PlanLossAsync, PlanJson.Of, (screen, _, plan) => Write(screen, plan.Preview));
-        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.", Traits.InHorde)
-        {
-            Subcommands = { lose },
-            Examples = examples,
-        };
     }
 
     public static void Write(Terminal terminal, PreviewReply reply) => Write(terminal, new ListPlan(reply, [], null));
@@ -95,6 +68,8 @@ internal static class PreviewCommands
                 terminal.Out.WriteLine($"  and {more} more");
             terminal.Out.WriteLine();
         }
+        foreach (var change in reply.Copies)
+            terminal.Out.WriteLine(new Cell(CopyChangeJson.Of(change).Text).Text);
         var actions = Total("run") > 0 ? Actions.Append("run") : Actions;
         terminal.Out.WriteLine(
             reply.Services.Count + settings.Count == 0

@@ -20,7 +20,7 @@ internal static class VolumeCommand
     {
         var list = new TaughtCommand(
             "ls",
-            "Lists the volumes and the writable mounts, each with its node.",
+            "Lists the volumes and the writable mounts, each with its node, and the state of second copies.",
             Traits.OnlyReads
         )
         {
@@ -72,7 +72,13 @@ internal static class VolumeCommand
 
         var command = new TaughtCommand("volume", "Lists, moves, backs up and deletes volumes.", Traits.InHorde)
         {
-            Subcommands = { list, VolumeMoveCommand.Create(terminal, options), remove },
+            Subcommands =
+            {
+                list,
+                VolumeMoveCommand.Create(terminal, options),
+                VolumePromoteCommand.Create(terminal, options),
+                remove,
+            },
             Examples = [("crux volume ls", "where the data is")],
         };
         VolumeSnapshotCommands.Create(terminal, options).ToList().ForEach(command.Add);
@@ -108,6 +114,7 @@ internal static class VolumeCommand
             table.Write(terminal);
         foreach (var note in volumes.Select(NoteOf).OfType<string>())
             terminal.Out.WriteLine(new Cell(note).Text);
+        CopyTable.Write(terminal, volumes.Select(VolumesJson.Volume.Of));
     }
 
     private static string? NoteOf(VolumeState volume) =>

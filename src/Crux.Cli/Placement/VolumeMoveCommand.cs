@@ -13,12 +13,15 @@ internal static class VolumeMoveCommand
         var id = new Argument<string>("VOLUME") { Description = "As 'crux volume ls' shows it: db1.0.data" };
         var to = new Option<string?>("--to")
         {
-            Description = "The new node. Default: the one that the planner chooses",
+            Description = "The new node. Default: that of the other copy, or the one that the planner chooses",
             HelpName = "NODE",
         };
         var cancel = new Option<bool>("--cancel") { Description = "Undo its move, unless the new node has taken over" };
         var waiting = new WaitOptions("its instance serves on the new node", mayForce: true);
-        var command = new TaughtCommand("move", "Moves an instance with all its volumes to another node.")
+        var command = new TaughtCommand(
+            "move",
+            "Moves an instance with all its volumes to another node, or to their other copy."
+        )
         {
             Arguments = { id },
             Options = { to, cancel },

@@ -68,7 +68,7 @@ internal static class CommandTable
                 new("services", ServicesCommand.Create),
                 new("lookup", LookupCommand.Create),
                 new("health", HealthCommand.Create),
-                new("whatif", PreviewCommands.CreateWhatIf),
+                new("whatif", WhatIfCommand.Create),
             ]
         ),
         (

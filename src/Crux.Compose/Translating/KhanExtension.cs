@@ -51,6 +51,12 @@ internal sealed class KhanExtension(
         var tokens = Lexer.Split(line);
         var first = tokens[0];
         var isClause = Clauses.Any(first.Is);
+        if (first.Is("copies"))
+            throw new ComposeException(
+                item.Place,
+                "copies",
+                "'copies' belongs to volumes. Move the item to the 'x-crux' of a volume, or for all volumes to that at the top of the file."
+            );
         if (!IsOneLine(line) || !(isClause || BlockParser.Settings.Any(first.Is)))
             throw item.Wrong(
                 "x-crux",

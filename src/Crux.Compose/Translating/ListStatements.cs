@@ -28,4 +28,24 @@ internal static class ListStatements
         });
         return lines;
     }
+
+    /// <summary>Removes the line about the copies of all volumes, which is no statement. Null if there is none.</summary>
+    public static CopyWords? TakeCopies(List<(string Line, Place Place)> lines, MessageLog log)
+    {
+        var found = lines.FindAll(it => CopyWords.Begin(it.Line));
+        lines.RemoveAll(it => CopyWords.Begin(it.Line));
+        CopyWords? words = null;
+        foreach (var (line, place) in found)
+            log.Try("", () =>
+                words =
+                    words is null && CopyWords.Read(line.Trim(), place) is { IsOnlySize: false } read
+                        ? read
+                        : throw new ComposeException(
+                            place,
+                            "copies",
+                            "The top-level 'x-crux' takes one item such as 'copies 2 size 10GiB', for all volumes. Put other sizes on the volumes."
+                        )
+            );
+        return words;
+    }
 }

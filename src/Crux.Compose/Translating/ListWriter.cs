@@ -10,10 +10,12 @@ internal sealed class ListWriter
     private readonly StringBuilder _text = new();
 
     /// <param name="volumes">The lines of the <c>volume</c> statements.</param>
+    /// <param name="own">The lines of the statements that the project has written itself.</param>
     public ListWriter(
         ComposeProject project,
         IReadOnlyList<(string Code, Place Place)> volumes,
-        IEnumerable<Statement> statements
+        IEnumerable<Statement> statements,
+        List<(string Line, Place Place)> own
     )
     {
         var start = new Place(project.File, 1);
@@ -47,7 +49,6 @@ internal sealed class ListWriter
             Write("}", place, statement.Name);
         }
         // Last, so that a block which they leave open takes in no line of a service.
-        var own = ListStatements.Read(project);
         if (own.Count > 0)
             Write("", start, "");
         foreach (var (line, place) in own)

@@ -18,14 +18,17 @@ internal sealed class ProjectTranslator(
     private readonly ListBudget _budget = new();
     private readonly List<ImageBuild> _builds = [];
     private readonly List<(string Code, Place Place)> _volumes = [];
+    private readonly List<(string Line, Place Place)> _own = [];
+    private CopyWords? _copies;
 
     public Translation Translate()
     {
         var name = Names.OfProject(project.Name);
+        _log.Run(ReadStatements);
         // If a whole file could not be read, there is nothing more to say.
         if (!_log.HasEnded && (project.Root.Fields!.Count > 0 || !_log.HasErrors))
             _log.Run(TranslateServices);
-        var writer = new ListWriter(project, _volumes, _statements.Values);
+        var writer = new ListWriter(project, _volumes, _statements.Values, _own);
         if (!_log.HasEnded)
             _log.Run(() => CheckWithKhan(writer));
         List<Message> messages =
@@ -57,6 +60,12 @@ internal sealed class ProjectTranslator(
         }
     }
 
+    private void ReadStatements()
+    {
+        _own.AddRange(ListStatements.Read(project));
+        _copies = ListStatements.TakeCopies(_own, _log);
+    }
+
     private void TranslateServices()
     {
         var root = project.Root;
@@ -83,7 +92,7 @@ internal sealed class ProjectTranslator(
             _log.Try(name, () => Declare(name, service));
         var order = new OrderTranslator(_statements);
         var networks = new NetworkTranslator(root, _statements);
-        var storage = new StorageTranslator(project, files, _statements);
+        var storage = new StorageTranslator(project, files, _statements, _copies);
         Each(DeployTranslator.ReadCount);
         Each(order.Read);
         Each(networks.Read);

@@ -5,10 +5,12 @@ using Crux.Khan;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates <c>volumes</c> and <c>volumes_from</c> into volumes, shipped files, and mounts of the node.</summary>
+/// <param name="ofProject">What the project says about the copies of all its volumes; null if nothing.</param>
 internal sealed class StorageTranslator(
     ComposeProject project,
     IProjectFiles files,
-    IReadOnlyDictionary<string, Statement> statements
+    IReadOnlyDictionary<string, Statement> statements,
+    CopyWords? ofProject
 )
 {
     /// <summary>A project with more entries is refused. No list could hold their lines.</summary>
@@ -23,9 +25,11 @@ internal sealed class StorageTranslator(
     public List<VolumeUse> Volumes => _uses.FindAll(use => use is { Volume: not null, IsOfList: false });
 
     /// <summary>After <see cref="Decide"/>: the <c>volume</c> statements of the list, line by line.</summary>
-    public IEnumerable<(string Code, Place Place)> Declarations => Lines.Declare(_uses);
+    public IEnumerable<(string Code, Place Place)> Declarations => Lines.Declare(_uses, Copies);
 
     private VolumeLines Lines => new(project, _kept);
+
+    private VolumeCopies Copies => field ??= new(_uses, ofProject);
 
     private ProjectPaths Paths => field ??= new(project, _shipped, _kept, _uses);
 
@@ -56,6 +60,8 @@ internal sealed class StorageTranslator(
                 target,
                 entry.Take("read_only")?.AsFlag("read_only") is true
             );
+            if (entry["x-crux"] is { Text: { } words } item && CopyWords.Begin(words))
+                use = use with { Options = new() { Copies = CopyWords.Read(item) } };
             var isFilled = entry.Take("volume")?.Take("nocopy")?.AsFlag("nocopy") is not true;
             entry.Take("bind");
             DemandRoom(entry);
@@ -151,7 +157,7 @@ internal sealed class StorageTranslator(
             && !own.Exists(it => it.Volume == use.Volume)
         );
         foreach (var use in kept.DistinctBy(use => use.Volume))
-            statement.Add(use.At, $"volume {use.Volume}", $"kept for {use.Service.Name}");
+            statement.Add(use.At, $"volume {use.Volume}{Copies.SuffixOf(use.Volume!)}", $"kept for {use.Service.Name}");
     }
 
     private void Absolute(VolumeUse use)
@@ -212,9 +218,15 @@ internal sealed class StorageTranslator(
 
     private void Translate(VolumeUse use, List<VolumeUse> own)
     {
+        if (use is { Volume: null, Options.Copies: { SizeBytes: > 0 } copies })
+            throw new ComposeException(
+                copies.Place,
+                "copies",
+                $"Only a volume can have two copies, and {use.Target} does not become one. Declare a volume for it below the top-level 'volumes:'."
+            );
         if (use.Volume is not null)
         {
-            VolumeLines.Add(use, own);
+            VolumeLines.Add(use, own, Copies);
         }
         else if (use.Source.Length == 0)
         {
@@ -318,6 +330,8 @@ internal sealed class StorageTranslator(
                 "unknown volume",
                 $"The project declares no volume '{use.Source}'. Add it below the top-level 'volumes:', or start a path with ./"
             );
+        var own = VolumeOptions.Read(declared["x-crux"]);
+        use = use with { Options = own with { Copies = own.Copies ?? use.Options.Copies } };
         var options = declared["driver_opts"];
         var isLocal =
             declared["driver"] is not { Text: not "local" }
@@ -340,7 +354,7 @@ internal sealed class StorageTranslator(
                 "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path."
             );
         var isExternal = declared["external"] is { } external && (external.Text is null || external.AsFlag("external"));
-        return use with { Options = VolumeOptions.Read(declared["x-crux"]), IsExternal = isExternal };
+        return use with { IsExternal = isExternal };
     }
 
     private void Borrow(Statement statement, Node item)

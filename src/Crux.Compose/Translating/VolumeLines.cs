@@ -21,7 +21,7 @@ internal sealed class VolumeLines(ComposeProject project, KeptStorage kept)
 
     /// <summary>Adds the line of one entry to its service.</summary>
     /// <param name="own">All entries of that service.</param>
-    public static void Add(VolumeUse use, List<VolumeUse> own)
+    public static void Add(VolumeUse use, List<VolumeUse> own, VolumeCopies copies)
     {
         var statement = use.Service;
         if (own.Find(other => other.Volume == use.Volume) != use)
@@ -42,6 +42,13 @@ internal sealed class VolumeLines(ComposeProject project, KeptStorage kept)
                 "bind as volume",
                 $"{use.Relative} is a volume on a node, because it held no files when the project was first applied."
             );
+        if (copies.IsExempt(use))
+            statement.Note(
+                use.At,
+                "one copy",
+                $"It runs on every node, so its volume at {use.Target} has one copy on each, and does not fail over."
+            );
+        var isOwn = !use.IsOfList && statement.Main is null;
         var isShared =
             use is { IsOfList: true, IsReadOnly: false }
             && (use.Options.IsShared || ShippedFiles.ChoiceOf(use) == "shared");
@@ -54,11 +61,12 @@ internal sealed class VolumeLines(ComposeProject project, KeptStorage kept)
             isShared ? "shared" : "",
             use.IsFilled ? "from image" : "",
         ];
-        statement.Add(use.At, string.Join(' ', words.Where(word => word.Length > 0)));
+        var line = string.Join(' ', words.Where(word => word.Length > 0));
+        statement.Add(use.At, isOwn ? line + copies.SuffixOf(use.Volume!) : line);
     }
 
     /// <summary>The <c>volume</c> statements of the list, line by line.</summary>
-    public IEnumerable<(string Code, Place Place)> Declare(IEnumerable<VolumeUse> all)
+    public IEnumerable<(string Code, Place Place)> Declare(IEnumerable<VolumeUse> all, VolumeCopies copies)
     {
         foreach (var uses in all.Where(use => use.IsOfList).GroupBy(use => use.Volume!))
         {
@@ -67,6 +75,7 @@ internal sealed class VolumeLines(ComposeProject project, KeptStorage kept)
                 ? Names.OfService(project.Name, owner.AsPlain("owner"))
                 : kept.FindOrigin(uses.Key);
             var head = origin is null ? $"volume {uses.Key}" : $"volume {uses.Key} of {origin}";
+            head += copies.SuffixOf(uses.Key);
             if (uses.Select(SnapshotsOf).FirstOrDefault(it => it is not null) is not { } snapshots)
             {
                 yield return (head, first.At.Place);

@@ -7,7 +7,7 @@ namespace Crux.Compose.Translating;
 internal sealed record VolumeOptions
 {
     private const string Expected =
-        "'shared', 'no-snapshot', a 'snapshot' line of khan, a list of those, or {owner: SERVICE}";
+        "'shared', 'no-snapshot', 'copies 2 size 50GiB', a 'snapshot' line of khan, {owner: SERVICE}, or a list of those";
 
     public static VolumeOptions None { get; } = new();
 
@@ -20,20 +20,39 @@ internal sealed record VolumeOptions
     /// <summary>The line for the block of its statement; null for none.</summary>
     public Node? Snapshots { get; init; }
 
+    /// <summary>Null if it does not say.</summary>
+    public CopyWords? Copies { get; init; }
+
     public static VolumeOptions Read(Node? extension)
     {
-        if (extension?.Fields is { } fields)
-            return fields.Keys.All(key => key == "owner")
-                ? new() { Owner = extension["owner"] }
-                : throw extension.Wrong("x-crux", Expected);
         var options = None;
-        foreach (var item in extension is null ? [] : LongForms.ListOf(extension).AsList("x-crux"))
+        var items =
+            extension is null ? []
+            : extension.Fields is null ? LongForms.ListOf(extension).AsList("x-crux")
+            : [extension];
+        foreach (var item in items)
         {
+            if (item.Fields is { } fields)
+            {
+                options = fields.Keys.All(key => key == "owner")
+                    ? options with
+                    {
+                        Owner = item["owner"],
+                    }
+                    : throw item.Wrong("x-crux", Expected);
+                continue;
+            }
             var line = item.AsPlain("x-crux").Trim();
             options = line switch
             {
                 "shared" => options with { IsShared = true },
                 "no-snapshot" => options with { Snapshots = item.With("snapshot never") },
+                _ when CopyWords.Begin(line) => options.Copies is null
+                    ? options with
+                    {
+                        Copies = CopyWords.Read(item),
+                    }
+                    : throw item.Wrong("x-crux", "a list with only one item such as 'copies 2 size 50GiB'"),
                 _ when KhanExtension.IsOneLine(line) && Lexer.Split(line)[0].Is("snapshot") => options with
                 {
                     Snapshots = item.With(line),

@@ -158,6 +158,11 @@ public static class PlacementScopes
                 $"volume move {request.Volume}{(request.Cancel ? " --cancel" : request.To.Length > 0 ? $" --to {request.To}" : "")}";
             request.Volume = call.Qualify(request.Volume);
         });
+        Add<PromoteRequest>("PromoteVolume", (request, call) =>
+        {
+            call.Audit = $"volume promote {request.Volume} --node {request.Node} --force";
+            request.Volume = call.Qualify(request.Volume);
+        });
         foreach (
             var (method, verb) in new[]
             {

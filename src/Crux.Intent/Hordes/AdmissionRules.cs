@@ -45,12 +45,13 @@ public static class AdmissionRules
     public static void SetMode(HordeSettings settings, string rule, string mode) =>
         TableOf(settings, rule)[rule] = mode;
 
-    /// <summary>An amount of "cpu", "memory" or "instances" in words.</summary>
+    /// <summary>An amount of "cpu", "memory", "disk" or "instances" in words.</summary>
     public static string Amount(string resource, long amount) =>
         resource switch
         {
             "cpu" => FormattableString.Invariant($"{amount / 1e3:0.###}"),
             "memory" => FormattableString.Invariant($"{amount / (double)(1 << 20):0.#}MiB"),
+            "disk" => FormattableString.Invariant($"{amount / (double)(1 << 30):0.###}GiB"),
             _ => $"{amount}",
         };
 
@@ -60,9 +61,15 @@ public static class AdmissionRules
             : null;
 
     /// <summary>The verdict on a change of what a horde asks for. One that is over its quota may still shrink.</summary>
-    public static AdmissionVerdict Judge(HordeSettings settings, Resources before, Resources after)
+    /// <param name="diskBytes">What <c>disk</c> lines and both copies of volumes take.</param>
+    public static AdmissionVerdict Judge(
+        HordeSettings settings,
+        Resources before,
+        Resources after,
+        (long Before, long After) diskBytes = default
+    )
     {
-        QuotaUse[] uses =
+        List<QuotaUse> uses =
         [
             new()
             {
@@ -86,6 +93,16 @@ public static class AdmissionRules
                 After = after.Instances,
             },
         ];
+        if (settings.DiskBytes > 0 || diskBytes != default)
+            uses.Add(
+                new()
+                {
+                    Resource = "disk",
+                    Limit = settings.DiskBytes,
+                    Before = diskBytes.Before,
+                    After = diskBytes.After,
+                }
+            );
         var exceeded = uses.Where(it => it.Limit > 0 && it.After > Math.Max(it.Limit, it.Before))
             .Select(it =>
                 $"{it.Resource} would be {Amount(it.Resource, it.After)}, which is {Amount(it.Resource, it.After - it.Limit)} above the quota"

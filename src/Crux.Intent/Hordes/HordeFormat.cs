@@ -77,7 +77,7 @@ public static class HordeFormat
 
     private static string? FindProblem(HordeSettings settings) =>
         !NodeFilter.TryRead(settings.Nodes, out _, out var problem) ? $"The set of nodes is not valid. {problem}"
-        : settings.CpuMillis < 0 || settings.MemoryBytes < 0 || settings.Instances < 0
+        : settings.CpuMillis < 0 || settings.MemoryBytes < 0 || settings.Instances < 0 || settings.DiskBytes < 0
             ? "A quota can't be negative. 0 means no limit."
         : settings.Publishers.Count > MaxItems ? $"Name at most {MaxItems} publishers."
         : settings

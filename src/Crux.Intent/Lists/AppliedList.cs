@@ -1,5 +1,6 @@
 using Crux.Contracts.Files;
 using Crux.Contracts.Info;
+using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Khan.Model;
 
@@ -29,6 +30,9 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
 
     public bool HasNamedVolumes { get; } = Services.Any(it => it.Statement.Program.NamedVolumes.Count > 0);
+
+    /// <summary>The names of its services that have a volume with two copies.</summary>
+    public IReadOnlySet<string> WithReplicas { get; } = ReplicatedFolders.FindUsers(Services);
 
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }

@@ -112,6 +112,11 @@ public sealed record Catalog
             .Writes.Select(write => IntentKeys.Split(write.Key))
             .Where(it => it.Folder == IntentKeys.ListVolumes);
         names.UnionWith(recorded.SelectMany(it => next.StorageOf(it.Name).Groups).SelectMany(group => group.Names));
+        // The size of a folder changes without a new version of any service, and the folder may be named after none.
+        var resized = lists
+            .Select(key => key.Name)
+            .Where(list => HasReplicas(Intent, list) || HasReplicas(intent, list));
+        names.UnionWith(resized.SelectMany(list => next.StorageOf(list).Groups).SelectMany(group => group.Names));
         touched = names;
         return next;
     }
@@ -131,6 +136,9 @@ public sealed record Catalog
     /// <summary>Another version of a service; null if a document is missing or can't be read.</summary>
     public ListedService? Resolve(ServiceVersions service, Release? release) =>
         new VersionResolver(Intent, Signatures).Resolve(service.Requested, release);
+
+    private static bool HasReplicas(IntentSnapshot intent, string list) =>
+        intent.Lists.GetValueOrDefault(list) is { WithReplicas.Count: > 0 };
 
     private static IEnumerable<string> ServicesOf(string key) =>
         IntentKeys.Split(key) switch

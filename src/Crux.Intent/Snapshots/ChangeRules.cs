@@ -26,6 +26,7 @@ public static class ChangeRules
             if (present is null || !present.Lines.SequenceEqual(service.Lines))
                 objections.AddRange(CheckChanged(service, storage));
         }
+        objections.AddRange(ReplicaRules.Check(intent, list));
         return objections;
     }
 

@@ -13,16 +13,19 @@ public sealed class ListStorage
     private readonly Dictionary<string, VolumeGroup> _byService = [];
     private readonly Dictionary<string, VolumeGroup> _byOwner = [];
 
-    private ListStorage(string list, ListVolumes? stored, List<Service> services, Dictionary<string, string> owners)
+    private ListStorage(
+        string list,
+        ListVolumes? stored,
+        List<Service> running,
+        List<Service> listed,
+        Dictionary<string, string> owners
+    )
     {
+        List<Service> services = [.. running, .. listed];
         List = list;
         _owners = owners;
-        Uses =
-        [
-            .. services.SelectMany(it =>
-                it.Program.NamedVolumes.Select(mount => new VolumeUse(it, mount, IdOf(it, mount)))
-            ),
-        ];
+        ListedUses = [.. listed.SelectMany(UsesOf)];
+        Uses = [.. running.SelectMany(UsesOf), .. ListedUses];
         var withOwn = services.Where(it => it.Program.Volumes.Count > 0).Select(it => it.Name).ToHashSet();
         Groups = VolumeGroup.Of(Uses, withOwn.Contains);
         foreach (var group in Groups)
@@ -38,12 +41,15 @@ public sealed class ListStorage
     }
 
     /// <summary>That of a list without named volumes.</summary>
-    public static ListStorage None { get; } = new("", stored: null, [], []);
+    public static ListStorage None { get; } = new("", stored: null, [], [], []);
 
     public string List { get; }
 
     /// <summary>Of all its services' versions.</summary>
     public IReadOnlyList<VolumeUse> Uses { get; }
+
+    /// <summary>Only of the versions that the list itself has.</summary>
+    public IReadOnlyList<VolumeUse> ListedUses { get; }
 
     public IReadOnlyList<VolumeGroup> Groups { get; }
 
@@ -64,10 +70,11 @@ public sealed class ListStorage
         var running = listed
             .Select(it => (Listed: it, Running: findRunning(it.Name)?.Statement))
             .Where(it => it.Running is not null && !it.Running.Lines.SequenceEqual(it.Listed.Lines))
-            .Select(it => it.Running!);
+            .Select(it => it.Running!)
+            .ToList();
         // The running ones first: they have written to the volumes, and a request may yet be refused.
-        List<Service> services = [.. running, .. listed];
-        return new(list.Name, stored, services, new FolderChoice(intent, list.Name, listed).Choose(services));
+        var owners = new FolderChoice(intent, list.Name, listed).Choose([.. running, .. listed]);
+        return new(list.Name, stored, running, listed, owners);
     }
 
     public VolumeId IdOf(Service service, VolumeMount mount) =>
@@ -93,6 +100,9 @@ public sealed class ListStorage
             || Uses.Any(use => use.Service.Program.Beside == service);
         return hasOwn ? _byService[service] : null;
     }
+
+    private IEnumerable<VolumeUse> UsesOf(Service service) =>
+        service.Program.NamedVolumes.Select(mount => new VolumeUse(service, mount, IdOf(service, mount)));
 
     private ListVolumes RecordOf(ListVolumes? stored, List<Service> services)
     {

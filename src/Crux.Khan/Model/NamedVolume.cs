@@ -6,6 +6,9 @@ public sealed record NamedVolume(string Name)
     /// <summary>With <c>of</c>: the service whose volume of this name it takes over; otherwise null.</summary>
     public string? Origin { get; init; }
 
+    /// <summary>Its size, if it has two copies; otherwise 0.</summary>
+    public long ReplicatedBytes { get; init; }
+
     /// <summary>How it is backed up.</summary>
     public SnapshotSettings Snapshots { get; init; } = SnapshotSettings.Default;
 

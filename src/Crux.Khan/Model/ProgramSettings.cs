@@ -78,6 +78,9 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
+    /// <summary>Those of <see cref="Volumes"/> that have two copies, each with its size.</summary>
+    public IReadOnlyList<(string Name, long SizeBytes)> ReplicatedVolumes { get; init; } = [];
+
     /// <summary>The volumes of its list that it mounts. They bind all its instances to their node.</summary>
     public IReadOnlyList<VolumeMount> NamedVolumes { get; init; } = [];
 

@@ -6,7 +6,7 @@ namespace Crux.Khan.Planning;
 /// <summary>The nodes that one statement's rules allow, and which rule removed each of the others.</summary>
 internal sealed class AllowedNodes
 {
-    public const string Draining = "draining";
+    public const string Draining = ServicePlan.DrainingRule;
 
     private readonly BitArray _allowed;
     private readonly List<(string Rule, BitArray Members)> _sets = [];

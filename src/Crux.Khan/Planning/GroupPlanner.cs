@@ -32,7 +32,13 @@ public sealed class GroupPlanner(PlanningTable table, IReadOnlyList<ServiceInput
         var tied = users.SelectMany(TiesOf).Distinct().ToList();
         for (var tried = 0; tried < MaxCandidates; tried++)
         {
-            var plan = Without().Plan(new(Probe(), []) { Refusals = refusals, Avoided = avoided });
+            var probe = new ServiceInput(Probe(), [])
+            {
+                Refusals = refusals,
+                Avoided = avoided,
+                NeedsReplicas = users.Any(user => user.NeedsReplicas),
+            };
+            var plan = Without().Plan(probe);
             // Data that one of them has elsewhere leaves no choice.
             var candidate = tied.Count > 0 ? tied.Skip(tried) : plan.Slots.Select(slot => slot.Node);
             if (candidate.Select(node => (NodeId?)node).FirstOrDefault() is not { } node)

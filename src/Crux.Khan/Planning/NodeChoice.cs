@@ -35,6 +35,8 @@ internal sealed class NodeChoice(
             return apart;
         if (_refusals.Count > 0 && _refusals.TryGetValue(node, out var reason))
             return Refused + reason;
+        if (input.NeedsReplicas && !nodes[node].CanKeepReplicas)
+            return $"two copies need {PlanNode.ReplicaTools}";
         var disk = nodes[node].Disk;
         return disk.IsFull ? "its disk is full"
             : disk.FreeBytes < input.Service.Program.DiskBytes ? "not enough free disk"

@@ -28,7 +28,7 @@ internal sealed class NodeTable
         Active = new([.. _nodes.Select(node => !node.IsDraining)]);
     }
 
-    private NodeTable(NodeTable other)
+    private NodeTable(NodeTable other, BitArray active)
     {
         _nodes = other._nodes;
         _indexes = other._indexes;
@@ -39,7 +39,7 @@ internal sealed class NodeTable
         Load = [.. other.Load];
         RackOf = other.RackOf;
         RackCount = other.RackCount;
-        Active = other.Active;
+        Active = active;
     }
 
     public IReadOnlyList<PlanNode> All => _nodes;
@@ -62,7 +62,10 @@ internal sealed class NodeTable
 
     public PlanNode this[int node] => _nodes[node];
 
-    public NodeTable Copy() => new(this);
+    public NodeTable Copy() => new(this, Active);
+
+    /// <summary>A copy in which a node counts as draining.</summary>
+    public NodeTable CopyWithout(NodeId node) => new(this, new BitArray(Active) { [IndexOf(node)] = false });
 
     /// <summary>A set that depends only on the nodes' attributes, and that many services may name.</summary>
     /// <param name="key">The same for equal sets, and only for those.</param>

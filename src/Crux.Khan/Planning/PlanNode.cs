@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Contracts.Instances;
 
 namespace Crux.Khan.Planning;
 
@@ -14,6 +15,12 @@ public sealed record PlanNode(
     IReadOnlyDictionary<string, string> Attributes
 )
 {
+    /// <summary>What a node needs for <see cref="CanKeepReplicas"/>, as messages name it.</summary>
+    public const string ReplicaTools = "the kernel's drbd module and 'apt-get install drbd-utils wireguard-tools'";
+
+    /// <summary>Whether it can keep one of a volume's two copies.</summary>
+    public bool CanKeepReplicas => Attributes.ContainsKey(NodeNeeds.Replicas);
+
     /// <summary>A draining node is in no set, so nothing is planned on it.</summary>
     public bool IsDraining { get; init; }
 

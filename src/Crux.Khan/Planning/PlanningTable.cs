@@ -19,9 +19,9 @@ public sealed class PlanningTable
         _usedByHorde = ImmutableSortedDictionary.Create<string, Resources>(StringComparer.Ordinal);
     }
 
-    private PlanningTable(PlanningTable other)
+    private PlanningTable(PlanningTable other, NodeTable nodes)
     {
-        _nodes = other._nodes.Copy();
+        _nodes = nodes;
         _reserved = other._reserved;
         _usedByHorde = other._usedByHorde;
         _separations = other._separations;
@@ -31,7 +31,10 @@ public sealed class PlanningTable
     public IReadOnlyList<PlanNode> Nodes => _nodes.All;
 
     /// <summary>An independent table, for trying a change.</summary>
-    public PlanningTable Copy() => new(this);
+    public PlanningTable Copy() => new(this, _nodes.Copy());
+
+    /// <summary>The same, in which one node takes no instance.</summary>
+    public PlanningTable CopyWithout(NodeId node) => new(this, _nodes.CopyWithout(node));
 
     /// <summary>Null if the table lacks the node.</summary>
     public PlanNode? Find(NodeId node) => _nodes.Has(node) ? _nodes[_nodes.IndexOf(node)] : null;
@@ -92,8 +95,15 @@ public sealed class PlanningTable
     }
 
     /// <summary>The rule of a statement that leaves a node out, whatever room that has; null if none does.</summary>
-    internal string? FindRule(Service service, NodeId node) =>
+    public string? FindRule(Service service, NodeId node) =>
         new AllowedNodes(service, _nodes.Count, new(_nodes, NodesOf)).FindRule(_nodes.IndexOf(node));
+
+    /// <summary>The nodes that the rules of all these statements allow, whatever room they have.</summary>
+    public IEnumerable<PlanNode> AllowedFor(IEnumerable<Service> services)
+    {
+        var rules = services.Select(it => new AllowedNodes(it, _nodes.Count, new(_nodes, NodesOf))).ToList();
+        return Nodes.Where((_, node) => rules.TrueForAll(allowed => allowed.Contains(node)));
+    }
 
     private VolumeHome? ChooseHome(ServiceInput input)
     {

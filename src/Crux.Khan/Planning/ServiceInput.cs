@@ -25,6 +25,9 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>While its named volumes have no node: gives all services that must run there, itself included.</summary>
     public Func<IReadOnlyList<ServiceInput>>? FindGroup { get; init; }
 
+    /// <summary>Whether its volumes have two copies. A node that can't keep one gets no new instance, and keeps those that it has.</summary>
+    public bool NeedsReplicas { get; init; }
+
     /// <summary>Indexes that get no other node even if their own no longer suits, because a move would interrupt them.</summary>
     public IReadOnlySet<int> Pinned { get; init; } = new HashSet<int>();
 

@@ -15,6 +15,9 @@ public sealed record ServicePlan(
     int Rebalanced
 )
 {
+    /// <summary>The rule that removes the nodes which take no instance.</summary>
+    public const string DrainingRule = "draining";
+
     /// <summary>The present instances that have no place in it, by index. Those beyond a fixed count are not among them.</summary>
     public IReadOnlyList<Misplacement> Misplaced { get; init; } = [];
 

@@ -124,6 +124,12 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
                 "Only a job has 'retry'.",
                 "Use 'restart on-failure', or start the statement with 'once'."
             );
+        if (word.Is("copies"))
+            throw new SyntaxException(
+                word,
+                "'copies' belongs to a volume.",
+                "Put it on the volume's line: volume data copies 2 size 50GiB. For more instances, write a count such as x2."
+            );
         var setting = Array.Find(Settings, word.Is)
             ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
         if (_program.Beside is not null && SidecarChecker.FindRefusal(setting) is { } advice)

@@ -59,6 +59,7 @@ internal sealed class ResourceParser(TokenReader tokens)
         }
         if (path.Length > 0 && tokens.TryTake("from"))
             program = FromImage(name, program);
+        program = WithCopies(name, isShared, program);
         return isShared
             ? program with
             {
@@ -84,6 +85,12 @@ internal sealed class ResourceParser(TokenReader tokens)
                 mount = mount with { IsShared = true };
             else if (mount.Path.Length > 0 && tokens.TryTake("from"))
                 program = FromImage(name, program);
+            else if (new CopiesParser(tokens).IsNext)
+                throw new SyntaxException(
+                    tokens.Next,
+                    $"{tokens.Next.Quoted} belongs to the volume, not to one of its mounts.",
+                    $"Put it on the statement outside all blocks: volume {name.Text} copies 2 size 50GiB"
+                );
             else if (tokens.Next.Is("at"))
                 throw new SyntaxException(
                     tokens.Next,
@@ -207,6 +214,33 @@ internal sealed class ResourceParser(TokenReader tokens)
             it.Name == name.Text || (path.Length > 0 && it.Path == path)
         );
         return path;
+    }
+
+    // The words are no part of the container's settings, so they replace no instance.
+    private ProgramSettings WithCopies(Token name, bool isShared, ProgramSettings program)
+    {
+        var copies = new CopiesParser(tokens);
+        if (!copies.IsNext)
+            return program;
+        if (isShared)
+            throw new SyntaxException(
+                tokens.Next,
+                $"{tokens.Next.Quoted} belongs to the service that owns the volume.",
+                $"Move it to the line 'volume {name.Text}' of {HordeNames.LocalOf(program.Beside!)}."
+            );
+        var bytes = copies.Read();
+        if (tokens.Next.Is("at") || tokens.Next.Is("read-only") || tokens.Next.Is("from"))
+            throw new SyntaxException(
+                tokens.Next,
+                "'copies' and 'size' come last on the line.",
+                $"For example: volume {name.Text} at \"/var/lib/db\" from image copies 2 size 50GiB"
+            );
+        return bytes == 0
+            ? program
+            : program with
+            {
+                ReplicatedVolumes = [.. program.ReplicatedVolumes, (name.Text, bytes)],
+            };
     }
 
     private ProgramSettings FromImage(Token name, ProgramSettings program)

@@ -87,9 +87,9 @@ public sealed class ValueParser(TokenReader tokens)
     public long Size(params string[] before)
     {
         var number = tokens.Expect(TokenKind.Number, "a size", "memory 128MiB");
-        return TryParseSize(
-            number.Text + (tokens.Next.Kind == TokenKind.Word && !before.Any(tokens.Next.Is) ? tokens.Take().Text : "")
-        )
+        var hasUnit = char.IsAsciiLetter(number.Text[^1]);
+        var isUnitNext = !hasUnit && tokens.Next.Kind == TokenKind.Word && !before.Any(tokens.Next.Is);
+        return TryParseSize(number.Text + (isUnitNext ? tokens.Take().Text : ""))
             ?? throw new SyntaxException(
                 number,
                 $"{number.Quoted} is not a size.",

@@ -73,6 +73,7 @@ internal sealed class VolumeParser(TokenReader tokens)
                 "Split it into several lists."
             );
         var origin = tokens.TryTake("of") ? _values.ServiceName($"volume {name.Text} of db1").Api : null;
+        var replicatedBytes = new CopiesParser(tokens).Read();
         if (tokens.Next.Is("at"))
             throw new SyntaxException(
                 tokens.Next,
@@ -80,8 +81,8 @@ internal sealed class VolumeParser(TokenReader tokens)
                 $"Remove it here, and give each service a line: mount {name.Text} at \"/path\""
             );
         return tokens.AtLineEnd || tokens.Next.Is("{")
-            ? new(name.Text) { Origin = origin }
-            : throw tokens.Unexpected("'of', '{' or the end of the line", Example, "of");
+            ? new(name.Text) { Origin = origin, ReplicatedBytes = replicatedBytes }
+            : throw tokens.Unexpected("'of', 'copies', '{' or the end of the line", Example, "of", "copies", "size");
     }
 
     private SnapshotSettings Block()
@@ -109,6 +110,12 @@ internal sealed class VolumeParser(TokenReader tokens)
                 word,
                 "'before snapshot' runs inside an instance.",
                 "Move it to the block of a service that mounts the volume."
+            );
+        if (new CopiesParser(tokens).IsNext)
+            throw new SyntaxException(
+                word,
+                $"{word.Quoted} comes before the block.",
+                $"For example: {Example} copies 2 size 50GiB {{"
             );
         tokens.Expect("snapshot", "snapshot never");
         if (program.Snapshots != SnapshotSettings.Default)

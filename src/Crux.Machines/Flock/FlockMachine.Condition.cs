@@ -1,4 +1,5 @@
 using Crux.Machines.Flock.Detection;
+using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock;
 
@@ -7,6 +8,12 @@ public sealed partial class FlockMachine
 {
     /// <summary>The members whose lines tell of this node's own: those whose beats it gets, eight at most; and others that it watches, where those are not three.</summary>
     public IReadOnlyList<NetAddress> UsualLines => _detection.Lines.Usual;
+
+    /// <summary>The evicted nodes that must answer for long before they are members again.</summary>
+    public IReadOnlyList<KeptOut> KeptOut => _census.Relapses.ListKeptOut();
+
+    /// <summary>Lets one of <see cref="KeptOut"/> return as soon as after a single eviction. Every member must be told.</summary>
+    public void NoteNeeded(NetAddress address) => _census.Relapses.NoteNeeded(address);
 
     /// <summary>What ails this node.</summary>
     public FlockCondition ConditionAt(Instant now) =>

@@ -43,6 +43,15 @@ internal sealed class NodeMetrics : IDisposable
         AddNode();
         AddInstances(Shared(picket.ReadUsage));
         AddKernel(picket);
+        CopyMetrics.AddTo(
+            _meter,
+            Shared<IEnumerable<VolumeState>>(() =>
+                overviews.Find(new() { IncludeVolumes = true, OnlySummary = true })
+                    is { State.Holding.Length: 0 } overview
+                    ? overview.State.Volumes
+                    : []
+            )
+        );
         AddServices(
             Shared(() =>
                 overviews.Find(new()) is { State.Holding.Length: 0 } overview ? overview : new() { State = new() }

@@ -45,6 +45,7 @@ internal sealed class FlockOrderDesk(FlockDriver flock, IMembership members) : I
             OtherNetworks = OtherNetworks,
             Aside = _aside,
             Evicted = flock.WhyEvicted,
+            KeptOut = machine.KeptOut,
             Condition = machine.ConditionAt(now),
             NotWritten = flock.NotWritten,
             NotSent = flock.Refusals?.Current,
@@ -107,6 +108,12 @@ internal sealed class FlockOrderDesk(FlockDriver flock, IMembership members) : I
 
     public Task<(RefoundTerms? Terms, string? Problem)> PlanRefoundingAsync(CancellationToken cancellationToken) =>
         flock.AskAsync((machine, now, _) => machine.PlanRefounding(now)).WaitAsync(cancellationToken);
+
+    public Task NoteNeededAsync(NetAddress address, CancellationToken cancellationToken) => flock.AskAsync((machine, _, _) =>
+    {
+        machine.NoteNeeded(address);
+        return true;
+    }).WaitAsync(cancellationToken);
 
     public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken) =>
         flock.AskAsync((machine, now, outbox) => machine.PlaceOrder(now, order.Span, outbox)).WaitAsync(cancellationToken);

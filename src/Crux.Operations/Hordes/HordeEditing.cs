@@ -61,6 +61,9 @@ public static class HordeEditing
             );
         var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
         await ApplyAsync(client, edit, record);
+        // An earlier release would ignore the limit.
+        if (edit.Disk is not null)
+            await session.Node.DemandUpgradedFlockAsync(cancellationToken);
         var guard = new StopGuard(session);
         await guard.CheckAsync(new() { HordeRecords = { HordeClient.Check(record) } }, cancellationToken);
         var answer = client.Answer(
@@ -97,15 +100,10 @@ public static class HordeEditing
             settings.ExclusiveSinceUnixMs = isExclusive ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() : 0;
         if (edit.Cpu is { } cpu)
             settings.CpuMillis = ReadMillis(cpu.Trim());
-        if (edit.Memory?.Replace(" ", "", StringComparison.Ordinal) is { } memory)
-            settings.MemoryBytes =
-                memory == "0"
-                    ? 0
-                    : NodeFilter.ParseSize(memory)
-                        ?? throw new Failure(
-                            ExitCode.Usage,
-                            $"'{memory}' is not a size. Write a number with a unit from K to T, such as 64GiB."
-                        );
+        if (edit.Memory is { } memory)
+            settings.MemoryBytes = ReadBytes(memory);
+        if (edit.Disk is { } disk)
+            settings.DiskBytes = ReadBytes(disk);
         foreach (
             var modes in edit
                 .Rules.SelectMany(it => it.Value, (it, rule) => (rule, it.Key))
@@ -121,6 +119,18 @@ public static class HordeEditing
         settings.Publishers.Clear();
         foreach (var name in publishers is ["any"] ? [] : publishers)
             settings.Publishers[await FindKeyAsync(client, record.Horde, name)] = name;
+    }
+
+    private static long ReadBytes(string typed)
+    {
+        var text = typed.Replace(" ", "", StringComparison.Ordinal);
+        return text == "0"
+            ? 0
+            : NodeFilter.ParseSize(text)
+                ?? throw new Failure(
+                    ExitCode.Usage,
+                    $"'{text}' is not a size. Write a number with a unit from K to T, such as 64GiB."
+                );
     }
 
     private static long ReadMillis(string text) =>

@@ -11,6 +11,7 @@ public sealed record HordeJson(
     int NodeCount,
     long CpuMillis,
     long MemoryBytes,
+    long DiskBytes,
     long Instances,
     IReadOnlyDictionary<string, string> Rules,
     IReadOnlyList<string> Publishers
@@ -31,6 +32,7 @@ public sealed record HordeJson(
             state.NodeCount,
             settings.CpuMillis,
             settings.MemoryBytes,
+            settings.DiskBytes,
             settings.Instances,
             rules,
             [.. settings.Publishers.Values]

@@ -53,19 +53,41 @@ public static class ListPlans
     )
     {
         var client = new PlacementClient(session);
-        var reply = await client.Calls.PreviewAsync(
-            new() { LostKey = loss.Attribute, LostValue = loss.Value },
-            client.Options(cancellationToken)
-        );
+        if (loss.Drains)
+            await client.Node.DemandUpgradedFlockAsync(cancellationToken);
+        var request = new PreviewRequest
+        {
+            LostKey = loss.Attribute,
+            LostValue = loss.Value,
+            Drains = loss.Drains,
+        };
+        var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
         reply.Admission = null;
         return Judge(session, reply, new(), planId: null);
+    }
+
+    /// <summary>Tries the loss of each node by itself. The answer is no if any takes something down.</summary>
+    public static async Task<Outcome<LossesJson>> SurveyLossesAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
+    {
+        var client = new PlacementClient(session);
+        // An earlier release would ignore the question, and so answer "none".
+        await client.Node.DemandUpgradedFlockAsync(cancellationToken);
+        var reply = await client.Calls.PreviewAsync(new() { EachNode = true }, client.Options(cancellationToken));
+        foreach (var warning in reply.Warnings)
+            session.Warn(warning);
+        var answer = LossesJson.Of(reply);
+        return new(answer, answer.Safe ? ExitCode.Ok : ExitCode.No);
     }
 
     /// <summary>Warns of what would keep the previewed change from succeeding. If there is any such thing, the answer is no.</summary>
     public static Outcome<ListPlan> Judge(Session session, PreviewReply reply, ListOverrides overrides, string? planId)
     {
         var objections = overrides.FindStanding(reply);
-        foreach (var warning in reply.Warnings)
+        foreach (var warning in reply.Warnings.Concat(reply.CopyWarnings))
             session.Warn(warning);
         foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
             session.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));

@@ -4,7 +4,7 @@ namespace Crux.Operations.Lists;
 
 /// <summary>The answer of <c>crux plan</c>, <c>crux whatif</c> and <c>crux scale --dry-run</c>.</summary>
 /// <param name="PlanId">For <c>--if-plan</c>; null if the plan is not of a khan list.</param>
-[AnswerOf("plan", "whatif lose")]
+[AnswerOf("plan", "whatif lose", "whatif drain")]
 [AnswerOf("scale", "rollback", When = "with --dry-run")]
 public sealed record PlanJson(
     List<string> LostNodes,
@@ -18,6 +18,15 @@ public sealed record PlanJson(
     /// <summary>The settings and secrets that change with the list.</summary>
     public List<ServiceSettingJson> Settings { get; init; } = [];
 
+    /// <summary>The volumes that gain or lose their second copy, or change their size.</summary>
+    public List<CopyChangeJson> Volumes { get; init; } = [];
+
+    /// <summary>For lost or drained nodes.</summary>
+    public List<TakeoverJson> Takeovers { get; init; } = [];
+
+    /// <summary>For lost nodes.</summary>
+    public List<LostPartJson> Down { get; init; } = [];
+
     public static PlanJson Of(ListPlan plan) =>
         new(
             [.. plan.Preview.LostNodes],
@@ -29,5 +38,8 @@ public sealed record PlanJson(
         )
         {
             Settings = plan.Settings,
+            Volumes = [.. plan.Preview.Copies.Select(CopyChangeJson.Of)],
+            Takeovers = [.. plan.Preview.Takeovers.Select(TakeoverJson.Of)],
+            Down = [.. plan.Preview.Down.Select(LostPartJson.Of)],
         };
 }

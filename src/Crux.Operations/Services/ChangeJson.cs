@@ -15,6 +15,7 @@ namespace Crux.Operations.Services;
     "hold release",
     "job run",
     "volume move",
+    "volume promote",
     "update",
     "update pause",
     "update resume",

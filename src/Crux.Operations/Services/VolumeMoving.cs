@@ -24,17 +24,21 @@ public static class VolumeMoving
         if (move.To is not null && (request.Cancel || request.To.Length == 0))
             throw new Failure(ExitCode.Usage, "--to needs a node's name, and does not go with --cancel.");
         var reply = await client.Calls.MoveVolumeAsync(request, client.Options(cancellationToken));
+        var copies = volumes.FirstOrDefault(it => it.Id == request.Volume && it.Replicas is not null)?.Replicas.Copies;
+        if (copies?.FirstOrDefault(it => !it.Primary) is { } secondary)
+            return await Waiting.FinishAsync(
+                client,
+                reply,
+                $"Switching {request.Volume} over to its copy on {secondary.Node}. Its services stop, and start there.",
+                move.Wait,
+                WatchOf(request.Volume, volumes),
+                state => Switchovers.Judge(state, request.Volume, secondary.Node),
+                cancellationToken
+            );
         var done = request.Cancel
             ? $"Undoing the move of {request.Volume}."
             : $"Moving {request.Volume}{(request.To.Length > 0 ? $" to {request.To}" : "")}. 'crux volume ls' shows how far it is.";
-        // All services that mount a named volume go along.
-        var list = volumes.FirstOrDefault(it => it.Id == request.Volume)?.List ?? "";
-        var watched = new StateRequest
-        {
-            Service = list.Length > 0 ? "" : string.Join('.', request.Volume.Split('.')[..^2]),
-            List = list,
-            IncludeVolumes = true,
-        };
+        var watched = WatchOf(request.Volume, volumes);
         if (!request.Cancel)
             await DemandBegunAsync(client, reply, request.Volume, cancellationToken);
         return await Waiting.FinishAsync(
@@ -46,6 +50,18 @@ public static class VolumeMoving
             state => VolumeMoves.Judge(state, request.Volume, request.Cancel),
             cancellationToken
         );
+    }
+
+    /// <summary>The part of proctor's state that tells of a volume and of all services that go along with it.</summary>
+    internal static StateRequest WatchOf(string id, IEnumerable<VolumeState> volumes)
+    {
+        var list = volumes.FirstOrDefault(it => it.Id == id)?.List ?? "";
+        return new()
+        {
+            Service = list.Length > 0 ? "" : string.Join('.', id.Split('.')[..^2]),
+            List = list,
+            IncludeVolumes = true,
+        };
     }
 
     // Proctor checks the node, so a mistake shows a moment after the request is stored.

@@ -1,4 +1,5 @@
 using Crux.Scheduling;
+using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Operations.Services;
@@ -16,8 +17,20 @@ public sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost =
             named = named.FindAll(it => IsLost ? it.Path.Length == 0 : it.Path.Length > 0) is [var meant]
                 ? [meant]
                 : named;
+        var replicas = copies.Select(it => it.Replicas).FirstOrDefault(it => it is not null);
+        var other = replicas?.Copies.FirstOrDefault(it => !it.Primary);
         var volume = named switch
         {
+            [] when other is not null && other.Node == Node => throw new Failure(
+                ExitCode.Refused,
+                $"{Node} has the second copy of {Id}, which can't be deleted by itself. To keep only one copy, remove 'copies 2' from the list."
+            ),
+            [{ State: VolumeStates.Unknown } away] when other is { State: not CopyStates.Away } && !IsLost =>
+                throw new Failure(
+                    ExitCode.Refused,
+                    $"{Id} is on {away.Node}, which is away, and {other.Node} has a copy. See 'crux volume promote {Id} --node {other.Node}'. "
+                        + "To give up both, add --lost."
+                ),
             [] => throw new Failure(
                 ExitCode.No,
                 $"There is no volume '{Id}'{(Node is null ? "" : $" on {Node}")}. 'crux volume ls' lists them."

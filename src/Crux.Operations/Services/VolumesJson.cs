@@ -13,6 +13,7 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
 
     /// <param name="List">For a named volume, the list that it belongs to; otherwise null.</param>
     /// <param name="Users">The services and jobs that mount a named volume.</param>
+    /// <param name="Copies">Null for a volume with one copy.</param>
     public sealed record Volume(
         string Id,
         string Node,
@@ -22,7 +23,8 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
         string? ExpiresAt,
         Move? Move,
         string? List,
-        IReadOnlyList<string> Users
+        IReadOnlyList<string> Users,
+        CopiesJson? Copies
     )
     {
         public static Volume Of(VolumeState it) =>
@@ -35,7 +37,8 @@ public sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
                 it.ExpiresUnixMs > 0 ? Words.At(it.ExpiresUnixMs) : null,
                 it.Move is null ? null : Move.Of(it.Move),
                 it.List.Length > 0 ? it.List : null,
-                [.. it.Users]
+                [.. it.Users],
+                it.Replicas is null ? null : CopiesJson.Of(it.Replicas)
             );
 
         // Proctor keeps to the words that an earlier crux acts on.

@@ -183,6 +183,12 @@ public static class FlockViews
         return new([.. own.Select(VolumesJson.Volume.Of)]);
     }
 
+    public static async Task<Lists.LossesJson> SurveyLossesAsync(
+        Session session,
+        ViewFilter _,
+        CancellationToken cancellationToken
+    ) => (await Lists.ListPlans.SurveyLossesAsync(session, default, cancellationToken)).Value;
+
     public static async Task<IngressPage> ReadIngressAsync(
         Session session,
         ViewFilter filter,

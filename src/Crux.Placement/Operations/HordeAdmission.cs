@@ -83,7 +83,8 @@ internal sealed class HordeAdmission(NodeContext node, IGroupInfo info, ProctorQ
         CancellationToken cancellationToken
     )
     {
-        if (intent.Hordes.SettingsOf(horde) is not { } settings || AdmissionRules.QuotaOf(settings) is null)
+        var settings = intent.Hordes.SettingsOf(horde);
+        if (settings is null || (AdmissionRules.QuotaOf(settings) is null && settings.DiskBytes == 0))
             return await AdmitAsync(horde, services, intent, cancellationToken);
         // Counts can depend on the nodes, which only proctor knows.
         var preview = await queries.PreviewAsync(change, cancellationToken);

@@ -200,6 +200,7 @@ internal sealed class ListWriter(
             };
         }
         DemandNoObjection(intent, change, signatures, request.Flags);
+        warnings.AddRange(await new ReplicaAdmission(queries).AdmitAsync(intent, change, cancellationToken));
         if (intent.Lists.ContainsKey(list.Name))
             warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
         await batch.StageAsync(cancellationToken);

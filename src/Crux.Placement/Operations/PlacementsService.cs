@@ -91,6 +91,13 @@ internal sealed class PlacementsService(
     public override Task<IntentReply> MoveVolume(MoveRequest request, ServerCallContext context) =>
         _moves.MoveAsync(request, context.CancellationToken);
 
+    public override Task<IntentReply> PromoteVolume(PromoteRequest request, ServerCallContext context) =>
+        // The check of that signature also writes the audit entry.
+        context.RequestHeaders.Get(AuditTrail.ActionHeader)
+            is null
+            ? throw CallFault.Refused("A promotion must be signed with an operator's key. Use 'crux volume promote'.")
+            : new PromotionWriter(node, info, queries, reader).PromoteAsync(request, context.CancellationToken);
+
     public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) =>
         _intent.RebalanceAsync(context.CancellationToken);
 

@@ -74,6 +74,12 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
 
     public async Task<PreviewReply> PreviewAsync(PreviewRequest request, CancellationToken cancellationToken)
     {
+        if (request.EachNode || request.LostKey.Length > 0 || MayHaveReplicas(request.List))
+            request.Store = await ReadVotersAsync(cancellationToken);
+        if (request is { EachNode: true, Store: null })
+            throw CallFault.Refused(
+                "Group info does not answer, so its keepers are not known. See 'crux info status'."
+            );
         try
         {
             return await (await ConnectAsync(cancellationToken)).PreviewAsync(
@@ -113,6 +119,39 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
             RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
             _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
         };
+
+    private static bool MayHaveReplicas(ListBody? list) =>
+        list?.Source.Contains("copies", StringComparison.OrdinalIgnoreCase) is true;
+
+    // Null if group info does not answer: proctor can preview without it.
+    private async Task<StoreVoters?> ReadVotersAsync(CancellationToken cancellationToken)
+    {
+        var electors = node.View.Current.Voters.Select(id => ByteString.CopyFrom(id.ToArray()));
+        if (node.Options.Etcd is not null)
+            return new() { IsEtcd = true, Electors = { electors } };
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(StoreLimit);
+        try
+        {
+            var voters =
+                from it in await KeeperQuery.ListAsync(info, limit.Token)
+                where !it.Keeper.Learner
+                select new Voter
+                {
+                    NodeId = it.Keeper.Node,
+                    Node = it.Keeper.Name,
+                    Healthy = KeeperHealth.IsHealthy(it),
+                };
+            return voters.Any() ? new() { Voters = { voters }, Electors = { electors } } : null;
+        }
+        catch (Exception problem)
+            when (problem is GroupInfoException or OperationCanceledException
+                && !cancellationToken.IsCancellationRequested
+            )
+        {
+            return null;
+        }
+    }
 
     // 0 if group info does not answer: proctor can preview without it.
     private async Task<long> ReadListsRevisionAsync(CancellationToken cancellationToken)

@@ -113,6 +113,11 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     public async Task RunAsync(CancellationToken stopping)
     {
         await info.WhenCreatedAsync(stopping);
+        await Loops.UntilFirstEndsAsync(stopping, LeadAsync, new CopyHolderWatch(node, info).RunAsync);
+    }
+
+    private async Task LeadAsync(CancellationToken stopping)
+    {
         while (true)
         {
             await node.View.WhenAsync(Leads, stopping);

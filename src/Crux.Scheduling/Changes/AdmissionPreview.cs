@@ -34,10 +34,15 @@ internal static class AdmissionPreview
             list is not null ? [.. intent.Bound(list)]
             : catalog.Services.GetValueOrDefault(revert)?.Previous is { } previous ? [previous]
             : before;
+        var plansBefore = PlansOf(before);
+        var plansAfter = PlansOf(
+            judged.UnionBy(before.Where(service => service.List != list?.Name), service => service.Name)
+        );
         var verdict = AdmissionRules.Judge(
             settings,
-            DemandOf(before),
-            DemandOf(judged.UnionBy(before.Where(service => service.List != list?.Name), service => service.Name))
+            DemandOf(plansBefore),
+            DemandOf(plansAfter),
+            (DiskBytesOf(plansBefore), DiskBytesOf(plansAfter))
         );
         var after = list is null ? intent : intent.With(list);
         verdict.Violations.AddRange(
@@ -45,15 +50,34 @@ internal static class AdmissionPreview
         );
         return verdict;
 
-        Resources DemandOf(IEnumerable<ListedService> services)
+        List<(string List, ServicePlan Plan)> PlansOf(IEnumerable<ListedService> services)
         {
-            var statements = services.Select(service => situation.Confine(service.Statement)).ToList();
+            var byName = services.ToDictionary(service => service.Name);
+            var statements = byName.Values.Select(service => situation.Confine(service.Statement)).ToList();
             var present = statements
                 .SelectMany(service => situation.Book.InstancesOf(service.Name))
                 .Select(instance => instance.Slot);
-            return Planner
-                .Plan(new PlanInput(statements, nodes, [.. present]))
-                .Aggregate(default(Resources), (sum, plan) => sum.Plus(plan.Service.Program, plan.Wanted));
+            var plans = Planner.Plan(new PlanInput(statements, nodes, [.. present]));
+            return [.. plans.Select(plan => (byName[plan.Service.Name].List, plan))];
         }
+    }
+
+    private static Resources DemandOf(List<(string List, ServicePlan Plan)> plans) =>
+        plans.Aggregate(default(Resources), (sum, it) => sum.Plus(it.Plan.Service.Program, it.Plan.Wanted));
+
+    private static long DiskBytesOf(List<(string List, ServicePlan Plan)> plans)
+    {
+        const int Copies = 2;
+        Int128 sum = 0;
+        var named = new HashSet<(string List, string Name)>();
+        foreach (var (list, plan) in plans)
+        {
+            var program = plan.Service.Program;
+            var ofInstance = program.DiskBytes + (Copies * program.ReplicatedVolumes.Sum(it => it.SizeBytes));
+            sum += (Int128)ofInstance * plan.Wanted;
+            foreach (var volume in program.NamedVolumes.Select(mount => mount.Volume))
+                sum += named.Add((list, volume.Name)) ? Copies * volume.ReplicatedBytes : 0;
+        }
+        return long.CreateSaturating(sum);
     }
 }

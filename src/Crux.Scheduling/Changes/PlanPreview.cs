@@ -29,6 +29,11 @@ public sealed class PlanPreview
             .ListManifests.Select(raw => new Document(raw.Memory))
             .Where(it => it.Manifest is { } manifest && HordeNames.HordeOf(manifest.App) == request.List?.Horde);
         situation = situation with { Catalog = situation.Catalog.WithManifests(manifests) };
+        // Nodes that have yet to report would seem to run nothing.
+        if (request.EachNode && situation.Restraint == Restraint.Starting)
+            throw new RefusalException(
+                "Proctor has just started, and waits for the nodes to report. Try again in a moment."
+            );
         _situation = situation with { Restraint = Restraint.None };
         _request = request;
         _intent = situation.Intent;
@@ -55,6 +60,8 @@ public sealed class PlanPreview
     /// <exception cref="RefusalException">No node matches the lost ones.</exception>
     public PreviewReply Compute()
     {
+        if (_request.EachNode)
+            return new LossSurvey(_situation, _request).Compute();
         var nodes = _situation.PlanNodes();
         var isLost = nodes.ToLookup(node =>
             _request.LostKey.Length > 0 && node.ValueOf(_request.LostKey) == _request.LostValue
@@ -64,14 +71,17 @@ public sealed class PlanPreview
                 $"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes."
             );
 
-        var table = _situation.NewTable([.. isLost[false]]);
+        var drained = _request.Drains ? isLost[true].Select(node => node with { IsDraining = true }) : [];
+        var table = _situation.NewTable([.. isLost[false], .. drained]);
+        var withoutNodes = isLost.Contains(true) ? new NodeTrial(_situation, _request, isLost[true]) : null;
         var trial = new ChangeTrial(_situation, table);
         var unlisted = _request.Release
             ? _situation.Book.Services.Where(name => !_situation.Catalog.Services.ContainsKey(name)).ToList()
             : [];
         trial.Drop(_before.Keys.Except(_after.Keys).Concat(unlisted));
         var verdicts = trial.Judge([.. _after.Values.Where(service => service.List == _list?.Name)], pending: []);
-        var plans = _situation.PlanAll(table, _after.Values.Where(service => service.List != _list?.Name));
+        var others = _after.Values.Where(service => service.List != _list?.Name);
+        var plans = _situation.PlanAll(table, others, withoutNodes is null ? null : withoutNodes.InputFor);
         if (_request.Release)
             plans = PlanAfterStops(plans, table);
         foreach (var verdict in verdicts)
@@ -80,7 +90,7 @@ public sealed class PlanPreview
         var misfits = verdicts.SelectMany(verdict => WarningsOf(verdict, table));
         var reply = new PreviewReply
         {
-            Nodes = (uint)table.Nodes.Count,
+            Nodes = (uint)isLost[false].Count(),
             LostNodes = { isLost[true].Select(node => node.Name).Order(StringComparer.Ordinal) },
             Warnings =
             {
@@ -98,6 +108,7 @@ public sealed class PlanPreview
         foreach (var name in names.Order(StringComparer.Ordinal))
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
         AddIngress(reply, table.Nodes);
+        withoutNodes?.AddTo(reply, plans);
         var objections = _list is null ? [] : ChangeRules.Check(_situation.Intent, _list, _before.GetValueOrDefault);
         reply.Objections.AddRange(
             objections.Select(it => new ListObjection
@@ -107,6 +118,8 @@ public sealed class PlanPreview
                 Flag = it.Flag,
             })
         );
+        if (_list is not null)
+            new CopyPreview(_situation, _list, table, _request.Store).AddTo(reply);
         return reply;
     }
 

@@ -91,11 +91,17 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     }
 
     /// <summary>Plans these services in the order of their dependencies.</summary>
-    public Dictionary<string, ServicePlan> PlanAll(PlanningTable table, IEnumerable<ListedService> services)
+    /// <param name="inputOf">In place of <see cref="InputFor(ListedService)"/>.</param>
+    public Dictionary<string, ServicePlan> PlanAll(
+        PlanningTable table,
+        IEnumerable<ListedService> services,
+        Func<ListedService, ServiceInput>? inputOf = null
+    )
     {
+        inputOf ??= InputFor;
         var byName = services.ToDictionary(service => service.Name);
         var ordered = ServiceOrder.ForPlanning([.. byName.Values.Select(service => service.Statement)]);
-        return ordered.ToDictionary(service => service.Name, service => table.Plan(InputFor(byName[service.Name])));
+        return ordered.ToDictionary(service => service.Name, service => table.Plan(inputOf(byName[service.Name])));
     }
 
     /// <summary>For each node that has an instance of one of these services, the first such service. An instance that is stopping counts.</summary>
@@ -166,6 +172,7 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Bound = [.. service.Statement.Program.Volumes.Count > 0 ? volumes.Bound : [], .. mounts.Bound],
             SharedPaths = mounts.FindSharedPaths(),
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
+            NeedsReplicas = ReplicatedFolders.IsWantedBy(ListOf(service), service.Name),
             Avoided = health.Avoided,
             Moving = health.Moving,
             Broken = ListBroken(instances, health),
@@ -185,6 +192,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         var state = JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
         return JobCalendar.CurrentOf(state.Record) is null;
     }
+
+    private AppliedList? ListOf(ListedService service) =>
+        service.List == TriedList?.Name ? TriedList : Intent.Lists.GetValueOrDefault(service.List);
 
     private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;
 

@@ -41,6 +41,9 @@ public sealed record FlockStanding(
     /// <summary>Why the flock evicted this node, and what lets it in again; null while it is a member.</summary>
     public string? Evicted { get; init; }
 
+    /// <summary>The other nodes that wait out a long probation, as this one sees it.</summary>
+    public IReadOnlyList<KeptOut> KeptOut { get; init; } = [];
+
     /// <summary>What ails this node, be it a member or not.</summary>
     public FlockCondition Condition { get; init; } = FlockCondition.Well;
 

@@ -45,6 +45,10 @@ public interface IOrderDesk
     /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
     Task<(RefoundTerms? Terms, string? Problem)> PlanRefoundingAsync(CancellationToken cancellationToken);
 
+    /// <summary>Lets one of <see cref="FlockStanding.KeptOut"/> return as soon as after a single eviction.</summary>
+    /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
+    Task NoteNeededAsync(NetAddress address, CancellationToken cancellationToken);
+
     /// <summary>Hands an order in.</summary>
     /// <returns>Why it is not taken, and what to do; null where it is.</returns>
     /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>

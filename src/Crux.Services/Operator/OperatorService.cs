@@ -34,6 +34,9 @@ internal sealed partial class OperatorService(
 {
     private const int SecretBytes = 32;
 
+    /// <summary>Only the last evicted are named.</summary>
+    private const int MaxKeptOut = 8;
+
     public override async Task<GetStatusReply> GetStatus(GetStatusRequest request, ServerCallContext context)
     {
         var standing = await LookAsync(context);
@@ -82,6 +85,8 @@ internal sealed partial class OperatorService(
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
         if (outside is null && VoterShortage.OfDeadVoters(standing) is { } dead)
             reply.Warnings.Add($"{dead.What} {dead.Remedy}");
+        if (outside is null)
+            reply.Warnings.Add(standing.KeptOut.TakeLast(MaxKeptOut).Select(it => $"{it.Text} See 'crux doctor {it.Name}'."));
         reply.Warnings.Add(view.Members.Select(ProtocolVersion.FindRefusal).OfType<string>().Take(1));
         var namesakes = Namesakes.Find(view);
         reply.AmbiguousNames.Add(namesakes.DistinctBy(members => members[0].Name).ToDictionary(members => members[0].Name, Namesakes.Refusal));

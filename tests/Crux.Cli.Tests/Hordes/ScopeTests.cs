@@ -32,7 +32,7 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
         MonitorDesk: GetOverview SetLevel Survey
         MusterDesk: List ListRetention Publish Remove SetRetention
         Operator: GetAuthority GetKeys GetStatus ListMembers ListServices
-        Placements: AllowStop Apply CheckStops ControlRollout Delete Force GetHistory GetLists GetRevision GetState MoveVolume Preview ReadLogs ReleaseVolume Restart RunJob Update
+        Placements: AllowStop Apply CheckStops ControlRollout Delete Force GetHistory GetLists GetRevision GetState MoveVolume Preview PromoteVolume ReadLogs ReleaseVolume Restart RunJob Update
         ProxyDesk: Connect
         Reeve: Find
         """;

@@ -44,5 +44,7 @@ internal sealed class HollowOrders(FlockAuthority authority) : IOrderDesk
     public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    public Task NoteNeededAsync(NetAddress address, CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task<string?> FindUnwrittenAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 }

@@ -93,16 +93,18 @@ export const drain = node => ({
   title: `Drain ${node}`, verb: 'Drain', isHarmful: true, values: { moveVolumes: false },
   async plan() {
     const [overview, { volumes }, loss] = await Promise.all([
-      get('overview', { node }), get('volumes'), call('POST', '/commands/whatif/lose', '', { attribute: 'node', value: node })]);
-    const used = volumes.filter(it => it.node === node && ['in-use', 'moving'].includes(it.state));
-    // The loss of the node would stop an instance with a volume there. A drain keeps it running, or moves it.
+      get('overview', { node }), get('volumes'), call('POST', '/commands/whatif/drain', '', { node })]);
+    const switching = loss.takeovers.flatMap(it => it.volumes);
+    const used = volumes.filter(it => it.node === node && !switching.includes(it.id) && ['in-use', 'moving'].includes(it.state));
+    // An instance with a volume of one copy stays, unless the operator lets the drain move that.
     const services = loss.services.filter(it => !used.some(({ id }) => id.startsWith(`${it.name}.`))).map(it => ({ ...it, before: [], after: [] }));
-    return { overview, services, volumes: used };
+    return { overview, services, volumes: used, takeovers: loss.takeovers };
   },
-  show: ({ overview, services, volumes }, values) => [
+  show: ({ overview, services, volumes, takeovers }, values) => [
     text(`Places nothing new on ${node}, which has ${count(overview.instances, 'instance')}. Those without a volume leave it:`),
     planView({ services: services.filter(it => it.steps.length) }),
     notices(services.filter(it => it.unplaced).map(it => `No other node can take ${count(it.unplaced, 'instance')} of ${it.name}, so the drain can't finish yet.`)),
+    notices(takeovers.map(it => `${it.volumes.join(', ')} will switch over to the copy on ${it.to}, with one short stop.`)),
     volumes.length > 0 && notice(`These volumes ${values.moveVolumes ? 'move, and each instance stops for its last pass' : 'stay, and so do their instances, unless they run on each node of a set'}: ${volumes.map(it => it.id).join(', ')}.`),
   ],
   fields: (values, set) => h('label.check',

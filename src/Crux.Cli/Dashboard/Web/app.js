@@ -11,6 +11,7 @@ import { Visit } from './live.js';
 import { badge, choice, notice } from './parts.js';
 import { rolloutsPage } from './rollouts.js';
 import { servicePage, servicesPage } from './services.js';
+import { volumesPage } from './volumes.js';
 
 const sections = [
   { path: 'flock', title: 'Flock', page: flockPage, detail: nodePage, icon: 'M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z' },
@@ -21,6 +22,7 @@ const sections = [
   { path: 'calls', title: 'Calls', page: callsPage, icon: 'M2 5h12l-3-3M14 11H2l3 3' },
   { path: 'events', title: 'Events', page: eventsPage, icon: 'M1 8h3l2-5 4 10 2-5h3' },
   { path: 'ingress', title: 'Ingress', page: ingressPage, icon: 'M9 2h5v12H9M1 8h9M7 5l3 3-3 3' },
+  { path: 'volumes', title: 'Volumes', page: volumesPage, icon: 'M2 4c0-3 12-3 12 0v8c0 3-12 3-12 0zM2 4c0 3 12 3 12 0' },
 ];
 
 const shell = new Visit(redraw);

@@ -4,6 +4,7 @@ import { recentEvents } from './events.js';
 import { nodeMap } from './map.js';
 import { badge, byName, card, count, duration, link, loaded, notice, number, placementNotice, prose, size, stat, table } from './parts.js';
 import { conditionOf, instanceTable, servicesOf } from './services.js';
+import { lossCard } from './volumes.js';
 
 const keeperAwayMs = 3000, maxServiceWarnings = 20, maxNamedTroubles = 200, maxSurveyedNodes = 500;
 const onHold = 'Proctor is on hold.';
@@ -29,6 +30,7 @@ export function flockPage(visit, { status, horde }) {
     status && warnings(visit, status, troubled, overview?.state.troubles ?? [], !!overview?.state.hold),
     nodeMap(visit, members, lost, overview, status?.leaderName),
     h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), !horde && keepers(visit)),
+    services && lossCard(visit),
   ];
 }
 

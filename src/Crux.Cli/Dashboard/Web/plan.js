@@ -7,9 +7,10 @@ const actionTones = { start: 'good', replace: 'busy', move: 'warn', stop: 'bad',
 export const isDenied = ({ admission, objections }) => admission?.admitted === false ? 'The horde denies this list.'
   : objections?.some(it => !it.flag) && 'The list needs the change that is named above.';
 
-export const planView = ({ services, admission, warnings = [] }) => h('div.plan-view',
+export const planView = ({ services, admission, volumes = [], warnings = [] }) => h('div.plan-view',
   admission?.violations.map(it => notice(`The horde ${it.denied ? 'denies this' : 'warns'}: ${it.text}.`, it.denied ? 'bad' : 'warn')),
   services.map(change),
+  volumes.map(it => notice(it.text, it.stops ? 'warn' : 'good')),
   !services.length && h('p.faint', 'No instance would change.'),
   notices(warnings.map(text => text.replace("'crux apply' needs --allow-stop, because this stops", 'This stops'))));
 

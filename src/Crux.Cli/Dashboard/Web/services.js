@@ -1,10 +1,11 @@
-import { accessOf, actionBar, button, restart, runJob, scale, snapshot, stop, terminalLink } from './actions.js';
+import { accessOf, actionBar, button, restart, runJob, scale, stop, terminalLink } from './actions.js';
 import { h } from './dom.js';
 import { recentEvents } from './events.js';
 import { historyCard } from './history.js';
 import { logView } from './logs.js';
 import { badge, bar, byName, card, empty, filterBox, href, link, loaded, matches, notices, number, placementNotice, sentence, size, stat, table, toneOf } from './parts.js';
 import { isActive, rolloutCard, rolloutTable, versionOf } from './rollouts.js';
+import { volumeTable } from './volumes.js';
 
 const signs = { '=': 'good', '~': 'busy', x: 'bad', '/': 'warn', '?': 'warn', '-': 'quiet' };
 
@@ -67,7 +68,7 @@ export function servicePage(visit, { name, status, horde }) {
     service && isActive(service) && rolloutCard(visit, service),
     service && historyCard(visit, name, horde),
     instanceTable(overview, usage, access),
-    service && volumeTable(visit, name, access),
+    service && volumeCard(visit, name, access),
     (service || overview.data?.instances > 0) && logView(visit, name),
     h('div.columns', recentEvents(visit, { service: name, limit: 6 }), service && why(service, overview.data.state.nodes)),
     service?.rollout && card('Rollouts', null, rolloutTable(visit,
@@ -98,16 +99,9 @@ export function instanceTable(overview, usage, access) {
   ]));
 }
 
-function volumeTable(visit, name, access) {
-  const ownerOf = volume => volume.id.slice(0, volume.id.lastIndexOf('.'));
+function volumeCard(visit, name, access) {
   const volumes = visit.watch('volumes', { service: name }, 10000).data?.volumes ?? [];
-  return volumes.length > 0 && card('Volumes', null, table(volumes, {
-    Volume: it => it.id,
-    Node: it => link('flock', it.node),
-    State: it => it.state,
-    Size: it => it.bytes === null ? '–' : size(it.bytes),
-    Action: it => button(visit, access, 'Snapshot', snapshot(ownerOf(it), volumes.filter(other => ownerOf(other) === ownerOf(it)))),
-  }));
+  return volumes.length > 0 && card('Volumes', null, volumeTable(visit, access, volumes));
 }
 
 function why(service, nodes) {

@@ -53,13 +53,30 @@ internal sealed class Relapses(FlockState state)
     {
         if (!_past.TryGetValue(address, out var past) || state.Now - past.At >= Memory || (past.Count == 1 && past.Salt != salt))
             return TimeSpan.Zero;
-        return past.Count == 1 ? FirstProof : TimeSpan.FromTicks(Math.Min(MaxProof.Ticks, SecondProof.Ticks << Math.Min(past.Count - 2, 8)));
+        return past.Count == 1 || past.IsNeeded ? FirstProof : TimeSpan.FromTicks(Math.Min(MaxProof.Ticks, SecondProof.Ticks << Math.Min(past.Count - 2, 8)));
     }
 
     /// <summary>Whether a boot was evicted so shortly ago that it can't have proved anything yet, whoever says that it lives.</summary>
     public bool Bars(MemberRecord held, MemberRecord record) =>
         held.Status == RecordStatus.Evicted && record.Status == RecordStatus.Alive
         && _past.TryGetValue(record.Address, out var past) && state.Now - past.At < ProofOf(record.Address, record.Salt);
+
+    /// <summary>Those that owe more than the first proof.</summary>
+    public List<KeptOut> ListKeptOut() =>
+    [
+        .. from it in _past.OrderBy(it => it.Value.At).ThenBy(it => $"{it.Key}", StringComparer.Ordinal)
+           let proof = ProofOf(it.Key, it.Value.Salt)
+           where proof > FirstProof && !state.View.IsLive(it.Key)
+           let blob = state.View.LastBlobOf(it.Key)
+           select new KeptOut(it.Key, blob?.Id, blob?.Name ?? $"{it.Key}", it.Value.Count, proof),
+    ];
+
+    /// <summary>Until its next eviction, a node owes only the first proof. A sick node fails that too; only the growth is waived.</summary>
+    public void NoteNeeded(NetAddress address)
+    {
+        if (_past.TryGetValue(address, out var past))
+            _past[address] = past with { IsNeeded = true };
+    }
 
     /// <summary>It was not their fault: each counts as evicted once, whatever it was before.</summary>
     public void Forgive()
@@ -78,5 +95,5 @@ internal sealed class Relapses(FlockState state)
         }
     }
 
-    private readonly record struct Relapse(ulong Salt, int Count, Instant At, Instant? BackAt = null);
+    private readonly record struct Relapse(ulong Salt, int Count, Instant At, Instant? BackAt = null, bool IsNeeded = false);
 }

@@ -62,6 +62,8 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private readonly List<NetAddress> _asked = [];
     private readonly Dictionary<NetAddress, bool> _words = [];
+    // Those that have asked for more than the first proof.
+    private readonly HashSet<NetAddress> _strict = [];
     private MemberRecord? _verdict;
     private TimeSpan _proof;
     private TimeSpan _rest;
@@ -153,6 +155,8 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         (_begunAt, _wordsFrom, _provesFrom, _answeredAt, _heardAt, _roundDue) = (state.Now, state.Now, state.Now, state.Now, state.Now, state.Now);
         (_sent, _answered) = (0, 0);
         _words.Clear();
+        _strict.Clear();
+        TakeProof(from, proof);
         _asked.Clear();
         _asked.Add(from);
         AskSome();
@@ -210,7 +214,17 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         _words[from] = held is { Status: RecordStatus.Evicted } || (held is null && state.Now - _begunAt >= Chronic);
         if (held is { Status: RecordStatus.Evicted } verdict && verdict.CompareTo(_verdict!.Value) > 0)
             _verdict = verdict;
-        _proof = TimeSpan.FromTicks(Math.Max(_proof.Ticks, proof.Ticks));
+        TakeProof(from, proof);
+    }
+
+    // The longest counts, until all who asked for a long one have found that this node is needed.
+    private void TakeProof(NetAddress from, TimeSpan proof)
+    {
+        if (proof > Relapses.FirstProof)
+            _strict.Add(from);
+        var isWaived = proof == Relapses.FirstProof && _strict.Remove(from) && _strict.Count == 0;
+        if (isWaived || proof > _proof)
+            _proof = proof;
     }
 
     private void Decide()

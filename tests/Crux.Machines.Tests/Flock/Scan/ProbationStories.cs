@@ -25,6 +25,44 @@ public sealed class ProbationStories
         Assert.True(flock.IsAtOne(), DiscoveryStories.Describe(flock));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_node_that_is_needed_returns_as_after_one_eviction_also_if_it_has_heard_of_a_longer_proof(bool isNeeded)
+    {
+        var flock = DepartureStories.Settled(3, 1);
+        var (late, others) = (flock.Nodes[2], flock.Nodes[..2]);
+        for (var eviction = 1; eviction <= 2; eviction++)
+        {
+            Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(10)));
+            Assert.Empty(others[0].Machine.KeptOut);
+            flock.Run(TimeSpan.FromSeconds(10));
+            late.IsFrozen = true;
+            flock.Run(TimeSpan.FromSeconds(10));
+            late.IsFrozen = false;
+        }
+        flock.Run(TimeSpan.FromSeconds(1));
+        var keptOut = Assert.Single(others[0].Machine.KeptOut);
+        Assert.Equal((late.Id, 2, TimeSpan.FromSeconds(30)), (keptOut.Id, keptOut.Evictions, keptOut.Proof));
+
+        if (isNeeded)
+            others.ForEach(node => node.Machine.NoteNeeded(late.Address));
+
+        Assert.Equal(isNeeded, flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(5)));
+    }
+
+    [Fact]
+    public void A_node_that_is_needed_stays_out_while_it_is_sick()
+    {
+        var flock = DepartureStories.Settled(5, 1);
+        var (sick, others) = (flock.Nodes[4], flock.Nodes[..4]);
+        var chance = new Random(1);
+        flock.Filter = (_, to, _) => to != sick.Address || chance.Next(10) == 0;
+        Assert.True(flock.RunUntil(() => others.TrueForAll(node => node.View.Find(sick.Id) is null), TimeSpan.FromSeconds(30)));
+
+        others.ForEach(node => node.Machine.NoteNeeded(sick.Address));
+
+        Assert.False(flock.RunUntil(() => others.Exists(node => node.View.Find(sick.Id) is not null), TimeSpan.FromSeconds(60)));
+    }
+
     /// <summary>One answer in four failed every proof, and was enough for it neither to give up nor to judge the dead.</summary>
     [Theory, InlineData(5, 3), InlineData(8, 5)]
     public void Where_most_members_die_while_it_is_out_the_node_proves_itself_to_the_rest(int count, int deaths)

@@ -1,0 +1,49 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Khan.Planning;
+
+namespace Crux.Scheduling.Changes;
+
+/// <summary>The part of a preview that supposes some nodes to be lost, or drained.</summary>
+internal sealed class NodeTrial
+{
+    private readonly Situation _situation;
+    private readonly PreviewRequest _request;
+    private readonly HashSet<NodeId> _gone;
+    private readonly List<LostPart> _majority;
+    private readonly Takeovers _takeovers;
+
+    public NodeTrial(Situation situation, PreviewRequest request, IEnumerable<PlanNode> gone)
+    {
+        // A drain is a request to move also an exclusive instance.
+        _situation = request.Drains
+            ? situation with
+            {
+                Movable = situation.Catalog.Services.Keys.ToHashSet(),
+            }
+            : situation;
+        _request = request;
+        _gone = [.. gone.Select(node => node.Id)];
+        _majority = request.Drains ? [] : [.. Majorities.FindLost(request.Store, _gone)];
+        _takeovers = new(situation, _gone, hasMajority: _majority.Count == 0);
+    }
+
+    public ServiceInput InputFor(ListedService service) => _takeovers.Redirect(service, _situation.InputFor(service));
+
+    /// <summary>Call it with the plans for <see cref="InputFor"/>.</summary>
+    public void AddTo(PreviewReply reply, Dictionary<string, ServicePlan> plans)
+    {
+        reply.Takeovers.AddRange(_takeovers.Found.Where(it => ServiceNames.IsIn(_request.Horde, it.Folder)));
+        // What a drain can't move keeps running.
+        if (_request.Drains)
+            return;
+        var down =
+            from it in plans.OrderBy(it => it.Key, StringComparer.Ordinal)
+            where it.Value.Slots.Count == 0 && !it.Value.Service.Program.IsJob
+            where _situation.Book.InstancesOf(it.Key).Any(instance => _gone.Contains(instance.Node))
+            select (it.Key, LossEffects.ReasonOf(it.Value));
+        var connected = _situation.PlanNodes().FindAll(node => !_situation.Book.Away.Contains(node.Id));
+        var effects = new LossEffects(_situation, connected);
+        reply.Down.AddRange([.. _majority, .. effects.Spread(down, _request.Horde), .. effects.OfIngress(_gone)]);
+    }
+}
