@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 using Crux.Launcher.Launching;
@@ -5,6 +6,7 @@ using Crux.Operations.Files;
 using Crux.Operations.Services;
 using Crux.Pastiche;
 using Crux.Plumbing.Archives;
+using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
 
@@ -26,6 +28,9 @@ internal sealed class FolderArchive
         foreach (var place in places)
             MakeRoom(place);
     }
+
+    /// <summary>Of the archive without its salt; empty until it is stored. It allows guessing, so it must never be sent.</summary>
+    public ByteString ContentDigest { get; private set; } = ByteString.Empty;
 
     /// <summary>What a program has below one of its folders, by the path inside that.</summary>
     public static IEnumerable<InnerPlace> ListPlaces(ProgramSettings program, string folder, Func<string, bool> isFile)
@@ -55,13 +60,14 @@ internal sealed class FolderArchive
     /// <param name="isPreview">Whether nothing is sent.</param>
     public async Task<FolderSpec> StoreAsync(
         PlacementClient client,
+        ArchiveSalt salt,
         bool isPreview,
         CancellationToken cancellationToken
     )
     {
         using var progress = client.Session.StartProgress();
         using var upload = await Upload.OfOutputAsync(
-            tar => ArtifactArchive.PackAsync(_entries.Values, tar, cancellationToken),
+            tar => PackAsync(salt, tar, cancellationToken),
             progress,
             cancellationToken
         );
@@ -75,6 +81,15 @@ internal sealed class FolderArchive
                 isPrivate: true
             );
         return new() { Archive = upload.Checksum.ToString(), IsFile = _isFile };
+    }
+
+    private async Task PackAsync(ArchiveSalt salt, Stream tar, CancellationToken cancellationToken)
+    {
+        await tar.WriteAsync(salt.ToHeader(), cancellationToken);
+        using var hash = SHA256.Create();
+        await using (var hashed = new CryptoStream(tar, hash, CryptoStreamMode.Write, leaveOpen: true))
+            await ArtifactArchive.PackAsync(_entries.Values, hashed, cancellationToken);
+        ContentDigest = ByteString.CopyFrom(hash.Hash);
     }
 
     private void AddSingleFile(FileInfo file)

@@ -73,7 +73,8 @@ public static class ListChanges
         // Before the images are sent, so that a wrong key fails at once.
         OperatorOrders.Read(keyPath).Dispose();
         var body = await file.ResolveAsync(client, keyPath, terms.Overrides, cancellationToken);
-        return await ApplyDraftAsync(client, new ListDraft(body), keyPath, terms, cancellationToken);
+        var draft = new ListDraft(body) { Planned = file.WithoutSalts(body) };
+        return await ApplyDraftAsync(client, draft, keyPath, terms, cancellationToken);
     }
 
     /// <summary>Commits a draft, and waits for it if that is asked for.</summary>
@@ -92,7 +93,7 @@ public static class ListChanges
         var list = KhanList.Read(draft.Body.Source);
         using var key = OperatorOrders.Read(keyPath);
         await SharedAddressCheck.DemandFreeAsync(client.Session, list, cancellationToken);
-        var revision = await conditions.DemandAsync(client, name, draft.Body, cancellationToken);
+        var revision = await conditions.DemandAsync(client, name, draft.Planned ?? draft.Body, cancellationToken);
         var reply = await SendAsync(client, key, draft, revision, overrides, cancellationToken);
         if (reply.Changed)
             committed?.Invoke();

@@ -10,6 +10,9 @@ public sealed record ListDraft(ListBody Body)
 {
     internal IReadOnlyList<ManifestUpdate> Manifests { get; init; } = [];
 
+    /// <summary>What <c>--if-plan</c> compares; null for <see cref="Body"/>.</summary>
+    internal ListBody? Planned { get; init; }
+
     /// <summary>The revision of the list's history that it brings back; 0 for none.</summary>
     internal long RollbackTo { get; init; }
 

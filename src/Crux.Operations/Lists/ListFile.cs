@@ -8,7 +8,6 @@ using Crux.Operations.Services;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Store;
-using Google.Protobuf;
 
 namespace Crux.Operations.Lists;
 
@@ -182,10 +181,8 @@ public sealed record ListFile(string Path, string Name, string Text)
             )
             .ToList();
         await new ListImages(client, this, keyPath, overrides).AddAsync(containers, body, cancellationToken);
-        foreach (var (source, archive) in Surroundings.Folders.Archives)
-            body.Folders[source] = (
-                await archive.StoreAsync(client, keyPath is null, cancellationToken)
-            ).ToByteString();
+        var uploads = new FolderUploads(client, isPreview: keyPath is null);
+        await uploads.AddAsync(Surroundings.Folders.Archives, body, cancellationToken);
         Demand(client.Session, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body
@@ -193,6 +190,15 @@ public sealed record ListFile(string Path, string Name, string Text)
                 ExitCode.No,
                 $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files."
             );
+    }
+
+    /// <summary>A resolved list as the id of a plan counts it. A plan and its apply may give a new archive different salts.</summary>
+    internal ListBody WithoutSalts(ListBody body)
+    {
+        var plain = body.Clone();
+        foreach (var (source, archive) in Surroundings.Folders.Archives)
+            plain.Folders[source] = archive.ContentDigest;
+        return plain;
     }
 
     internal static async Task<(MusterRecord? Record, MusterEntry? Entry)> FindAsync(

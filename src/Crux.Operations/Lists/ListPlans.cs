@@ -27,7 +27,10 @@ public static class ListPlans
         var list = await file.ResolveAsync(client, keyPath: null, overrides, cancellationToken);
         // Before the preview, so that a change between the two makes the id stale, and not the plan.
         var planId = session.Caller.IsProgram
-            ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, cancellationToken)).FirstOrDefault())
+            ? ListConditions.PlanIdOf(
+                file.WithoutSalts(list),
+                (await client.GetListsAsync(file.Name, cancellationToken)).FirstOrDefault()
+            )
             : null;
         return await PlanAsync(client, new ListDraft(list), overrides, planId, cancellationToken);
     }

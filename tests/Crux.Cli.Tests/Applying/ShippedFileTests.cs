@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Operations;
@@ -44,6 +45,61 @@ public sealed class ShippedFileTests(ApplyFlock flock) : IClassFixture<ApplyFloc
     }
 
     [Fact]
+    public async Task The_checksum_of_an_archive_confirms_no_guess_and_stays_whoever_applies_the_same_files()
+    {
+        var project = WriteProject("salt");
+        await flock.Root.RunAsync($"apply {project}");
+        var first = await ArchiveOfAsync("salt");
+
+        // This stands for a viewer who has guessed right, and packs the folder with the same program.
+        await flock.Root.RunAsync($"apply {WriteProject("guess")}");
+        Assert.NotEqual(first, await ArchiveOfAsync("guess"));
+
+        var colleague = await flock.AddOperatorAsync("salt-colleague", "operate");
+        await flock.Root.RunAsync($"apply {project} {colleague}", "is unchanged");
+        var node = flock.Flock[1];
+        var viewer = await flock.AddOperatorAsync("salt-viewer", "view");
+        var remote = $"--host {node.View.Current.Members[0].Address} --node-id {node.Id}";
+        await flock.Root.RunAsync($"plan {project} {remote} {viewer}", "can't read the applied copy", ExitCode.No);
+
+        flock.Write("salt/site/wp.php", "login other\n");
+        await flock.Root.RunAsync($"apply {project}");
+        Assert.NotEqual(first, await ArchiveOfAsync("salt"));
+
+        string WriteProject(string name)
+        {
+            flock.Build(name, "app", "1");
+            flock.Write($"{name}/site/logo.png", "\0");
+            flock.Write($"{name}/site/wp.php", $"login {Password}\n");
+            var text = $$"""services: {app: {build: ., {{ApplyFlock.Nowhere}}, volumes: [./site:/site:ro]} }""";
+            return flock.Write($"{name}/compose.yaml", text);
+        }
+    }
+
+    [Fact]
+    public async Task The_id_of_a_plan_holds_for_a_new_archive_until_its_files_change()
+    {
+        flock.Build("planned", "app", "1");
+        flock.Write("planned/site/index", "one");
+        var list = flock.Write(
+            "planned/salted.khan",
+            """
+            run salted1 where name == "none" {
+              image "./planned-app.image.tar"
+              files "/site" from "site" private
+            }
+            """
+        );
+        var plan = await flock.Root.RunAsync($"plan {list} --json", code: ExitCode.No);
+        var apply = $"apply {list} --if-plan {JsonNode.Parse(plan.Out)!["planId"]}";
+
+        flock.Write("planned/site/index", "two");
+        await flock.Root.RunAsync(apply, "has changed since the plan", ExitCode.No);
+        flock.Write("planned/site/index", "one");
+        await flock.Root.RunAsync(apply, "Applied");
+    }
+
+    [Fact]
     public async Task A_file_that_is_gone_leaves_the_manifest_and_returns_with_any_rollback()
     {
         flock.Build("gone", "app", "1");
@@ -62,4 +118,7 @@ public sealed class ShippedFileTests(ApplyFlock flock) : IClassFixture<ApplyFloc
         var restored = await flock.ReadSecretsAsync("gone-app");
         Assert.Equal(("one", "1.js"), (restored["shipped.1.js"], restored["shipped.index"]));
     }
+
+    private async Task<string> ArchiveOfAsync(string list) =>
+        Assert.Single(ListedFolders.ArchivesOf((await flock.ReadIntentAsync()).Lists[list].Body));
 }
