@@ -21,5 +21,6 @@ internal static class IngressKeys
     public const string Orders = Prefix + "orders/";
 
     public const string Authority = Prefix + "authority",
-        Account = Prefix + "account";
+        Account = Prefix + "account",
+        Addresses = Prefix + "addresses";
 }

@@ -61,6 +61,7 @@ public sealed class IngressSystem : INodeSystem, IDisposable
             var report = IngressReport.Parser.ParseFrom(bytes);
             totals.Add(report, _tables.Table, node.Clock.Now());
             addresses.Add(report.Addresses);
+            _tables.Addresses.Add(report.Addresses);
             foreach (var route in report.Routes.Where(route => route.Route.Length > 0))
                 node.RequestsRouted?.Invoke(
                     Serving.RouteCounter.ServiceOf(route.Route),

@@ -6,12 +6,14 @@ namespace Crux.Ingress.Addresses;
 
 /// <summary>Runs the <see cref="AddressMachine"/> of one address in the gateway. It has its own thread, so requests don't delay its messages.</summary>
 /// <param name="look">What the gateway knows of its own fitness.</param>
+/// <param name="recall">The record in the gateway's table.</param>
 internal sealed class AddressDriver(
     string launcherFolder,
     NodeId self,
     string address,
     string secret,
-    Func<AddressFitness> look
+    Func<AddressFitness> look,
+    Func<AddressRecord?> recall
 )
 {
     /// <summary>With more, the rest waits for the next tick.</summary>
@@ -26,6 +28,7 @@ internal sealed class AddressDriver(
     private volatile bool _isStopped,
         _releases;
     private AddressMachine? _machine;
+    private AddressHistory _history;
     private string? _socketProblem;
 
     public string Secret => secret;
@@ -91,8 +94,10 @@ internal sealed class AddressDriver(
         if (_machine is not null)
         {
             var fitness = look();
+            _history = AddressHistory.Of(recall(), address);
+            _machine.NoteHistory(_history);
             step = _machine.Tick(now, fitness with { CanHold = fitness.CanHold && problem is null });
-            problem ??= fitness.CanHold ? DescribeObstacle(_machine.Obstacle) : "A port of its ingress is not open.";
+            problem ??= fitness.CanHold ? DescribeObstacle(_machine) : "A port of its ingress is not open.";
         }
         if (step.Send is { } own)
             socket?.Send(codec.Write(own));
@@ -100,11 +105,16 @@ internal sealed class AddressDriver(
         Publish(now, problem);
     }
 
-    private static string? DescribeObstacle(string? mac) =>
-        mac is null
-            ? null
-            : $"The machine with the MAC {mac} has it. If that is an ingress node, open UDP port {AddressSocket.Port} "
-                + "between them; if not, choose a free address.";
+    private static string? DescribeObstacle(AddressMachine machine) =>
+        machine switch
+        {
+            { Stranger: { } mac } => $"The machine with the MAC {mac} has it, so no node takes it, even while that "
+                + "machine is off. Choose a free address. If that machine has given it up, apply the list with any change.",
+            { Obstacle: { } mac } =>
+                $"The machine with the MAC {mac} has it. If that is an ingress node, open UDP port "
+                    + $"{AddressSocket.Port} between them; if not, choose a free address.",
+            _ => null,
+        };
 
     private void Publish(Instant now, string? problem)
     {
@@ -117,6 +127,8 @@ internal sealed class AddressDriver(
             Holds = _machine?.Role == AddressRole.Holding && _lease.IsHeld,
             OtherHolders = { _machine?.ListOtherHolders(now).Select(node => $"{node}") ?? [] },
             Problem = problem ?? "",
+            ListRevision = _history.ListRevision,
+            Stranger = _machine?.Stranger ?? "",
         };
     }
 

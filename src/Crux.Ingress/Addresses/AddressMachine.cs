@@ -51,6 +51,11 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
     private Instant? _leaderSince;
     private Probing _probing;
     private bool _owesAnswer;
+    private AddressHistory _history;
+    private bool _hasSeenHolder = isHeld;
+
+    // It has answered a probe under this list. The flock's record comes later.
+    private string? _answerer;
 
     private enum Probing
     {
@@ -64,6 +69,10 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
     /// <summary>The MAC of a machine that has the address, and is no holder with which this node can talk; null if there is none.</summary>
     public string? Obstacle { get; private set; }
 
+    /// <summary>The MAC of a machine that has had the address before any node; null if there is none.</summary>
+    /// <remarks>The address stays its own until the list changes, because it may only be restarting.</remarks>
+    public string? Stranger => _hasSeenHolder || _history.WasHeld ? null : _history.Stranger ?? _answerer;
+
     public IEnumerable<NodeId> ListOtherHolders(Instant now) => _peers.ListHolders(now).Select(holder => holder.Node);
 
     public void Receive(Instant now, AddressMessage message)
@@ -71,6 +80,7 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
         if (message.Node == self)
             return;
         _peers.Note(now, message);
+        _hasSeenHolder |= message.Role is AddressRole.Holding or AddressRole.Released;
         if (message is { Role: AddressRole.Holding, HearsOthers: true })
             Obstacle = null;
         // A holder learns from the answer that it is not deaf, and a candidate that there is a holder.
@@ -83,6 +93,16 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
             StartBurst(now);
     }
 
+    public void NoteHistory(AddressHistory history)
+    {
+        if (history.ListRevision != _history.ListRevision)
+        {
+            _answerer = null;
+            Obstacle = null;
+        }
+        _history = history;
+    }
+
     /// <param name="otherMac">Null if no machine has answered.</param>
     public void NoteProbe(Instant now, string? otherMac)
     {
@@ -92,6 +112,7 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
         _probing = Probing.Free;
         if (otherMac is null)
             return;
+        _answerer = otherMac;
         Become(AddressRole.Standby, now);
         _claimAfter = now + ListenTime;
     }
@@ -154,7 +175,7 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
 
     private bool MayClaim(Instant now, AddressMessage own)
     {
-        if (now < _claimAfter || _peers.ListClaims(now).Any(claim => claim.Outranks(own)))
+        if (Stranger is not null || now < _claimAfter || _peers.ListClaims(now).Any(claim => claim.Outranks(own)))
             return false;
         var mayRelieve = !own.IsReluctant && _leaderSince is { } since && now - since >= LeaderMargin;
         return _peers.ListSoundHolders(now).All(holder => holder.IsReluctant && mayRelieve);
@@ -169,6 +190,7 @@ internal sealed class AddressMachine(NodeId self, Instant start, bool isHeld)
         if (role != AddressRole.Holding)
             return;
         Obstacle = null;
+        _hasSeenHolder = true;
         _yieldUntil = now;
         _announceAt = now;
         StartBurst(now);

@@ -20,6 +20,7 @@ internal sealed class AddressSet(NodeLink node, HttpSide side, string launcherFo
         _requestMs;
     private volatile bool _isDraining,
         _isInUse;
+    private volatile AddressRecord? _record;
     private bool _isRetired;
 
     /// <param name="table">Null if the node no longer serves routes.</param>
@@ -33,6 +34,7 @@ internal sealed class AddressSet(NodeLink node, HttpSide side, string launcherFo
             if (_isRetired || !NodeId.TryParse(node.Facts.State.Node, out var self))
                 return;
             _isDraining = table?.Draining is true;
+            _record = table?.Addresses;
             foreach (var (address, driver) in _drivers.ToList())
             {
                 var isWanted = wanted.Contains(address);
@@ -43,7 +45,7 @@ internal sealed class AddressSet(NodeLink node, HttpSide side, string launcherFo
             }
             foreach (var address in wanted.Except(_drivers.Keys).ToList())
             {
-                _drivers[address] = new(launcherFolder, self, address, secret!, Look);
+                _drivers[address] = new(launcherFolder, self, address, secret!, Look, () => _record);
                 _drivers[address].Start();
             }
             _isInUse = _drivers.Count > 0;

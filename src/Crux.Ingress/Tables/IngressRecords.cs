@@ -24,6 +24,8 @@ internal sealed record IngressRecords
 
     public StoredAccount? Account { get; private init; }
 
+    public AddressRecord? Addresses { get; private init; }
+
     private ImmutableSortedDictionary<string, long> Revisions { get; init; } = NoRevisions;
 
     public static IngressRecords Of(IEnumerable<InfoEntry> entries) =>
@@ -82,6 +84,10 @@ internal sealed record IngressRecords
                 Authority = Parse<StoredCertificate>(value, it => it.Version),
             },
             _ when key == IngressKeys.Account => next with { Account = Parse<StoredAccount>(value, it => it.Version) },
+            _ when key == IngressKeys.Addresses => next with
+            {
+                Addresses = Parse<AddressRecord>(value, it => it.Version),
+            },
             _ => next,
         };
     }

@@ -48,6 +48,7 @@ internal sealed class TableDriver
         _gateway = gateway;
         _folder = Path.Combine(node.FlockDirectory, "ingress");
         _store = new(_folder);
+        Addresses = new(info, node.Clock.Time);
         // Before the gateway's driver runs, which would otherwise retire a running gateway.
         Publish(_store.Read());
     }
@@ -57,6 +58,8 @@ internal sealed class TableDriver
 
     /// <summary>Null unless this node serves routes, and group info has answered.</summary>
     public IngressIntent? Intent => _term?.Mirror.Current;
+
+    public AddressRecorder Addresses { get; }
 
     public string? KeyProblem => _term?.Keys.Problem;
 
@@ -97,6 +100,7 @@ internal sealed class TableDriver
             mirror.RunAsync,
             token => BuildAsync(term, table, orders, token),
             token => FetchKeysAsync(term, keys, table, token),
+            token => Addresses.RunAsync(mirror, token),
             token => orderer.RunAsync(orders, token)
         );
     }

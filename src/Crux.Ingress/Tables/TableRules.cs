@@ -31,6 +31,14 @@ internal sealed class TableRules(NodeId self)
                 : null;
         if ((statement is null ? before?.Settings : SettingsOf(statement)) is not { } settings)
             return null;
+        var addresses = statement is null
+            ? before!.Addresses
+            : AddressRecords.ForTable(
+                intent.IngressList!.Revision,
+                settings.Addresses,
+                records.Addresses,
+                before?.Addresses
+            );
         var earlier = CertificatesIn(before).ToDictionary(certificate => certificate.Key);
         var certificates = records.Certificates.Select(it => Join(it.Key, it.Value)).OfType<TableCertificate>();
         var authority = records.Authority is null ? null : Join(IngressKeys.Authority, records.Authority);
@@ -46,6 +54,7 @@ internal sealed class TableRules(NodeId self)
             Authority = isInDoubt ? before!.Authority ?? authority : authority ?? before?.Authority,
             Thumbprint = records.Account?.Thumbprint ?? "",
             Draining = intent.Drains.ContainsKey(self),
+            Addresses = addresses,
         };
 
         TableCertificate? Join(string key, StoredCertificate stored) =>

@@ -98,16 +98,58 @@ public sealed class AddressMachineTests
     }
 
     [Fact]
-    public void An_address_that_another_machine_has_is_not_taken_until_that_lets_it_go()
+    public void An_address_that_another_machine_has_had_is_not_taken_until_the_list_changes()
     {
+        var absent = _network.Nodes[2];
+        _network.PowerOff(absent);
         _network.HasStranger = true;
         _network.Run(20);
         Assert.Equal(0, _network.Moves);
-        Assert.All(_network.Nodes, node => Assert.Equal("a MAC", node.Machine!.Obstacle));
 
+        // No gateway that runs now has seen the other machine.
         _network.HasStranger = false;
+        _network.Nodes.ForEach(_network.Start);
+        _network.Run(60);
+        Assert.Equal(0, _network.Moves);
+        Assert.All(_network.Nodes, node => Assert.Equal("a MAC", node.Machine!.Stranger));
+
+        _network.ListRevision++;
         Settle();
-        Assert.All(_network.Nodes, node => Assert.Null(node.Machine!.Obstacle));
+        Assert.All(_network.Nodes, node => Assert.Null(node.Machine!.Stranger ?? node.Machine.Obstacle));
+    }
+
+    [Fact]
+    public void A_gateway_remembers_another_machine_while_group_info_is_away()
+    {
+        _network.Nodes.ForEach(node => node.HasLeader = false);
+        _network.HasStranger = true;
+        _network.Run(20);
+        _network.HasStranger = false;
+        _network.Run(20);
+        Assert.Empty(_network.Holders);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_holder_that_the_others_have_never_heard_is_no_stranger(bool hasLeaderAtTheEnd)
+    {
+        // The others probe, and record its MAC, before it can tell group info that it holds the address.
+        var (first, others) = (_network.Nodes[0], _network.Nodes[1..]);
+        first.HasLeader = false;
+        others.ForEach(_network.PowerOff);
+        Settle();
+        others.ForEach(node => node.HasFirewall = true);
+        others.ForEach(_network.Start);
+        _network.Run(10);
+        first.HasLeader = true;
+        _network.Run(1);
+
+        _network.ListRevision++;
+        _network.PowerOff(first);
+        _network.Run(0.1);
+        others.ForEach(node => node.HasLeader = hasLeaderAtTheEnd);
+        others.ForEach(_network.Start);
+        _network.Run(10);
+        Assert.True(_network.IsServed);
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -189,6 +231,7 @@ public sealed class AddressMachineTests
             () => node.Part = random.Next(3),
             () => network.Nodes.ForEach(each => each.Part = random.Next(2)),
             () => network.Loss = random.NextDouble(),
+            () => network.ListRevision++,
             () => Heal(network, node),
         ];
         faults[random.Next(faults.Length)]();

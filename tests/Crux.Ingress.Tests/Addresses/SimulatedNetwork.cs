@@ -1,14 +1,18 @@
 using Crux.Ingress.Addresses;
+using Crux.Ingress.Tables;
 
 namespace Crux.Ingress.Tests.Addresses;
 
 /// <summary>Ingress nodes and one client on one network, in virtual time. The client keeps a MAC until an announcement replaces it.</summary>
 internal sealed class SimulatedNetwork
 {
+    private const string Address = "10.0.0.100";
+
     private static readonly TimeSpan KernelLifetime = TimeSpan.FromSeconds(4),
         ProbeTime = TimeSpan.FromMilliseconds(300);
 
     private readonly Random _random;
+    private AddressRecord? _stored;
 
     public SimulatedNetwork(int nodes, int seed = 1)
     {
@@ -26,6 +30,9 @@ internal sealed class SimulatedNetwork
 
     /// <summary>Whether a machine that is no node has the address.</summary>
     public bool HasStranger { get; set; }
+
+    /// <summary>That of the list with the address.</summary>
+    public long ListRevision { get; set; } = 1;
 
     /// <summary>The node whose MAC the client has.</summary>
     public SimulatedNode? Cached { get; private set; }
@@ -88,7 +95,12 @@ internal sealed class SimulatedNetwork
         while (node.Inbox.TryDequeue(out var message))
             machine.Receive(Now, message);
         if (node.HasLeader)
+        {
             node.LeaderSeen = Now;
+            Synchronize(node);
+        }
+        node.Record ??= AddressRecords.ForTable(ListRevision, [Address], _stored, before: null);
+        machine.NoteHistory(AddressHistory.Of(node.Record, Address));
 
         var step = machine.Tick(Now, new(node.CanHold, node.IsDraining, node.LeaderSeen, node.LastRequest));
 
@@ -102,6 +114,21 @@ internal sealed class SimulatedNetwork
             Cached = node;
             Moves++;
         }
+    }
+
+    // What the node's daemon does with the gateway's report and with group info.
+    private void Synchronize(SimulatedNode node)
+    {
+        var report = new AddressReport
+        {
+            Address = Address,
+            Holds = node.Holds,
+            OtherHolders = { node.Machine!.ListOtherHolders(Now).Select(other => $"{other}") },
+            ListRevision = node.Record?.ListRevision ?? 0,
+            Stranger = node.Machine.Stranger ?? "",
+        };
+        _stored = AddressRecords.After(ListRevision, _stored, [report]) ?? _stored;
+        node.Record = AddressRecords.ForTable(ListRevision, [Address], _stored, node.Record);
     }
 
     private void Broadcast(SimulatedNode sender, AddressMessage message)

@@ -10,6 +10,9 @@ internal sealed class SimulatedNode(int number)
     /// <summary>Null while it is off.</summary>
     public AddressMachine? Machine { get; set; }
 
+    /// <summary>That of the table on its disk.</summary>
+    public AddressRecord? Record { get; set; }
+
     public Queue<AddressMessage> Inbox { get; } = new();
 
     /// <summary>Its processes are stopped, and its kernel runs.</summary>

@@ -58,6 +58,31 @@ public sealed class SharedAddressTests
         await site.SettleAsync(without: last);
     }
 
+    [Fact]
+    public async Task The_address_of_another_machine_is_refused_while_that_is_off_and_after_restarts_until_the_list_changes()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Only root can add an address.");
+        await using var flock = await RunningFlock.CreateAsync(4);
+        var client = new Site(flock).Client;
+        await flock.StartAndSealAsync();
+        await client.RunAsync($"ip address add {V4}/24 dev eth0");
+        var list = $$"""ingress on name != "node4" { address "{{V4}}" }""";
+        flock.Write("site.khan", list);
+        await client.RunAsync("crux apply site.khan");
+        const string AllRefuse = "[ $(crux ingress --json | grep -o 'machine is off' | wc -l) = 3 ]";
+        await client.UntilAsync(AllRefuse);
+
+        await client.RunAsync($"ip address delete {V4}/24 dev eth0");
+        await flock.PowerOffAsync([.. flock.Nodes.Take(3)]);
+        foreach (var node in flock.Nodes.Take(3))
+            RunningFlock.Start(node);
+        await client.UntilAsync(AllRefuse);
+        await client.RunAsync($"! ping -c 1 -w 4 {V4}");
+
+        flock.Write("site.khan", $"# The old server has gone.\n{list}");
+        Assert.Matches($@"node\d\s+holds\s+{V4}", await client.RunAsync("crux apply site.khan --wait"));
+    }
+
     private sealed class Site(RunningFlock flock)
     {
         public OperatorShell Client => On(flock.Nodes[3]);
