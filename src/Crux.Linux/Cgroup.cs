@@ -99,6 +99,10 @@ public sealed class Cgroup(IReadOnlyList<string> directories)
         return true;
     }
 
+    /// <summary>Freezes or thaws it, unseen by its processes. Returns false with cgroup v1.</summary>
+    public bool TrySetFrozen(bool isFrozen) =>
+        directories.Any(directory => TryWrite(Path.Combine(directory, "cgroup.freeze"), isFrozen ? "1" : "0"));
+
     /// <summary>Returns false while processes are still leaving it.</summary>
     public bool TryRemove()
     {

@@ -69,6 +69,7 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
                 await using var call = await LauncherCall.OpenAsync(Folder, new Request { Watch = true }, stopping);
                 while ((await call.ReceiveAsync(stopping)).Snapshot is { } snapshot)
                 {
+                    Frozen.Follow(snapshot.Replicas);
                     apply(snapshot);
                     Volatile.Write(ref _revision, snapshot.Revision);
                     _state.Publish(new(snapshot.Revision, null));

@@ -124,7 +124,7 @@ find_peers() {
     if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_servers; then
         say "Missing: Debian's MariaDB, PHP and s6, so their tests are skipped. Check that 'apt-get download mariadb-server php-fpm s6' works."
     fi
-    if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_guests; then
+    if [ "$CRUX_TEST_LONG" = 1 ] && { chosen Crux.System.Tests || chosen Crux.Picket.Tests; } && ! find_guests; then
         say "Missing: Debian's user-mode Linux and DRBD, so the tests in guests are skipped. Check that 'apt-get download user-mode-linux drbd-utils' works."
     fi
     if chosen Crux.System.Tests && ! find_minio; then

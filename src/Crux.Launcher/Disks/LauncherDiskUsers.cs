@@ -1,5 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
+using Crux.Launcher.Replicas;
 
 namespace Crux.Launcher.Disks;
 
@@ -12,11 +13,20 @@ internal static class LauncherDiskUsers
         var instances = table.All.ToLookup(table.HasEnded);
         var used = table.UsedArtifacts.SelectMany(site.Artifacts.TreesOf).ToHashSet();
         var programs = site.Artifacts.All.SelectMany(site.Artifacts.TreesOf).Distinct().ToLookup(used.Contains);
-        var volumes = site.Volumes.All.ToLookup(
-            volume => volume.Id[..volume.Id.LastIndexOf('.')],
-            volume => volume.Path
-        );
-        string[] ended = [.. instances[true].Select(it => it.Folder.Root), site.Trash.Root, site.Volumes.Trash.Root];
+        var volumes = site
+            .Volumes.All.Select(volume => (Owner: volume.Id[..volume.Id.LastIndexOf('.')], volume.Path))
+            .Where(it => !site.Volumes.IsMounted(it.Owner))
+            .Concat(
+                site.Replicas.Owners.Select(owner => (Owner: owner, Path: new ReplicaPaths(site.Folder, owner).Folder))
+            )
+            .ToLookup(it => it.Owner, it => it.Path);
+        string[] ended =
+        [
+            .. instances[true].Select(it => it.Folder.Root),
+            site.Trash.Root,
+            site.Volumes.Trash.Root,
+            RetiredStore.RootIn(site.Folder),
+        ];
         var folders = instances[false]
             .ToLookup(it => $"{InstanceName.Parse(it.Spec.Instance).Api}.{it.Spec.Index}", it => it.Folder.Root);
         var sizes = TreeSizes.Of(

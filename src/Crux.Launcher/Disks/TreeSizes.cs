@@ -8,20 +8,21 @@ public static class TreeSizes
     /// <summary>The bytes of each path that is on the file system of <paramref name="disk"/>. It blocks until all files are counted.</summary>
     /// <remarks>A path that could not be counted is left out.</remarks>
     /// <param name="paths">A tree that lies within a later one is not counted there again.</param>
-    public static Dictionary<string, long> Of(IEnumerable<string> paths, string disk)
+    /// <param name="isWanted">Asked before each entry. The count gives up once it says no.</param>
+    public static Dictionary<string, long> Of(IEnumerable<string> paths, string disk, Func<bool>? isWanted = null)
     {
         var device = Libc.DeviceOf(DiskRoom.NearestExisting(disk));
         var sizes = new Dictionary<string, long>();
         HashSet<(ulong, ulong)> counted = [];
         foreach (var path in paths.Distinct().Where(path => Libc.DeviceOf(path) == device))
         {
-            if (Measure(path, counted) is { } bytes)
+            if (Measure(path, counted, isWanted) is { } bytes)
                 sizes[path] = bytes;
         }
         return sizes;
     }
 
-    private static long? Measure(string tree, HashSet<(ulong, ulong)> counted)
+    private static long? Measure(string tree, HashSet<(ulong, ulong)> counted, Func<bool>? isWanted)
     {
         var bytes = 0L;
         ulong? device = null;
@@ -29,6 +30,8 @@ public static class TreeSizes
         {
             TreeWalk.Run(tree, (directory, name) =>
             {
+                if (isWanted?.Invoke() is false)
+                    throw new IOException($"The size of {tree} is no longer wanted.");
                 if (DirectoryEntries.Inspect(directory, name) is not { } entry)
                     return false;
                 // Only the roots and the files with further links can come again, so only they are remembered.

@@ -34,6 +34,13 @@ internal sealed class VolumeMeter(LauncherSite site, Action changed)
         }
     }
 
+    // A count would keep a closed copy's device busy, and would wait for a frozen one.
+    private Func<bool>? WhileOpen(string path)
+    {
+        var owner = Path.GetFileName(Path.GetDirectoryName(path))!;
+        return site.Volumes.IsMounted(owner) ? () => site.Replicas.IsReadable(owner) : null;
+    }
+
     private void Count()
     {
         var all = site.Volumes.All;
@@ -45,7 +52,7 @@ internal sealed class VolumeMeter(LauncherSite site, Action changed)
             return;
         _dueMs = isDue ? began + PeriodMs : _dueMs;
         // One by one, because each may be on a disk of its own.
-        var measured = volumes.SelectMany(volume => TreeSizes.Of([volume.Path], volume.Path));
+        var measured = volumes.SelectMany(volume => TreeSizes.Of([volume.Path], volume.Path, WhileOpen(volume.Path)));
         // A report with the size 0 equals one without a size, so it would not be sent.
         var sizes = measured.ToDictionary(it => it.Key, it => Math.Max(1, it.Value));
         _dueMs = Math.Max(_dueMs, began + ((Libc.BootMs - began) * CountShare));

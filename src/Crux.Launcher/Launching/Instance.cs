@@ -78,7 +78,10 @@ public sealed class Instance
             _leaseMs = 0;
         }
         if ((_tree = ProcessTree.Adopt(_state)) is not null)
+        {
+            _site.Replicas.Adopt(_tree, Spec);
             _log.Open(OwnUser);
+        }
         if (_tree?.Main is { } main && _state.Network is not null && !SidecarRules.SharesNetwork(Spec))
             _site.Networks.Adopt(Stored, _state.Network, main);
         if (_state.Phase == InstancePhase.Stopped)
@@ -219,9 +222,13 @@ public sealed class Instance
             var invocation = command is null
                 ? _sandbox.Commands.Check(_state.Runs)
                 : _sandbox.Commands.Exec(command, _state.Runs);
+            _site.Replicas.DemandRunning(tree);
             return _sandbox.Start(role, adapt?.Invoke(invocation) ?? invocation, streams, main, (process, _) =>
-                tree.Cgroup.Add(process.Pid)
-            );
+            {
+                tree.Cgroup.Add(process.Pid);
+                if (tree.IsEvicted)
+                    throw new InstanceRefusedException("the instance is not running");
+            });
         }
     }
 
@@ -310,6 +317,8 @@ public sealed class Instance
 
     private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
     {
+        if (tree.IsEvicted)
+            Stop(isShutdown: true);
         // A descriptor's number may have been reused since the poll, so the handle is asked again.
         if (
             _exit is null
@@ -334,6 +343,7 @@ public sealed class Instance
             return;
         _log.Pump(OutputLog.PipeBytes);
         _log.Close();
+        _site.Replicas.Release(tree);
         (_tree, _exit) = (null, null);
         _state.OomKills += exit.Counts.OomKills;
         _state.RefusedForks += exit.Counts.RefusedForks;
@@ -369,6 +379,8 @@ public sealed class Instance
             Save();
             return;
         }
+        if (_site.Replicas.Holds(Spec))
+            return;
         try
         {
             _state.Restarts += _state.Phase == InstancePhase.Backoff ? 1 : 0;
@@ -402,6 +414,7 @@ public sealed class Instance
     private void Spawn(Func<int, Invocation>? command = null, StandardStreams? streams = null)
     {
         var cgroup = _site.Isolation.Cgroups.For(Stored.User);
+        ProcessTree? tree = null;
         try
         {
             _log.Open(OwnUser);
@@ -412,19 +425,15 @@ public sealed class Instance
                 _sandbox.StopSignal,
                 Spec.Container is { Init: true }
             );
-            ExitKeeper? keeper = null;
-            var main = _sandbox.Start(
+            _sandbox.Start(
                 "main",
                 (command ?? _sandbox.Commands.Main)(++_state.Runs),
                 streams ?? new(output),
                 beside: null,
-                (process, parent) =>
+                (process, keeper) =>
                 {
-                    (keeper, _state.KeeperPid, _state.KeeperStartTicks) = (
-                        parent,
-                        parent?.Process.Pid ?? 0,
-                        parent?.Process.StartTicks ?? 0
-                    );
+                    _state.KeeperPid = keeper?.Process.Pid ?? 0;
+                    _state.KeeperStartTicks = keeper?.Process.StartTicks ?? 0;
                     (_state.Phase, _state.Pid, _state.StartTicks) = (
                         InstancePhase.Starting,
                         process.Pid,
@@ -442,12 +451,16 @@ public sealed class Instance
                     cgroup.Add(process.Pid);
                     if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
                         throw new IOException("The lease ran out during the start.");
+                    tree = new(process, cgroup, OwnUser, _state.StopSignal, _state.HasInit) { Exit = new(keeper) };
+                    _site.Replicas.Admit(tree, Spec.VolumeOwners, Spec.ReplicatedOwners);
                 }
             );
-            _tree = new ProcessTree(main, cgroup, OwnUser, _state.StopSignal, _state.HasInit) { Exit = new(keeper) };
+            _tree = tree;
         }
         catch
         {
+            if (tree is not null)
+                _site.Replicas.Release(tree);
             cgroup.TryRemove();
             _log.Close();
             throw;

@@ -143,6 +143,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException(
                 "Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network."
             );
+        // Before the lock of the volumes too, which a start that waits for a frozen disk may have.
+        site.Replicas.Demand(spec);
         _starting[spec.Id] = spec;
         Awaited.Release(spec);
         try
@@ -183,6 +185,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException(
                 $"{user.Spec.SlotName} uses the volume {id}. Stop it first, by changing or deleting its list."
             );
+        if (site.Volumes.IsMounted(id.Owner))
+            site.Replicas.Demand([id.Owner], replicated: []);
         site.Volumes.Remove(id);
         changed();
     }
@@ -295,6 +299,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     {
         var spec = call.Spec;
         using var volumes = _volumeOwners.Enter(spec.VolumeOwners);
+        site.Replicas.Demand(spec);
         if (spec.HasUserOfVolumes && Running.FirstOrDefault(it => HolderOf(it.Spec) == spec.SlotName) is { } other)
             throw new InstanceRefusedException($"{other.Spec.Id} still uses the volumes of {spec.SlotName}.");
         // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
@@ -324,7 +329,13 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private IEnumerable<string> PathsOf(InstanceSpec spec) =>
         spec.Volumes.Concat(spec.NamedVolumes).Select(volume => site.Volumes.PathOf(spec.IdOf(volume)));
 
-    private uint? VolumeUserOf(InstanceSpec spec) => HolderOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
+    // A replicated folder brings its uids from another node, and an instance here may have drawn the same. The volumes are then mapped.
+    private uint? VolumeUserOf(InstanceSpec spec) =>
+        HolderOf(spec) is { } owner
+        && site.Volumes.UserOf(owner) is { } user
+        && !All.Any(other => other.Stored.User == user && HolderOf(other.Spec) != owner)
+            ? user
+            : null;
 
     private void Load(InstanceFolder folder)
     {
@@ -353,7 +364,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec),
         };
         stored.MainBlock =
-            call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
+            call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main
+                ? main.Stored.VolumeUsers.GetValueOrDefault(main.Spec.SlotName, main.Stored.User)
+                : 0;
         stored.MountIds.Add(_mounts.Identify(call.Spec));
         var volumes = new VolumeSetup(site, stored, WithVolumeUser);
         foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])

@@ -69,7 +69,9 @@ public static class LauncherHost
         // Not disposed: threads that serve calls use it until the process exits.
         var supervisor = new Supervisor(site);
         site.Gateways.Load();
+        supervisor.Replicas.Load();
         supervisor.Table.Load();
+        supervisor.Replicas.Start();
         site.Networks.RemoveOrphans();
         Commands.OneOffCommand.StopAll(supervisor.Table);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -80,7 +82,9 @@ public static class LauncherHost
             Background(() => site.Networks.Run(supervisor.Changed, ending.Token)),
             Background(() => site.Gateways.Run(supervisor.Changed, ending.Token)),
         ];
-        // Not waited for, because a count can take minutes.
+        // Not waited for, because a count can take minutes, and DRBD seconds.
+        Background(() => supervisor.ReplicaWatch.Observe(supervisor.Replicas, stopping));
+        Background(() => supervisor.ReplicaWatch.Tend(supervisor.Replicas, stopping));
         Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
@@ -185,7 +189,12 @@ public static class LauncherHost
         var (idleAt, sweepAt) = (After(FirstClientLimit), 0L);
         while (!stopping.WaitHandle.WaitOne(ChorePeriod) && !server.IsShutDown && Directory.Exists(site.Instances))
         {
-            if (server.HasClients || supervisor.IsBusy || site.Gateways.IsIngress)
+            if (
+                server.HasClients
+                || supervisor.IsBusy
+                || site.Gateways.IsIngress
+                || supervisor.Replicas.Views.Count > 0
+            )
                 idleAt = After(IdleLimit);
             else if (transient && Libc.BootMs >= idleAt)
                 return;
@@ -202,6 +211,7 @@ public static class LauncherHost
                     site.Trash.Retry();
                     site.Volumes.Trash.Retry();
                     supervisor.Table.SweepArtifacts();
+                    supervisor.Replicas.Retired.Expire();
                 }
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)

@@ -176,6 +176,10 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 return new() { Router = site.Networks.Answer(request.Router) };
             case Request.CallOneofCase.Address:
                 return new() { Address = site.Addresses.Answer(request.Address, site.Consent.Last.Grants) };
+            case Request.CallOneofCase.Replica:
+                return new() { Replica = supervisor.Replicas.Answer(request.Replica) };
+            case Request.CallOneofCase.ReplicaLink:
+                return new() { ReplicaLink = supervisor.Replicas.Answer(request.ReplicaLink) };
             case Request.CallOneofCase.Start:
                 Start(request.Start, stream);
                 break;
@@ -215,7 +219,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.VolumeRun:
                 return new() { VolumeRunEnd = VolumeSession.Run(site, supervisor.Table, request.VolumeRun, stream) };
             case Request.CallOneofCase.VolumeChange:
-                VolumeChanges.Make(request.VolumeChange, site, supervisor.Table);
+                VolumeChanges.Make(request.VolumeChange, site, supervisor.Table, supervisor.Replicas.Replace);
                 supervisor.Changed();
                 break;
             case Request.CallOneofCase.Freeze:
@@ -224,7 +228,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.Exec:
                 return new() { Exec = new() { ExitCode = _commands.Run(request.Exec, stream) } };
             case Request.CallOneofCase.Disk:
-                var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;
+                var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() + supervisor.Replicas.Retired.Prune() : 0;
                 return new()
                 {
                     Disk = new() { FreedBytes = freed, Users = { LauncherDiskUsers.Measure(site, supervisor.Table) } },
@@ -349,6 +353,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             supervisor.WaitForChange(seen, HangUpPeriod);
         }
         // Before the answer, after which the package may be removed.
+        supervisor.Replicas.ShutDown();
         foreach (var instance in supervisor.Table.All)
             site.Networks.Release(instance.Spec.Id);
         site.Gateways.KillAll();

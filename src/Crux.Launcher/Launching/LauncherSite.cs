@@ -1,6 +1,7 @@
 using Crux.Launcher.Addresses;
 using Crux.Launcher.Containers;
 using Crux.Launcher.Networks;
+using Crux.Launcher.Replicas;
 
 namespace Crux.Launcher.Launching;
 
@@ -22,6 +23,8 @@ public sealed record LauncherSite(
     public ConsentFile Consent { get; init; } = new(null);
 
     public VolumeStore Volumes { get; } = new(VolumesIn(Folder));
+
+    public ReplicaGate Replicas => LazyInitializer.EnsureInitialized(ref field, () => new(Volumes));
 
     public VolumePrograms VolumePrograms { get; } = new();
 

@@ -1,5 +1,6 @@
 using Crux.Launcher.Containers;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Replicas;
 using Crux.Linux;
 
 namespace Crux.Launcher.Launching;
@@ -16,13 +17,14 @@ public sealed class ProcessTree(
     uint? user,
     int stopSignal = 0,
     bool hasInit = false
-)
+) : IFolderUser
 {
     private const int SigStop = 19;
 
     private readonly int _stopSignal = stopSignal > 0 ? stopSignal : Libc.SigTerm;
     private readonly bool _holdsInit = hasInit && ContainerInit.CanBeFound;
-    private volatile bool _leaseEnded;
+    private volatile bool _leaseEnded,
+        _isEvicted;
     private bool _areOthersSignalled,
         _isSignalOwed;
 
@@ -38,6 +40,9 @@ public sealed class ProcessTree(
         get => _leaseEnded;
         set => _leaseEnded = value;
     }
+
+    /// <summary>Whether it was killed because its node has lost a replicated folder.</summary>
+    public bool IsEvicted => _isEvicted;
 
     /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
     public static ProcessTree? Adopt(InstanceState state)
@@ -118,6 +123,30 @@ public sealed class ProcessTree(
         var members = Members();
         members.ForEach(pid => Libc.Kill(pid, Libc.SigKill));
         return members.Count > 0;
+    }
+
+    /// <inheritdoc/>
+    public void SetPaused(bool isPaused)
+    {
+        if (cgroup.TrySetFrozen(isPaused))
+            return;
+        // su and sudo suspend themselves when they see that their child has stopped. So parents stop first, and go on last.
+        var members = Members().OrderBy(pid => ProcessStat.Of(pid)?.StartTicks);
+        foreach (var pid in isPaused ? members : members.Reverse())
+            Libc.Kill(pid, isPaused ? SigStop : Libc.SigCont);
+    }
+
+    /// <inheritdoc/>
+    public void Evict()
+    {
+        _isEvicted = true;
+        // One may have forked just before its signal.
+        HashSet<int> signalled = [];
+        do
+        {
+            signalled.UnionWith(Members());
+            Kill();
+        } while (!signalled.IsSupersetOf(Members()));
     }
 
     /// <summary>The pids of its processes.</summary>

@@ -15,7 +15,9 @@ internal static class SharedVolumes
         var spec = stored.Start.Spec;
         var ofMain = (spec.Beside?.Volumes ?? []).Select(volume => (Volume: volume, Block: stored.MainBlock));
         var named = spec.NamedVolumes.Select(volume => (Volume: volume, Block: stored.VolumeUsers[volume.Owner]));
-        foreach (var (volume, block) in ofMain.Concat(named))
+        var ownBlock = stored.VolumeUsers.GetValueOrDefault(spec.SlotName, stored.User);
+        var own = spec.Volumes.Where(_ => ownBlock != stored.User).Select(volume => (Volume: volume, Block: ownBlock));
+        foreach (var (volume, block) in ofMain.Concat(named).Concat(own))
         {
             var path = pathOf(volume);
             if (block == stored.User && (spec.Image || !volume.ReadOnly))

@@ -2,6 +2,7 @@ using Crux.Contracts;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Replicas;
 using Crux.Linux;
 
 namespace Crux.Launcher.Launching;
@@ -21,6 +22,8 @@ internal sealed class Supervisor : IDisposable
         site.Volumes.Recover();
         Table = new InstanceTable(site, Changed);
         Leases = new LeaseGuard(() => Table.All);
+        ReplicaWatch = new ReplicaWatch(site.Log);
+        Replicas = new ReplicaTable(site, Table, ReplicaWatch.Wake, Changed);
         Leftovers = new LeftoverDriver(site, Table);
     }
 
@@ -29,6 +32,10 @@ internal sealed class Supervisor : IDisposable
     public LeaseGuard Leases { get; }
 
     public LeftoverDriver Leftovers { get; }
+
+    public ReplicaTable Replicas { get; }
+
+    public ReplicaWatch ReplicaWatch { get; }
 
     public long Revision => Volatile.Read(ref _revision);
 
@@ -85,7 +92,11 @@ internal sealed class Supervisor : IDisposable
             {
                 Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal),
             },
-            Warnings = { _site.Isolation.Warnings },
+            Warnings =
+            {
+                _site.Isolation.Warnings,
+                Replicas.Link.Warning is { } warning ? [warning] : Array.Empty<string>(),
+            },
             NetworkProblem = _site.Networks.Warning ?? "",
             Protocol = ProtocolVersion.Current,
             Router = _site.Networks.RouterInode,
@@ -99,11 +110,14 @@ internal sealed class Supervisor : IDisposable
             Group = _site.Isolation.Group,
             Volumes = { _site.Volumes.All },
             Incoming = { _site.Volumes.AllIncoming },
+            Replicas = { Replicas.Views },
+            CanReplicate = Replicas.CanReplicate,
         };
 
     public void Dispose()
     {
         Leases.Dispose();
+        ReplicaWatch.Dispose();
         _alarm.Dispose();
     }
 

@@ -9,7 +9,13 @@ public static class VolumeChanges
     public const string InUse = " still uses the volumes.";
 
     /// <exception cref="InstanceRefusedException">It would harm data or an instance.</exception>
-    public static void Make(VolumeChange change, LauncherSite site, InstanceTable table)
+    /// <param name="replaceContent">Copies a folder into the ready copy of an owner, in place of its content.</param>
+    public static void Make(
+        VolumeChange change,
+        LauncherSite site,
+        InstanceTable table,
+        Action<string, string>? replaceContent = null
+    )
     {
         var (volumes, owner, id) = (site.Volumes, change.Owner, change.Id);
         VolumeStore.DemandNames(owner, change.Names.Concat(change.Mounts.Keys));
@@ -18,6 +24,8 @@ public static class VolumeChanges
         using var held = table.LockVolumes(owner);
         try
         {
+            if (site.Replicas.HasCopy(owner) && TryMakeOnCopy(change, site, table, replaceContent))
+                return;
             switch (change.Kind)
             {
                 case VolumeChangeKind.Prepare when change.IsStaging && volumes.UserOf(owner) is { } own:
@@ -72,6 +80,36 @@ public static class VolumeChanges
         {
             volumes.Refresh();
         }
+    }
+
+    // The folder is a mount point, or will be one, so no other can take its name. Returns false for a change that needs no care.
+    private static bool TryMakeOnCopy(
+        VolumeChange change,
+        LauncherSite site,
+        InstanceTable table,
+        Action<string, string>? replaceContent
+    )
+    {
+        var (volumes, owner, id) = (site.Volumes, change.Owner, change.Id);
+        if (change.Kind is VolumeChangeKind.Seal or VolumeChangeKind.Unseal or VolumeChangeKind.Expire)
+            throw new InstanceRefusedException($"The volumes of {owner} have two copies, so they can't be moved.");
+        if (change.Kind is not (VolumeChangeKind.Activate or VolumeChangeKind.Replace))
+            return false;
+        if (volumes.Incoming.Find(owner, id) is not { } copy)
+            return true;
+        if (!copy.Complete)
+            throw new InstanceRefusedException($"The incoming copy of {owner} is not complete.");
+        site.Replicas.Demand([owner], replicated: [owner]);
+        if (change.Kind == VolumeChangeKind.Activate && volumes.Mounted.Find(owner) is { Names.Count: > 0 })
+            throw new InstanceRefusedException(
+                $"This node has other volumes of {owner}. Delete them with 'crux volume rm'."
+            );
+        if (!copy.Committed)
+            DemandUnused(new(owner, []), table);
+        if (!copy.Committed || volumes.Incoming.DropMounts(copy))
+            (replaceContent ?? throw new InvalidOperationException())(owner, volumes.Incoming.FolderOf(owner, id));
+        volumes.Incoming.Discard(owner, id);
+        return true;
     }
 
     private static void Commit(IncomingStore incoming, string owner, ulong id, InstanceTable table)

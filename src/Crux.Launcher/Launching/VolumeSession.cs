@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Protocol;
+using Crux.Launcher.Replicas;
 using Crux.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -23,16 +24,19 @@ internal static class VolumeSession
     public static VolumeRunEnd Run(LauncherSite site, InstanceTable table, VolumeRun run, NetworkStream caller)
     {
         DemandValid(run);
+        // One that only fills an incoming copy does not get the owner's folder.
+        string[] owners = run.Incoming == 0 || run.WithSource ? [run.Owner] : [];
+        site.Replicas.Demand(owners, replicated: []);
         var places = VolumePlaces.Of(run, site.Volumes);
         if (places.User is { } user)
-            return Run(site, new VolumeSandbox(site, run, places, user), caller);
+            return Run(site, new VolumeSandbox(site, run, places, user), owners, caller);
 
         var end = new VolumeRunEnd();
-        table.WithVolumeUser(drawn => end = Run(site, new VolumeSandbox(site, run, places, drawn), caller));
+        table.WithVolumeUser(drawn => end = Run(site, new VolumeSandbox(site, run, places, drawn), owners, caller));
         return end;
     }
 
-    private static VolumeRunEnd Run(LauncherSite site, VolumeSandbox sandbox, NetworkStream caller)
+    private static VolumeRunEnd Run(LauncherSite site, VolumeSandbox sandbox, string[] owners, NetworkStream caller)
     {
         var sockets = Libc.CreateSocketPair();
         var errors = Libc.CreatePipe();
@@ -47,6 +51,9 @@ internal static class VolumeSession
             var messages = new List<byte>();
             var exitCode = ExecSession.Finish(process, () =>
             {
+                using var program = owners.Any(site.Replicas.HasCopy)
+                    ? FolderProgram.Admit(site, process, owners)
+                    : null;
                 // Each end must see it when the other closes.
                 inside.Dispose();
                 caller.Write(Wire.Frame(new Reply { Descriptors = true }));

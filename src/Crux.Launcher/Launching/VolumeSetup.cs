@@ -31,7 +31,7 @@ internal sealed class VolumeSetup(LauncherSite site, StoredSpec stored, Action<A
         {
             var id = _spec.IdOf(volume);
             if (_spec.HasUserOfVolumes && id.Owner == _spec.SlotName)
-                Create(volume, stored.User);
+                Create(volume, site.Volumes.UserOf(id.Owner) ?? stored.User);
             else if (site.Volumes.UserOf(id.Owner) is { } user)
                 Create(volume, user);
             else
@@ -55,8 +55,8 @@ internal sealed class VolumeSetup(LauncherSite site, StoredSpec stored, Action<A
     {
         var id = _spec.IdOf(volume);
         var isNamed = volume.Owner.Length > 0;
-        if (isNamed)
-            stored.VolumeUsers[volume.Owner] = user;
+        if (isNamed || user != stored.User)
+            stored.VolumeUsers[id.Owner] = user;
         if (site.Volumes.Create(id, user, path => Fill(volume, path, user)))
             _created.Add(id);
         else if (isNamed)

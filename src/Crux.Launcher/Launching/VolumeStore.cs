@@ -27,6 +27,8 @@ public sealed class VolumeStore(string root)
     // Its own, because the volumes may be on another file system.
     public Trash Trash { get; } = new(Path.Combine(root, ".trash"));
 
+    public MountedFolders Mounted { get; } = new();
+
     public IncomingStore Incoming => new(Path.Combine(root, ".incoming"), Trash);
 
     public IReadOnlyList<IncomingCopy> AllIncoming
@@ -84,7 +86,18 @@ public sealed class VolumeStore(string root)
 
     public string FolderOf(string owner) => Path.Combine(root, owner);
 
-    public uint? UserOf(string owner) => VolumeUser.Read(FolderOf(owner));
+    public uint? UserOf(string owner) =>
+        Mounted.Find(owner) is { } mounted ? mounted.User : VolumeUser.Read(FolderOf(owner));
+
+    /// <summary>Whether the owner's folder is the content of a replicated file system.</summary>
+    public bool IsMounted(string owner) => Mounted.Find(owner) is not null;
+
+    /// <summary>Whether the owner has a folder on the node's own disk that instances may use.</summary>
+    public bool HasPlain(string owner) => !IsMounted(owner) && UserOf(owner) is not null && SealOf(owner) == 0;
+
+    /// <summary>The volumes in a folder.</summary>
+    public static List<string> NamesIn(string folder) =>
+        [.. new DirectoryInfo(folder).GetDirectories().Select(it => it.Name).Where(name => name[0] != '.')];
 
     /// <summary>0 if the volumes have none.</summary>
     public ulong SealOf(string owner) =>
@@ -108,7 +121,10 @@ public sealed class VolumeStore(string root)
             );
         var parent = Directory.CreateDirectory(Path.Combine(root, id.Owner), Modes.Searchable).FullName;
         if (UserOf(id.Owner) != user)
+        {
             VolumeUser.Write(parent, user);
+            Mounted.Reread(id.Owner);
+        }
         if (DurableFile.IsThere(PathOf(id)))
             return false;
         var fresh = Directory.CreateDirectory(Path.Combine(parent, Unfinished), Modes.Private).FullName;
@@ -117,6 +133,7 @@ public sealed class VolumeStore(string root)
             _unconfirmed.Add(id);
         Directory.Move(fresh, PathOf(id));
         Libc.Flush(parent);
+        Mounted.Reread(id.Owner);
         Libc.Flush(root);
         return true;
     }
@@ -137,6 +154,11 @@ public sealed class VolumeStore(string root)
         {
             // The cached list may still have it.
             Confirm(id);
+            return;
+        }
+        if (Mounted.Find(id.Owner) is { } mounted)
+        {
+            RemoveMounted(id, mounted);
             return;
         }
         var removed = ListOf(id.Owner).Count() == 1 ? Path.Combine(root, id.Owner) : PathOf(id);
@@ -234,8 +256,26 @@ public sealed class VolumeStore(string root)
         }
     }
 
+    // The folder itself stays, because it is a mount point. A rename can't leave its mount, so this goes through the other one.
+    private void RemoveMounted(VolumeId id, MountedFolders.Entry mounted)
+    {
+        if (mounted is not { Content: { } content, Trash: { } trash })
+            return;
+        trash.Add(Path.Combine(content, id.Name));
+        Libc.Flush(content);
+        Mounted.Reread(id.Owner);
+        lock (_gate)
+        {
+            _sizes.Remove(id.ToString());
+            Confirm(id);
+        }
+        trash.Empty();
+    }
+
     private string[] SealFilesOf(string owner) =>
-        Directory.Exists(FolderOf(owner)) ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*") : [];
+        !IsMounted(owner) && Directory.Exists(FolderOf(owner))
+            ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*")
+            : [];
 
     // The old volumes go only if the new ones are in their place, and on disk.
     private void EndExchange(string owner)
@@ -271,12 +311,14 @@ public sealed class VolumeStore(string root)
     private IEnumerable<VolumeStatus> ListOf(string owner)
     {
         var seal = SealOf(owner);
-        foreach (var path in Directory.GetDirectories(FolderOf(owner)).Where(it => Path.GetFileName(it)[0] != '.'))
+        // A copy's mount point may have been removed just now.
+        var names = Mounted.Find(owner)?.Names ?? (Directory.Exists(FolderOf(owner)) ? NamesIn(FolderOf(owner)) : []);
+        foreach (var name in names)
         {
             var volume = new VolumeStatus
             {
-                Id = $"{owner}.{Path.GetFileName(path)}",
-                Path = path,
+                Id = $"{owner}.{name}",
+                Path = Path.Combine(FolderOf(owner), name),
                 Seal = seal,
             };
             lock (_gate)

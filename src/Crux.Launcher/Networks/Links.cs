@@ -15,6 +15,7 @@ public sealed class Links : IDisposable
         GetLink = 18,
         SetLink = 19,
         NewAddress = 20,
+        DeleteAddress = 21,
         NewRoute = 24,
         DeleteRoute = 25,
         NewNeighbour = 28,
@@ -160,6 +161,13 @@ public sealed class Links : IDisposable
         byte[] header = [Internet, 32, 0, isHidden ? HostScope : default, .. BitConverter.GetBytes(IndexOf(name))];
         var request = new NetlinkMessage(NewAddress, NetlinkMessage.CreateOrReplace, header);
         _kernel.Ask(request.Add(LocalAddress, BytesOf(address)), $"assign {Ipv4.Format(address)}");
+    }
+
+    /// <summary>It does nothing if the interface lacks the address.</summary>
+    public void Unassign(string name, uint address)
+    {
+        byte[] header = [Internet, 32, 0, 0, .. BitConverter.GetBytes(IndexOf(name))];
+        _kernel.TryAsk(new NetlinkMessage(DeleteAddress, 0, header).Add(LocalAddress, BytesOf(address)));
     }
 
     /// <summary>Brings an interface up, and returns its index.</summary>

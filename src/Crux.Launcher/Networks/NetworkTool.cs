@@ -7,14 +7,19 @@ namespace Crux.Launcher.Networks;
 /// <summary>Runs a program such as nft or wg in the calling thread's network namespace, and waits for it.</summary>
 internal static class NetworkTool
 {
-    public static (bool Succeeded, string Output) Run(string path, string[] arguments, string standardInput = "")
+    public static (bool Succeeded, string Output) Run(
+        string path,
+        string[] arguments,
+        string standardInput = "",
+        string[]? environment = null
+    )
     {
         var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
         using SafeFileHandle inReader = input.Reader,
             inWriter = input.Writer,
             outReader = output.Reader,
             outWriter = output.Writer;
-        var pid = Spawner.Start([path, .. arguments], [], new(outWriter, Input: inReader));
+        var pid = Spawner.Start([path, .. arguments], environment ?? [], new(outWriter, Input: inReader));
         inReader.Dispose();
         outWriter.Dispose();
         string text;

@@ -120,7 +120,9 @@ internal sealed class LinkDriver(string name, SafeFileHandle router, Links inRou
         if (isNew || _echo is null || !_plan.Blocks.Take(1).Contains(own))
             OpenEcho(own);
         if (isNew || !plan.Peers.Equals(_plan.Peers) || _problem.Length > 0)
-            _device.SetPeers(plan.Peers);
+            _device.SetPeers(
+                plan.Peers.Select(it => new TunnelPeer(it.Key, it.Endpoint, it.Blocks.Select(InstanceRange.BlockOf)))
+            );
         var now = Libc.BootMs;
         var mutual = plan.Peers.Where(peer => peer.IsMutual).ToList();
         _probes = mutual.ToDictionary(

@@ -3,18 +3,18 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Crux.Launcher.Networks;
-using Crux.Launcher.Protocol;
 using Crux.Linux;
 using Google.Protobuf;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Launcher.Routing;
 
-/// <summary>The router's interface to other nodes: the kernel's WireGuard, or else that of wireguard-go.</summary>
+/// <summary>An interface to other nodes: the kernel's WireGuard, or else that of wireguard-go.</summary>
 /// <remarks>
 /// Not thread-safe. It is created on the machine's network and then moved, so its UDP socket stays there and passes no forward chain.
 /// Its key is never stored: a new device has a new one, which also tells its peers that their sessions are gone.
 /// </remarks>
+/// <param name="router">The namespace that has it: the router's, or the machine's own.</param>
 /// <param name="inRouter">The interfaces of <paramref name="router"/>.</param>
 internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links inRouter)
 {
@@ -62,7 +62,7 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
 
     /// <summary>Changes only the peers that differ, so the others keep their sessions.</summary>
     /// <exception cref="IOException">The device refuses.</exception>
-    public void SetPeers(IEnumerable<LinkPeer> peers)
+    public void SetPeers(IEnumerable<TunnelPeer> peers)
     {
         var wanted = peers.ToDictionary(peer => peer.Key, Describe);
         var removals = _peers.Keys.Except(wanted.Keys).SelectMany(key => new[] { "peer", key.ToBase64(), "remove" });
@@ -88,12 +88,12 @@ internal sealed class WireGuardDevice(string name, SafeFileHandle router, Links 
             (_sockets ??= TunnelSockets.Find(name)).Enlarge();
     }
 
-    private static string Describe(LinkPeer peer) =>
+    private static string Describe(TunnelPeer peer) =>
         $"""
             [Peer]
             PublicKey = {peer.Key.ToBase64()}
             Endpoint = {IPEndPoint.Parse(peer.Endpoint)}
-            AllowedIPs = {string.Join(", ", peer.Blocks.Select(InstanceRange.BlockOf))}
+            AllowedIPs = {string.Join(", ", peer.Ranges)}
 
             """;
 

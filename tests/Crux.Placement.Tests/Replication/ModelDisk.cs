@@ -1,6 +1,6 @@
-using Crux.Contracts.Instances;
 using System.Collections.Immutable;
 using System.Numerics;
+using Crux.Contracts.Instances;
 using Crux.Scheduling.Replication;
 
 namespace Crux.Placement.Tests.Replication;

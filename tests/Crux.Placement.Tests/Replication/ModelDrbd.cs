@@ -1,5 +1,5 @@
-using Crux.Contracts.Instances;
 using System.Numerics;
+using Crux.Contracts.Instances;
 using Crux.Scheduling.Replication;
 
 namespace Crux.Placement.Tests.Replication;

@@ -1,0 +1,92 @@
+using Crux.Linux;
+
+namespace Crux.Launcher.Replicas;
+
+/// <summary>The two loops that follow DRBD. One reads its states at each event, and never waits for a program. The other tends the copies.</summary>
+internal sealed class ReplicaWatch(Action<string> log) : IDisposable
+{
+    /// <summary>While a copy is frozen, its users are paused again and again, in case something has let them go on.</summary>
+    private const int FrozenPeriodMs = 50;
+
+    /// <summary>Free space and the progress of a resync have no events.</summary>
+    private const int PeriodMs = 1_000;
+
+    /// <summary>Between two looks for newly installed programs.</summary>
+    private const int SupportPeriodMs = 5_000;
+
+    private readonly BootAlarm _observer = new(),
+        _tender = new();
+    private DrbdEvents? _events;
+    private long _listenAtMs;
+    private string _lastProblem = "";
+
+    public void Wake() => _observer.Wake();
+
+    public void Observe(ReplicaTable table, CancellationToken stopping)
+    {
+        using var registration = stopping.Register(Wake);
+        while (!stopping.IsCancellationRequested)
+        {
+            var isFrozen = false;
+            Try(() => isFrozen = table.Observe());
+            var hasCopies = table.Views.Count > 0;
+            Try(() => Listen(hasCopies));
+            // Without events, a freeze must still be seen at once.
+            var periodMs = isFrozen || _events is null ? FrozenPeriodMs : PeriodMs;
+            var untilMs = hasCopies ? Libc.BootMs + periodMs : long.MaxValue;
+            if (hasCopies && table.HasUrgentWork)
+                _tender.Wake();
+            if (_events is null)
+                _observer.Wait(untilMs);
+            else if (_observer.Wait(untilMs, _events.Descriptor).Contains(_events.Descriptor) && !_events.TrySkip())
+                Listen(isWanted: false);
+        }
+        Listen(isWanted: false);
+    }
+
+    public void Tend(ReplicaTable table, CancellationToken stopping)
+    {
+        using var registration = stopping.Register(_tender.Wake);
+        while (!stopping.IsCancellationRequested)
+        {
+            _tender.Wait(Libc.BootMs + (table.Views.Count > 0 ? PeriodMs : SupportPeriodMs));
+            if (!table.CanReplicate)
+                Try(() => table.FindSupport());
+            Try(table.Tend);
+        }
+    }
+
+    public void Dispose()
+    {
+        _observer.Dispose();
+        _tender.Dispose();
+    }
+
+    private void Listen(bool isWanted)
+    {
+        if (!isWanted)
+        {
+            _events?.Dispose();
+            _events = null;
+        }
+        else if (_events is null && Libc.BootMs >= _listenAtMs)
+        {
+            _listenAtMs = Libc.BootMs + SupportPeriodMs;
+            _events = new();
+        }
+    }
+
+    private void Try(Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (Exception problem) when (problem is not OutOfMemoryException)
+        {
+            // No copy may end the launcher: it enforces leases.
+            if (Interlocked.Exchange(ref _lastProblem, problem.Message) != problem.Message)
+                log($"Can't look after the copies of volumes: {problem.Message}");
+        }
+    }
+}

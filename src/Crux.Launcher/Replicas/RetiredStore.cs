@@ -1,0 +1,58 @@
+using System.Globalization;
+using Crux.Launcher.Disks;
+using Crux.Launcher.Launching;
+using Crux.Linux;
+
+namespace Crux.Launcher.Replicas;
+
+/// <summary>Retired copies, and plain folders that a copy has replaced. Each is in <c>OWNER@UNIXMS</c>, and is kept for a day.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class RetiredStore(string launcher)
+{
+    private static readonly TimeSpan Keep = TimeSpan.FromDays(1);
+
+    private readonly Lock _deleting = new();
+
+    public string Root { get; } = RootIn(launcher);
+
+    public static string RootIn(string launcher) => Path.Combine(LauncherSite.VolumesIn(launcher), ".retired-v1");
+
+    public void Add(string folder, string owner)
+    {
+        Directory.CreateDirectory(Root, Modes.Private);
+        var stamp = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        while (Directory.Exists(Path.Combine(Root, $"{owner}@{stamp}")))
+            stamp++;
+        Directory.Move(folder, Path.Combine(Root, $"{owner}@{stamp}"));
+        Libc.Flush(Root);
+        Libc.Flush(Path.GetDirectoryName(folder)!);
+    }
+
+    public void Expire()
+    {
+        var limit = (DateTimeOffset.UtcNow - Keep).ToUnixTimeMilliseconds();
+        Delete((_, stamp) => stamp < limit);
+    }
+
+    /// <summary>Deletes all, and returns their bytes.</summary>
+    public long Prune() => Delete((_, _) => true);
+
+    public void Remove(string owner) => Delete((name, _) => name == owner);
+
+    private long Delete(Func<string, long, bool> isDue)
+    {
+        lock (_deleting)
+        {
+            var due = (Directory.Exists(Root) ? Directory.GetDirectories(Root) : [])
+                .Where(path =>
+                    Path.GetFileName(path).Split('@') is [var owner, var number]
+                    && long.TryParse(number, CultureInfo.InvariantCulture, out var stamp)
+                    && isDue(owner, stamp)
+                )
+                .ToList();
+            var bytes = TreeSizes.Of(due, Root).Values.Sum();
+            due.ForEach(Trash.Delete);
+            return bytes;
+        }
+    }
+}
