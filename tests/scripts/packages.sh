@@ -114,6 +114,11 @@ find_guests() {
     unpack_packages "$PWD/artifacts/guests" user-mode-linux drbd-utils kmod libkmod2 socat libwrap0 && export CRUX_TEST_GUESTS=$PWD/artifacts/guests
 }
 
+# Unpacks Patroni with the modules of Python that it needs for etcd.
+unpack_patroni() {
+    unpack_packages "$PWD/artifacts/patroni" patroni python3-{click,colorama,dateutil,dnspython,etcd,pkg-resources,prettytable,psutil,six,urllib3,wcwidth,yaml}
+}
+
 find_peers() {
     if { chosen Crux.Compose.Tests || chosen Crux.System.Tests; } && ! find_compose; then
         say "Missing: Docker Compose 2 or later, so the tests that compare with it are skipped. Install it or micromamba, or name it in CRUX_TEST_COMPOSE."
