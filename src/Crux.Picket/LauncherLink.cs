@@ -175,6 +175,10 @@ public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, Pic
         }
     }
 
+    /// <summary>Gives a value now, and after each snapshot has been applied.</summary>
+    public IAsyncEnumerable<object> WatchAsync(CancellationToken cancellationToken) =>
+        _state.WatchAsync(cancellationToken);
+
     /// <summary>Makes all calls fail, because the node has stopped.</summary>
     public void Close() => _state.Publish(new(0, "The node is stopping."));
 

@@ -78,4 +78,32 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
         Message = "The step {Step} of a move fails for the volumes of {Owner}: {Problem}"
     )]
     public partial void VolumeChangeDelayed(string owner, Contracts.Instances.VolumeChangeKind step, string problem);
+
+    [LoggerMessage(
+        EventId = 6780,
+        Level = LogLevel.Information,
+        Message = "The step {Step} is done for this node's copy of {Owner}."
+    )]
+    public partial void CopyStepDone(string owner, Contracts.Instances.ReplicaCommand step);
+
+    [LoggerMessage(
+        EventId = 6781,
+        Level = LogLevel.Warning,
+        Message = "This node's copy of {Owner} is stuck after the step {Step}: {Problem}"
+    )]
+    public partial void CopyStepFails(string owner, Contracts.Instances.ReplicaCommand step, string problem);
+
+    [LoggerMessage(
+        EventId = 6782,
+        Level = LogLevel.Information,
+        Message = "Group info now says that {Primary} has the primary copy of {Owner}, and that the copy on {Secondary} is {State}."
+    )]
+    public partial void CopiesRecorded(string owner, string primary, string secondary, string state);
+
+    [LoggerMessage(
+        EventId = 6783,
+        Level = LogLevel.Debug,
+        Message = "The node with the other copy of a folder has not answered: {Problem}"
+    )]
+    public partial void KeysNotExchanged(string problem);
 }

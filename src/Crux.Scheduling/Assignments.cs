@@ -29,6 +29,8 @@ public static class Assignments
         && report.Volumes.Equals(other.Volumes)
         && report.DiskUsers == other.DiskUsers
         && Equals(report.Moves, other.Moves)
+        && report.Replicas.Equals(other.Replicas)
+        && report.ReplicaProblems.Equals(other.ReplicaProblems)
         && report.Views.Equals(other.Views)
         && report.Followed.Equals(other.Followed)
         && report.Fetched.Equals(other.Fetched)

@@ -75,6 +75,10 @@ public sealed record IntentSnapshot
     /// <summary>By api and index.</summary>
     public ImmutableSortedDictionary<string, ReplicaSet> Replicas { get; init; } = Maps.ByName<ReplicaSet>();
 
+    /// <summary>The keys of <see cref="Replicas"/>, by api.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> ReplicaOwners { get; init; } =
+        Maps.ByName<ImmutableSortedSet<string>>();
+
     /// <summary>By application.</summary>
     public ImmutableSortedDictionary<string, EnvoyRecord> Envoys { get; init; } = Maps.ByName<EnvoyRecord>();
 
@@ -254,7 +258,7 @@ public sealed record IntentSnapshot
             IntentKeys.Mounts => this with { Mounts = Set(Mounts, name, entry, Parse<VolumeBinding>) },
             IntentKeys.LastImages => this with { LastImages = Set(LastImages, name, entry, Parse<LastImage>) },
             IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
-            IntentKeys.Replicas => this with { Replicas = Set(Replicas, name, entry, Parse<ReplicaSet>) },
+            IntentKeys.Replicas => WithReplicas(name, entry),
             IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
             IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },
             IntentKeys.Updates => this with { Updates = Set(Updates, name, entry, ReadDocument) },
@@ -298,6 +302,15 @@ public sealed record IntentSnapshot
             }
             : next;
     }
+
+    private IntentSnapshot WithReplicas(string owner, InfoEntry? entry) =>
+        VolumeId.In(owner, "any").Service is { } api
+            ? this with
+            {
+                Replicas = Set(Replicas, owner, entry, Parse<ReplicaSet>),
+                ReplicaOwners = Index(ReplicaOwners, api, owner, isIn: entry is not null),
+            }
+            : this;
 
     private IntentSnapshot WithListVolumes(string list, InfoEntry? entry)
     {

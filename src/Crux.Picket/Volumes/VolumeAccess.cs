@@ -15,6 +15,8 @@ public sealed class VolumeAccess(PicketSystem picket)
     public IReadOnlyList<IncomingCopy> Incoming =>
         [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
 
+    public ReplicaAccess Replicas { get; } = new(picket);
+
     /// <summary>The folders whose volumes a one-off command has now.</summary>
     public IEnumerable<string> OneOffOwners =>
         picket

@@ -4,6 +4,7 @@ using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Placement.Replicas;
 using Crux.Placement.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling;
@@ -21,6 +22,7 @@ public sealed class DeanDriver(
     ShareStore store,
     Wakeup changed,
     MoveDriver moves,
+    ReplicaDriver replicas,
     NodeContext node,
     IPicket picket,
     IPastiche pastiche,
@@ -61,7 +63,8 @@ public sealed class DeanDriver(
             _witness.RunAsync,
             _unpacker.RunAsync,
             _surveyor.RunAsync,
-            token => moves.RunAsync(changed.Set, token)
+            token => moves.RunAsync(changed.Set, token),
+            token => replicas.RunAsync(() => Update(() => machine.Replicas = replicas.Copies), token)
         );
     }
 
@@ -78,6 +81,7 @@ public sealed class DeanDriver(
             var report = machine.Report(inventory);
             // Before the volumes, so that a copy that becomes one just now is reported as at least one of both.
             report.Moves = moves.Report();
+            replicas.AddTo(report);
             report.Volumes.AddRange(picket.Volumes);
             foreach (var (key, problem) in _prepared)
             {
@@ -115,6 +119,7 @@ public sealed class DeanDriver(
         });
         _witness.Take(machine.Duties);
         moves.Take(machine.Duties.Moves);
+        replicas.Take(machine.Duties.Replicas);
         return true;
     }
 

@@ -7,6 +7,7 @@ using Crux.Picket;
 using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 using Crux.Placement.Commands;
+using Crux.Placement.Replicas;
 using Crux.Placement.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling;
@@ -53,6 +54,8 @@ public sealed class DeanSystem(
 
     private MoveDriver Moves { get; } = new(node, volumes);
 
+    private ReplicaDriver Replicas { get; } = new(node, info, volumes?.Replicas);
+
     // A proctor that gets this node's reports names the disk itself.
     private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
@@ -80,6 +83,7 @@ public sealed class DeanSystem(
             .AddSingleton(info)
             .AddSingleton(picket)
             .AddSingleton(Moves)
+            .AddSingleton(Replicas)
             .AddSingleton(new OneOffRunner(node, info, picket, pastiche, manifests, ProctorLink.LeaderOf))
             .AddSingleton<CommandDeskService>();
 
@@ -90,6 +94,7 @@ public sealed class DeanSystem(
         routes.MapGrpcService<DeanPeersService>();
         routes.MapGrpcService<CommandPeersService>();
         routes.MapGrpcService<MovePeersService>();
+        routes.MapGrpcService<ReplicaPeersService>();
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -114,6 +119,7 @@ public sealed class DeanSystem(
             store,
             new Wakeup(node.Clock.Time),
             Moves,
+            Replicas,
             node,
             picket,
             pastiche,

@@ -5,6 +5,7 @@ using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Plumbing;
 using Crux.Scheduling;
+using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
 
@@ -25,6 +26,8 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
     {
         if (!request.Cancel)
             await DemandProctorAsync(cancellationToken);
+        if (await FindReplicasAsync(request.Volume, cancellationToken) is { } replicas)
+            return await WriteAsync(catalog => [SwitchOf(request, catalog, replicas)], cancellationToken);
         return await WriteAsync(
             catalog => IsRepeated(request, catalog.Intent) ? [] : [ChangeOf(request, catalog)],
             cancellationToken
@@ -94,6 +97,27 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
             }
             return changes;
         }
+    }
+
+    private static InfoTransaction SwitchOf(MoveRequest request, Catalog catalog, ReplicaState replicas)
+    {
+        if (request.Cancel)
+            throw CallFault.Refused("A switchover takes seconds, and can't be cancelled. Move the volume back after it.");
+        var owner = request.Volume[..request.Volume.LastIndexOf('.')];
+        return SwitchRequests.Try(catalog, owner, request.To, replicas, out var problem)
+            ?? throw CallFault.Refused(problem);
+    }
+
+    // Null for a volume with one copy.
+    private async Task<ReplicaState?> FindReplicasAsync(string volume, CancellationToken cancellationToken)
+    {
+        if (
+            !VolumeId.TryParse(volume, out var id)
+            || !(await reader.ReadAsync(cancellationToken)).Replicas.ContainsKey(id.Owner)
+        )
+            return null;
+        var state = await queries.GetStateAsync(new() { IncludeVolumes = true, OnlySummary = true }, cancellationToken);
+        return state.Volumes.FirstOrDefault(it => it.Id == volume && it.Replicas is not null)?.Replicas;
     }
 
     // So that an operator can wait for it again, or add --force.

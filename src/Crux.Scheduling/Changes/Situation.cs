@@ -54,7 +54,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     public IntentSnapshot Intent => Catalog.Intent;
 
     /// <summary>The services that a list, a node or a binding knows of.</summary>
-    public IEnumerable<string> Names => Catalog.Services.Keys.Union(Book.Services).Union(Intent.VolumeIds.Keys);
+    public IEnumerable<string> Names =>
+        Catalog.Services.Keys.Union(Book.Services).Union(Intent.VolumeIds.Keys).Union(Intent.ReplicaOwners.Keys);
 
     public StorageFacts Storage => new(Catalog, Book, Absent, StorageOf, InputFor) { TriedList = TriedList };
 

@@ -33,6 +33,9 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     /// <summary>Picket's newest list.</summary>
     public IReadOnlyList<InstanceStatus> Statuses { get; set; } = [];
 
+    /// <summary>The node's copies of replicated folders.</summary>
+    public IReadOnlyList<ReplicaView> Replicas { get; set; } = [];
+
     /// <summary>Whether a request is open, and <see cref="Step"/> must be called again even if nothing changes.</summary>
     public bool HasRequests => _starts.Count > 0 || _stops.Count > 0 || _held.Count > 0 || WithNewFiles.Any();
 
@@ -234,7 +237,15 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
 
     private string? FindUnmet(WantedInstance instance) =>
         _held.GetValueOrDefault(instance.Spec.Id)
+        ?? FindClosedCopy(instance.Spec)
         ?? (instance.Spec.Beside is { } beside ? FindUnmetOfSidecar(instance.Spec, beside) : FindUnmetAfter(instance));
+
+    // As after a reboot, when the other node may have taken over.
+    private string? FindClosedCopy(InstanceSpec spec) =>
+        spec
+            .ReplicatedOwners.Where(owner => !Replicas.Any(it => it.Owner == owner && it is { Ready: true, Frozen: false }))
+            .Select(owner => $"waits for this node's copy of {HordeNames.LocalOf(owner)} to open")
+            .FirstOrDefault();
 
     private string? FindUnmetOfSidecar(InstanceSpec spec, BesideSpec beside)
     {

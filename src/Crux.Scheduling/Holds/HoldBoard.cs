@@ -1,6 +1,9 @@
 using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Replication;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Holds;
 
@@ -59,7 +62,7 @@ internal sealed class HoldBoard
         var haveAllReported = book.Nodes.Count >= members;
         Expected.Update(intent, book, now);
         _startEnds = Instant.Min(
-            Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp(haveAllReported)),
+            Instant.Max(EndOfStart(haveAllReported, intent, book), EndOfPowerUp(haveAllReported)),
             _began + LongestStart
         );
         _isStarting &= now < _startEnds;
@@ -108,12 +111,26 @@ internal sealed class HoldBoard
             ? _lastArrival + (haveAllReported ? Graces.Lost : Graces.Member)
             : _began;
 
-    // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
+    // The copies of a folder stay connected while a daemon restarts. So the machine is down if the other copy goes on alone.
+    private bool AreAwaitedDown(IntentSnapshot intent, NodeBook book)
+    {
+        if (Expected.Awaited.Count == 0)
+            return false;
+        var down =
+            from it in intent.Replicas
+            where it.Value is { IsLive: true, Mirrored: false, Restored: false, IsNew: false }
+            let folder = new ReplicatedFolder(it.Key, it.Value, intent, book)
+            where folder.PrimaryCopy is { Link: not CopyLink.Connected }
+            select folder.Secondary;
+        return down.ToHashSet().IsSupersetOf(Expected.Awaited.Select(it => it.Node));
+    }
+
+    // Otherwise a later proctor waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.
-    private Instant EndOfStart(bool haveAllReported)
+    private Instant EndOfStart(bool haveAllReported, IntentSnapshot intent, NodeBook book)
     {
         if (haveAllReported)
-            return _epoch > 1 ? _began + Graces.Lost : _began;
+            return _epoch > 1 && !AreAwaitedDown(intent, book) ? _began + Graces.Lost : _began;
         return Instant.Max(_began + (_epoch > 1 ? Graces.Member : Graces.Lost), _lastArrival + (Graces.Lost / 2));
     }
 }

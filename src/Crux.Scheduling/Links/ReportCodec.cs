@@ -54,6 +54,8 @@ public sealed class ReportCodec
             Fetched = { rest.Fetched },
             Volumes = { rest.Volumes },
             Moves = rest.Moves,
+            Replicas = { rest.Replicas },
+            ReplicaProblems = { rest.ReplicaProblems },
             DiskUsers = rest.DiskUsers,
             Level = rest.Level,
             StoreId = rest.StoreId,

@@ -2,6 +2,7 @@ using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
+using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 using Google.Protobuf;
 
@@ -18,6 +19,8 @@ internal sealed class MoveDecisions(Situation situation, PlanningTable table, Fu
     public (Dictionary<string, VolumeMove> Records, string WaitsFor) Next(string owner, MoveBook moves)
     {
         var move = situation.Intent.Moves[owner];
+        if (move.CanUndo() && situation.Intent.Replicas.GetValueOrDefault(owner) is { IsLive: true })
+            return Only(move.Undo("Its volumes have got a second copy meanwhile."), "");
         if (move.Together.Count == 0 || !move.CanUndo())
         {
             // A list may have made named volumes of the folder since.

@@ -78,9 +78,12 @@ internal sealed class TargetChoice(
 
     /// <summary>In sentences; null if the node can take the instance, and no other of its service loses its place by that.</summary>
     public string? FindProblem(NodeRecord node, VolumeMove move) =>
-        (FindBar(node, move) ?? group?.PlannerIn(table).FindObstacle(node.Id) ?? FindRule(node.Id)) is { } reason
+        (FindBar(node, move) ?? FindMisfit(node.Id)) is { } reason
             ? $"{node.Inventory.Name} can't take it: {reason.TrimEnd('.')}."
             : null;
+
+    /// <summary>The rule or the lack of room that keeps the services off a node; null if they fit.</summary>
+    public string? FindMisfit(NodeId node) => group?.PlannerIn(table).FindObstacle(node) ?? FindRule(node);
 
     private string? FindBar(NodeRecord node, VolumeMove move) =>
         node.Id == MoveRecords.NodeOf(move.FromId) ? "the volumes are there now"

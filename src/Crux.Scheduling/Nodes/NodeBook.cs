@@ -14,7 +14,8 @@ public sealed class NodeBook
     private NameIndex<(NodeId Node, string Id)> _mounters = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
     private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(),
-        _incoming = new();
+        _incoming = new(),
+        _replicas = new();
     private NameIndex<NodeId> _callers = new();
 
     /// <summary>A step asks for these many times. A copy has none, because several threads read it.</summary>
@@ -27,7 +28,8 @@ public sealed class NodeBook
     public ImmutableSortedSet<NodeId> Away { get; private set; } = [];
 
     /// <summary>The services that have an instance or a volume.</summary>
-    public IEnumerable<string> Services => _instances.Names.Union(_volumes.Names).Where(name => name.Length > 0);
+    public IEnumerable<string> Services =>
+        _instances.Names.Union(_volumes.Names).Union(_replicas.Names).Where(name => name.Length > 0);
 
     public NodeBook Copy()
     {
@@ -77,6 +79,10 @@ public sealed class NodeBook
             Nodes[it.Node]
                 .Report.Moves.Incoming.First(copy => copy.Id == it.Id && copy.Owner == $"{service}.{it.Index}")
         );
+
+    /// <summary>The copies of a service's replicated folders that connected nodes have.</summary>
+    public IEnumerable<(NodeId Node, int Index, ulong Serial)> ReplicasOf(string service) =>
+        _replicas[service].Where(it => !Away.Contains(it.Node));
 
     /// <summary>The nodes that may have a client of a service.</summary>
     public IEnumerable<NodeId> CallersOf(string service) => _callers[service];
@@ -179,13 +185,17 @@ public sealed class NodeBook
         node
             .Services.Concat(node.Report.Views.Select(view => view.Service))
             .Concat(VolumesIn(node.Report).Select(it => it.Service))
-            .Concat(IncomingIn(node.Report).Select(it => it.Service));
+            .Concat(IncomingIn(node.Report).Select(it => it.Service))
+            .Concat(ReplicasIn(node.Report).Select(it => it.Service));
 
     private static IEnumerable<(string Service, int Index, ulong Id)> SealsIn(DeanReport? report) =>
         Parse((report?.Volumes ?? []).Where(volume => volume.Seal != 0).Select(volume => (volume.Id, volume.Seal)));
 
     private static IEnumerable<(string Service, int Index, ulong Id)> IncomingIn(DeanReport? report) =>
         Parse((report?.Moves?.Incoming ?? []).Select(copy => ($"{copy.Owner}.any", copy.Id)));
+
+    private static IEnumerable<(string Service, int Index, ulong Id)> ReplicasIn(DeanReport? report) =>
+        Parse((report?.Replicas ?? []).Select(copy => ($"{copy.Owner}.any", copy.Id?.Serial ?? 0)));
 
     private static IEnumerable<(string Service, int Index, ulong Id)> Parse(
         IEnumerable<(string Volume, ulong Id)> copies
@@ -277,6 +287,9 @@ public sealed class NodeBook
         }
         _seals = Update(_seals, SealsIn);
         _incoming = Update(_incoming, IncomingIn);
+        _replicas = Update(_replicas, ReplicasIn);
+        var changedCopies = (after?.Replicas ?? []).Except(before?.Replicas ?? []);
+        touched.UnionWith(changedCopies.Select(copy => VolumeId.In(copy.Owner, "any").Service).OfType<string>());
         if (!Equals(before?.Moves, after?.Moves))
             touched.UnionWith(IncomingIn(after).Select(it => it.Service));
         foreach (var service in CalledIn(before).Except(CalledIn(after)))

@@ -64,6 +64,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             .Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
             .Where(main =>
                 facts.FindUnmet(main.Slot) is null
+                && facts.Replicas.FindWait(facts.Service, main.Assignment.Index) is null
                 && !facts.Refusals.ContainsKey(main.Node)
                 && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program)
             );
@@ -94,6 +95,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             DiskBytes = program.DiskBytes,
             Volumes = { program.Volumes.Select(volume => volume.Name) },
             NamedVolumes = { facts.Named.IdsOf(service).Select(id => $"{id}") },
+            ReplicatedOwners = { facts.Replicas.ListOnCopies(service, index) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,

@@ -3,6 +3,7 @@ using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Services;
 
 namespace Crux.Scheduling.Proctor;
@@ -78,11 +79,14 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>The same for its rollout, with the documents that it needs; null if there are none.</summary>
     public InfoTransaction? RolloutChange { get; init; }
 
-    /// <summary>The same for the moves of its volumes.</summary>
+    /// <summary>The same for the moves and the copies of its volumes.</summary>
     public IReadOnlyList<InfoTransaction> MoveChanges { get; init; } = [];
 
     /// <summary>What those moves wait for, by api and index.</summary>
     public IReadOnlyDictionary<string, string> MovesWaitFor { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>By api and index, for its folders that have two copies or should have.</summary>
+    public IReadOnlyDictionary<string, PairNote> CopyNotes { get; init; } = ImmutableDictionary<string, PairNote>.Empty;
 
     /// <summary>When it must be stepped again even if nothing changes.</summary>
     public Instant Due { get; init; } = Instant.Never;

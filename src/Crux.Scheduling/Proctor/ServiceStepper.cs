@@ -10,6 +10,7 @@ using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Moves;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Rollouts;
 using Crux.Scheduling.Services;
 using Crux.Scheduling.Volumes;
@@ -54,7 +55,7 @@ internal sealed class ServiceStepper(
         var outcome = versions?.Effective is { } service
             ? StepPlanned(FactsOf(versions, service), situation, table)
             : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
-        outcome = StepMoves(outcome, new MoveStep(name, situation, volumes.Moves), table);
+        outcome = StepFolders(outcome, situation, volumes, table);
         foreach (var group in situation.Catalog.GroupsAt(name))
             new GroupBook(group, situation.Storage).Bind(name, volumes, table);
         InfoWrite[] bindings = [.. named?.Writes ?? [], .. volumes.Writes(), .. mounts?.Writes() ?? []];
@@ -99,6 +100,7 @@ internal sealed class ServiceStepper(
                 }
             );
             var records = situation.Book.RecordsOf(name);
+            var replicas = new ReplicaUse(situation.Storage, named!);
             var facts = new ServiceFacts(situation.Intent, versions, plan, instances, situation.Book.Nodes)
             {
                 Live =
@@ -108,12 +110,13 @@ internal sealed class ServiceStepper(
                         .OfType<Assignment>(),
                 ],
                 Leaving = records
-                    .Where(record => record.IsLeaving)
+                    .Where(record => record.IsLeaving && !replicas.IsFenced(record.Node, record.Origin))
                     .ToLookup(record => record.Report!.Status.Index, record => record.Node),
                 Excluded = situation.OccupantsAmong(table.ApartFrom(name)),
                 Volumes = volumes,
                 Mounts = mounts!,
                 Named = named!,
+                Replicas = replicas,
                 Pairs = pairs,
                 Health = health,
                 FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
@@ -132,24 +135,38 @@ internal sealed class ServiceStepper(
         }
     }
 
-    private ServiceOutcome StepMoves(ServiceOutcome outcome, MoveStep step, PlanningTable table)
+    private ServiceOutcome StepFolders(
+        ServiceOutcome outcome,
+        Situation situation,
+        VolumeBook volumes,
+        PlanningTable table
+    )
     {
-        step.Run(table, name => name == outcome.Name ? outcome.Plan : outcomeOf(name)?.Plan);
-        if (step.Due == Instant.Never && step.Changes.Count == 0)
+        var moves = new MoveStep(outcome.Name, situation, volumes.Moves);
+        moves.Run(table, PlanOf);
+        var pairs = new PairStep(outcome.Name, situation, volumes);
+        pairs.Run(table, PlanOf);
+        var due = Instant.Min(moves.Due, pairs.Due);
+        if (due == Instant.Never && moves.Changes.Count + pairs.Changes.Count == 0)
             return outcome;
+
         var duties = new SortedDictionary<NodeId, Duties>(outcome.Duties.ToDictionary());
-        foreach (var (node, duty) in step.Duties)
-        {
-            duties.TryAdd(node, new Duties());
-            duties[node].Moves.Add(duty);
-        }
+        foreach (var (node, duty) in moves.Duties)
+            On(node).Moves.Add(duty);
+        foreach (var (node, owner) in pairs.Duties)
+            On(node).Replicas.Add(owner);
         return outcome with
         {
             Duties = duties,
-            MoveChanges = step.Changes,
-            MovesWaitFor = step.WaitsFor,
-            Due = Instant.Min(outcome.Due, step.Due),
+            MoveChanges = [.. moves.Changes, .. pairs.Changes],
+            MovesWaitFor = moves.WaitsFor,
+            CopyNotes = pairs.Notes,
+            Due = Instant.Min(outcome.Due, due),
         };
+
+        ServicePlan? PlanOf(string name) => name == outcome.Name ? outcome.Plan : outcomeOf(name)?.Plan;
+
+        Duties On(NodeId node) => duties.TryGetValue(node, out var known) ? known : duties[node] = new Duties();
     }
 
     private static HashSet<string> ListMovable(ServiceFacts facts) =>

@@ -179,6 +179,7 @@ internal sealed class ShareComposer(ulong epoch)
             Unpack = { asked.SelectMany(it => it.Unpack).ToDictionary() },
             Survey = { asked.SelectMany(it => it.Survey).Distinct() },
             Moves = { asked.SelectMany(it => it.Moves) },
+            Replicas = { asked.SelectMany(it => it.Replicas) },
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
             Shadowing = { _shadowing.All },
         };

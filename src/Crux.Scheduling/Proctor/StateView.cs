@@ -87,6 +87,8 @@ public static class StateView
             {
                 var id = VolumeId.TryParse(volume.Id, out var parsed) ? parsed : default;
                 AddUsers(volume, id, situation.Catalog);
+                if (volume.State != VolumeStates.Orphaned)
+                    volume.Replicas = ReplicaViews.Describe(id.Owner, snapshot);
                 var own = FindWaitOfMove(id.Owner, volume.Move?.Record, snapshot);
                 // In these phases it is the instance that waits.
                 var isOfService =

@@ -31,7 +31,13 @@ internal static class Troubles
         var deferred = snapshot
             .Outcomes.Values.Where(it => it.OverdueEnvoy.Length > 0 && ServiceNames.IsIn(horde, it.Name))
             .Select(OfEnvoy);
-        List<Trouble> others = [.. stale, .. deferred, .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot)];
+        List<Trouble> others =
+        [
+            .. ReplicaViews.FindTroubles(snapshot, horde),
+            .. stale,
+            .. deferred,
+            .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot),
+        ];
         // Those of which nothing serves first.
         var troubles = nodes
             .Select(OfDisk)

@@ -115,7 +115,7 @@ public sealed class ReplicaMachine(NodeId self)
         return status.IsConnected ? Rest : Wait(ReplicaWait.Peer);
     }
 
-    private static ReplicaStep.Run StepDown(ReplicaStatus status)
+    internal static ReplicaStep.Run StepDown(ReplicaStatus status)
     {
         // The instances die first, or they would take the writes that a thaw completes as stored.
         if (status.IsOpen)

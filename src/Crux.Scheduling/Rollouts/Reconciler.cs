@@ -66,6 +66,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             RetireUnplanned(index, misplaced.GetValueOrDefault(index));
         Stops.AddRange(facts.Instances.Where(facts.IsOnOrphan).Except(Stops).ToList());
         FollowMoves();
+        FollowCopies();
         if (wave?.AwaitsOthers == true)
             WaitsFor = facts.Order.Unmet!;
         if (facts.Envoy is { IsAwaited: true } envoy)
@@ -92,17 +93,29 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         // Until its bindings name the new node, an instance would start there with an empty volume.
         Starts.RemoveAll(start => facts.Volumes.Moves.FindCutover(start.Slot.Index) is not null);
         // A draining node has no slot, and gets its instance back all the same.
-        var unplanned = facts.Volumes.Interrupted.Where(it =>
-            it.Index < Plan.Wanted && Plan.Slots.All(slot => slot.Index != it.Index)
-        );
-        foreach (
-            var slot in unplanned.Where(it => facts.At(it.Index).Count == 0 && facts.Volumes.Moves.IsConnected(it.Node))
-        )
+        var unplanned = facts
+            .Volumes.Interrupted.Union(facts.Volumes.Stranded)
+            .Where(it => it.Index < Plan.Wanted && Plan.Slots.All(slot => slot.Index != it.Index))
+            .Where(it => facts.At(it.Index).All(old => facts.Replicas.IsFenced(old.Node, old.Assignment)));
+        foreach (var slot in unplanned.Where(it => facts.Volumes.Moves.IsConnected(it.Node)))
         {
             if (facts.FindObstacle(slot) is { } obstacle)
                 WaitsFor = obstacle;
             else
                 Starts.Add((slot, Service, TrafficStage.Active));
+        }
+    }
+
+    private void FollowCopies()
+    {
+        Stops.AddRange(facts.Instances.Where(facts.Replicas.MustPause).Except(Stops).ToList());
+        Prepares.UnionWith(facts.Instances.SelectMany(facts.Replicas.StandbysOf));
+        // An index whose folder is on a lost node has no slot that could wait.
+        if (Plan.Unplaced > 0 && WaitsFor.Length == 0 && !facts.Intent.Replicas.IsEmpty)
+        {
+            var unplaced = Enumerable.Range(0, Plan.Wanted).Except(Plan.Slots.Select(slot => slot.Index));
+            var waits = unplaced.Select(index => facts.Replicas.FindOutage(Service, index));
+            WaitsFor = waits.FirstOrDefault(wait => wait is not null) ?? "";
         }
     }
 
@@ -201,7 +214,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     // On one node the dean starts the new instance as soon as the old one has exited. It knows nothing of other nodes.
     private bool AwaitsOtherNode(Slot slot) =>
         _stopsFirst
-        && facts.At(slot.Index).Select(it => it.Node).Concat(facts.Leaving[slot.Index]).Any(node => node != slot.Node);
+        && facts
+            .At(slot.Index)
+            .Where(it => !facts.Replicas.IsFenced(it.Node, it.Assignment))
+            .Select(it => it.Node)
+            .Concat(facts.Leaving[slot.Index])
+            .Any(node => node != slot.Node);
 
     // For an index that the rollout has not reached. It still survives the loss or the drain of its node.
     private void KeepOld(Slot slot, ListedService? fallback)

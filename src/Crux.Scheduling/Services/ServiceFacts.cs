@@ -43,6 +43,8 @@ public sealed record ServiceFacts(
 
     public required NamedVolumeBook Named { get; init; }
 
+    public required ReplicaUse Replicas { get; init; }
+
     public required ServiceHealth Health { get; init; }
 
     /// <summary>See <see cref="StopSequence.FindUser"/>.</summary>
@@ -122,7 +124,8 @@ public sealed record ServiceFacts(
     public string? ClaimStorage(Slot slot, ListedService version)
     {
         var ofMounts = Mounts.Claim(slot);
-        return Volumes.Claim(slot, version) ?? Named.FindWait(slot, version) ?? ofMounts;
+        var ofVolumes = Volumes.Claim(slot, version);
+        return Replicas.FindWait(version, slot.Index) ?? ofVolumes ?? Named.FindWait(slot, version) ?? ofMounts;
     }
 
     /// <summary>Whether an instance may have data on its node.</summary>

@@ -45,8 +45,10 @@ public sealed class GroupBook(VolumeGroup group, StorageFacts facts)
             ? new(home.Node, $"the volume {home.Id} is moving to {home.Name}")
             : new(home.Node, $"the volume {home.Id} binds it to {home.Name}")
             {
-                // The move has stopped them, so they start again wherever the volumes are.
-                DespiteDrain = Move is { Phase: MovePhase.Starting or MovePhase.Undoing, WasRunning: true },
+                // A move or a failover has stopped them, so they start again wherever the volumes are.
+                DespiteDrain =
+                    Move is { Phase: MovePhase.Starting or MovePhase.Undoing, WasRunning: true }
+                    || BookOf(home.Id).FindReplicated(home.Id.Index) is not null,
             };
     }
 

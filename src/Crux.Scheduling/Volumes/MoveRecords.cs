@@ -2,6 +2,7 @@ using Crux.Contracts.Info;
 using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
+using Crux.Scheduling.Replication;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
@@ -55,6 +56,8 @@ public static class MoveRecords
             home is null ? $"{owner} has no volume. 'crux volume ls' lists them."
             : last is { Version: not Version }
                 ? $"A later release has moved the volumes of {owner}. Use its crux and its fulcrum."
+            : intent.Replicas.GetValueOrDefault(owner) is { IsLive: true } set
+                ? $"The volumes of {owner} have two copies, and can only switch over to {set.Secondary?.Node}."
             // An instance that does not serve on its new node must be able to leave again.
             : last is not null && last.IsUnderWay() && last.Phase != MovePhase.Starting
                 ? $"The volumes of {owner} are moving already. Wait for that, or add --cancel."

@@ -6,6 +6,7 @@ using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Replication;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
@@ -27,6 +28,7 @@ public sealed class VolumeBook
     private readonly ILookup<VolumeId, NodeId> _copies;
     private readonly Dictionary<int, (NodeId Node, string Name, string Rule)> _homes = [];
     private readonly HashSet<(VolumeId Id, NodeId Node)> _wanted = [];
+    private readonly Dictionary<int, ReplicatedFolder> _replicated = [];
 
     public VolumeBook(string service, IntentSnapshot intent, NodeBook book, IReadOnlyList<Absence> absent)
     {
@@ -41,6 +43,17 @@ public sealed class VolumeBook
         Moves = new MoveBook(service, intent, book, _bindings.Keys);
         _copies = _paths.Keys.ToLookup(it => it.Id, it => it.Node);
 
+        // The nodes of the copies decide which is the primary, and the bindings follow.
+        foreach (var owner in intent.ReplicaOwners.GetValueOrDefault(service, []))
+        {
+            if (ReplicatedFolder.Find(owner, intent, book) is { Set.Version: ReplicaSets.Version } folder)
+                _replicated[MoveRecords.ParseOwner(owner)!.Value.Index] = folder;
+        }
+        foreach (var id in _bindings.Keys.Concat(_copies.Select(it => it.Key)))
+        {
+            if (_replicated.GetValueOrDefault(id.Index) is { } folder)
+                AddHome(id, folder.Home, folder.NameOf(folder.Home));
+        }
         foreach (var (id, binding) in _bindings)
         {
             // A binding from a backup may be older than the volume's last move. The instance that uses a copy knows better.
@@ -83,6 +96,12 @@ public sealed class VolumeBook
                 is { Version: MoveRecords.Version, WasRunning: true, Phase: MovePhase.Starting or MovePhase.Undoing }
         select new Slot(_service, it.Key, _homes[it.Key].Node);
 
+    /// <summary>The same for copies that have become the primary on a draining node.</summary>
+    public IEnumerable<Slot> Stranded =>
+        from it in _replicated
+        where _homes.ContainsKey(it.Key) && _intent.Drains.ContainsKey(it.Value.Home)
+        select new Slot(_service, it.Key, it.Value.Home);
+
     /// <summary>By volume, the assignments that may have a process with it. Those that are being stopped are included.</summary>
     private ILookup<VolumeId, (NodeId Node, Assignment Assignment)> Live =>
         field ??= (
@@ -103,6 +122,8 @@ public sealed class VolumeBook
                 .. Moves.Records.Keys.Select(index => $"{_intent.RevisionOf(IntentKeys.Moves + Moves.OwnerOf(index))}"),
                 .. _book.SealsOf(_service).Select(it => $"{it}"),
                 .. _book.IncomingOf(_service).Select(it => $"{it.Node}{it.Index}{it.Copy.Stage}"),
+                .. _replicated.Values.Select(it => $"{it.Home}{it.Secondary}{ReplicaText.FindOutage(it)}"),
+                .. _replicated.Values.Select(it => $"{it.Set.WantedPrimary.ToBase64()}{it.IsConnected(it.Secondary)}"),
             ]
         );
 
@@ -128,6 +149,15 @@ public sealed class VolumeBook
         || _bindings.Any(it =>
             it.Key.Index == index && (it.Value.Created || !IsConnected(NodeOf(it.Value)) || Live.Contains(it.Key))
         );
+
+    /// <summary>Null if a folder has one copy.</summary>
+    public ReplicatedFolder? FindReplicated(int index) => _replicated.GetValueOrDefault(index);
+
+    /// <summary>Whether it is known which node has the data of a folder, and all its bindings name that.</summary>
+    public bool IsSettled(int index) =>
+        _bindings
+            .Where(it => it.Key.Index == index)
+            .All(it => FindDoubt(it.Key) is null && IsHome(index, NodeOf(it.Value)));
 
     public bool IsBound(VolumeId id) => _bindings.ContainsKey(id);
 
@@ -155,8 +185,16 @@ public sealed class VolumeBook
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
     public IEnumerable<InfoWrite> Writes()
     {
+        var followers = _bindings.Where(it => LagsBehindFailover(it.Key, it.Value)).ToDictionary();
+        foreach (var (id, binding) in followers)
+        {
+            var home = _replicated[id.Index].Home;
+            var moved = new VolumeBinding(binding) { NodeId = BytesOf(home), Node = NameOf(home) };
+            yield return new(IntentKeys.Volumes + id, moved.ToByteArray());
+        }
         var atHome = _paths
             .Keys.Concat(_wanted)
+            .Where(it => !followers.ContainsKey(it.Id))
             .Where(it => IsHome(it.Id.Index, it.Node) && IsConnected(it.Node) && FindDoubt(it.Id) is null);
         foreach (var (id, node) in atHome.DistinctBy(it => it.Id))
         {
@@ -179,6 +217,7 @@ public sealed class VolumeBook
         {
             if (
                 StateOf(id, node) == VolumeStates.Pending
+                && !IsClosed(id)
                 && IsHome(id.Index, node)
                 && !_wanted.Contains((id, node))
                 && !IsUsed(id, node)
@@ -190,12 +229,17 @@ public sealed class VolumeBook
     public IEnumerable<VolumeState> Describe() =>
         from it in _paths
             .Keys.Where(it => IsConnected(it.Node))
-            .Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
+            .Union(
+                _bindings.Select(it => (Id: it.Key, Node: FindReplicated(it.Key.Index)?.Home ?? NodeOf(it.Value)))
+            )
         let state = new VolumeState
         {
             Id = it.Id.ToString(),
             NodeId = BytesOf(it.Node),
-            Node = _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name ?? _bindings[it.Id].Node,
+            Node =
+                _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name
+                ?? FindReplicated(it.Id.Index)?.NameOf(it.Node)
+                ?? _bindings[it.Id].Node,
             State = StateOf(it.Id, it.Node),
             Path = IsConnected(it.Node) ? _paths.GetValueOrDefault(it, "") : "",
         }
@@ -217,6 +261,14 @@ public sealed class VolumeBook
     /// <summary>Whether this store wrote the binding, so that it can't be older than the data.</summary>
     private bool IsConfirmed(VolumeId id) => _bindings.ContainsKey(id) && !_intent.IsRestored(IntentKeys.Volumes + id);
 
+    private bool LagsBehindFailover(VolumeId id, VolumeBinding binding) =>
+        FindReplicated(id.Index) is { } folder && folder.Home != NodeOf(binding) && folder.IsReadyOn(folder.Home);
+
+    // A copy that is not open lists no volumes, though it may have them.
+    private bool IsClosed(VolumeId id) =>
+        FindReplicated(id.Index) is { IsPlain: false, Set.Stage: not ReplicaStage.Starting } folder
+        && !folder.IsReadyOn(folder.Home);
+
     private bool IsUsed(VolumeId id, NodeId node) => Live[id].Any(it => it.Node == node);
 
     /// <summary>The node of the newest instance that uses a copy; null if none does.</summary>
@@ -230,7 +282,7 @@ public sealed class VolumeBook
     // Why it is unknown which copy has the newest data; null if it is known.
     private string? FindDoubt(VolumeId id)
     {
-        if (IsConfirmed(id))
+        if (IsConfirmed(id) || FindReplicated(id.Index) is { Set.Restored: false })
             return null;
         if (_absent.Where(it => it.Record.Unheard).Select(it => it.Record.Name).ToList() is [var first, ..] unheard)
         {
@@ -262,7 +314,7 @@ public sealed class VolumeBook
         if (!IsConnected(node))
             return VolumeStates.Unknown;
         if (!_paths.ContainsKey((id, node)))
-            return _bindings[id].Created ? VolumeStates.Missing : VolumeStates.Pending;
+            return _bindings[id].Created && !IsClosed(id) ? VolumeStates.Missing : VolumeStates.Pending;
         return !IsHome(id.Index, node) ? VolumeStates.Orphaned
             : IsUsed(id, node) ? VolumeStates.InUse
             : VolumeStates.Unused;

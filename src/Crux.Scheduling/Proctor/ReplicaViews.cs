@@ -1,0 +1,112 @@
+using Crux.Intent;
+using Crux.Scheduling.Pairs;
+using Crux.Scheduling.Replication;
+using Crux.Scheduling.Volumes;
+
+namespace Crux.Scheduling.Proctor;
+
+/// <summary>Describes the folders that have two copies, for <c>crux volume ls</c> and <c>crux status</c>.</summary>
+internal static class ReplicaViews
+{
+    private const int FullPercent = 85;
+
+    /// <summary>Null if the folder has one copy.</summary>
+    public static ReplicaState? Describe(string owner, ProctorSnapshot snapshot)
+    {
+        var situation = snapshot.Situation;
+        if (ReplicatedFolder.Find(owner, situation.Intent, situation.Book) is not { } folder)
+            return null;
+        var note = NoteOf(owner, snapshot);
+        var weakness = ReplicaText.FindOutage(folder) ?? ReplicaText.FindWeakness(folder);
+        return new()
+        {
+            Stage = folder.Set.Stage,
+            SizeBytes = folder.Set.SizeBytes,
+            TotalBytes = folder.PrimaryCopy?.TotalBytes ?? 0,
+            FreeBytes = folder.PrimaryCopy?.FreeBytes ?? 0,
+            Copies = { DescribeCopy(folder, folder.Primary), DescribeCopy(folder, folder.Secondary) },
+            Redundant = weakness is null && note.TakeoverProblem.Length == 0,
+            WaitsFor = (folder.IsPlain && note.Delay.Length > 0 ? null : weakness) ?? note.Delay,
+            AloneUnixMs = folder.Set.AloneUnixMs,
+            TakeoverProblem = note.TakeoverProblem,
+        };
+    }
+
+    public static IEnumerable<Trouble> FindTroubles(ProctorSnapshot snapshot, string horde)
+    {
+        var notes = snapshot
+            .Outcomes.Values.Where(outcome => outcome.CopyNotes.Count > 0 && ServiceNames.IsIn(horde, outcome.Name))
+            .SelectMany(outcome => outcome.CopyNotes);
+        foreach (var (owner, note) in notes)
+        {
+            var folder = ReplicatedFolder.Find(owner, snapshot.Situation.Intent, snapshot.Situation.Book);
+            if (folder is null && note.Shortage.Length > 0)
+                yield return Of("copy-missing", owner, $"The volumes of {owner} have no second copy yet: {note.Shortage}");
+            if (folder is null)
+                continue;
+            if (FindWeakness(folder, note) is { } weakness)
+                yield return weakness;
+            if (FindShortageOfRoom(folder) is { } full)
+                yield return full;
+        }
+    }
+
+    private static PairNote NoteOf(string owner, ProctorSnapshot snapshot) =>
+        snapshot.Outcomes.GetValueOrDefault(owner[..owner.LastIndexOf('.')])?.CopyNotes.GetValueOrDefault(owner) ?? new();
+
+    private static CopyState DescribeCopy(ReplicatedFolder folder, NodeId node)
+    {
+        var state = ReplicaText.StateOf(folder, node);
+        return new()
+        {
+            NodeId = ReplicaSets.BytesOf(node),
+            Node = folder.NameOf(node),
+            Primary = node == folder.Primary,
+            State = state,
+            OutOfSyncBytes = state == CopyStates.Syncing ? folder.ViewOn(node)!.OutOfSyncBytes : 0,
+        };
+    }
+
+    private static Trouble? FindWeakness(ReplicatedFolder folder, PairNote note)
+    {
+        var set = folder.Set;
+        var subject = $"The volume {ReplicaText.IdOf(folder)}";
+        if (set.Problem.Length > 0)
+            return Of("copy-stuck", folder.Owner, $"{subject} keeps its second copy for now: {set.Problem}");
+        if (!folder.IsPausing && set.Stage != ReplicaStage.Starting && ReplicaText.FindOutage(folder) is { } outage)
+            return Of("copy-lost", folder.Owner, $"{subject} can't be used. It waits for {outage}");
+        if (ReplicaText.FindWeakness(folder) is { } weakness)
+        {
+            var since = set.AloneUnixMs > 0 ? $" since {ReplicaText.TimeOf(set.AloneUnixMs)}" : "";
+            var shortage = note.Shortage.Length > 0 ? $", and {note.Shortage}" : "";
+            var kind = set.IsNew || folder.IsPlain ? "copy-missing" : "copy-lost";
+            return Of(kind, folder.Owner, $"{subject} has no current second copy{since}. It waits for {weakness}{shortage}");
+        }
+        var second = folder.NameOf(folder.Secondary);
+        return note.TakeoverProblem.Length == 0
+            ? null
+            : Of("no-failover", folder.Owner, $"{subject} could not fail over to {second}: {note.TakeoverProblem}");
+    }
+
+    private static Trouble? FindShortageOfRoom(ReplicatedFolder folder)
+    {
+        if (folder.PrimaryCopy is not { TotalBytes: > 0 } copy)
+            return null;
+        var used = 100 - (100 * copy.FreeBytes / copy.TotalBytes);
+        return used < FullPercent
+            ? null
+            : new(Of("volume-full", folder.Owner, $"The volume {ReplicaText.IdOf(folder)} is {used}% full"))
+            {
+                Advice = "Raise its 'size', and apply the list. It grows while it runs.",
+            };
+    }
+
+    private static Trouble Of(string kind, string owner, string text) =>
+        new()
+        {
+            Kind = kind,
+            Subject = owner,
+            Text = $"{text.TrimEnd('.')}.",
+            Advice = "See 'crux volume ls'.",
+        };
+}
