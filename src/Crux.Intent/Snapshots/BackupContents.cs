@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Contracts.Info;
 using Google.Protobuf;
 
@@ -35,6 +36,12 @@ public sealed class BackupContents(InfoListing backup)
             null => null,
             var record => record.IsBackwards ? record.Current.From : record.Current.To,
         };
+
+    /// <summary>What a restore stores for the record of a folder's copies. That may name the wrong one by now, so it counts only when both have met.</summary>
+    public static ByteString VoidReplicas(ByteString stored) =>
+        ReplicaSet.Parser.TryParse(stored.Span) is { } set
+            ? new ReplicaSet(set) { Restored = true, ConfirmedBy = null }.ToByteString()
+            : stored;
 
     /// <summary>The record that keeps proctor from acting on a restored store until an operator releases it.</summary>
     public static (string Key, ByteString Value) CreateHold(long nowUnixMs) =>

@@ -1,4 +1,5 @@
 using Crux.Contracts.Info;
+using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Store.Wire;
 
@@ -11,6 +12,17 @@ internal static class BackupItems
     {
         var entries = backup.Items.Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision));
         return new(new InfoListing([.. entries], backup.Revision));
+    }
+
+    /// <summary>See <see cref="BackupContents.VoidReplicas"/>.</summary>
+    public static void VoidReplicas(Backup backup)
+    {
+        foreach (var item in backup.Items.Where(it => it.Key.StartsWith(IntentKeys.Replicas, StringComparison.Ordinal)))
+        {
+            item.Value = BackupContents.VoidReplicas(item.Value);
+            // Otherwise a node that has slept since the backup could win a swap on the revision that it remembers.
+            item.Revision = 1;
+        }
     }
 
     /// <summary>Makes the restored store begin with a hold.</summary>

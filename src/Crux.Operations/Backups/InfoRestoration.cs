@@ -163,6 +163,7 @@ public static class InfoRestoration
         CancellationToken cancellationToken
     )
     {
+        BackupItems.VoidReplicas(backup);
         using var progress = session.StartProgress();
         using var call = info.Restore(InfoExports.Transfer(session, cancellationToken));
         var total = backup.CalculateSize();

@@ -84,7 +84,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             .Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants)
             .Concat(
                 !HasProvedLinks && _board.Current.Any(it => it.Status.LacksAddress) ? [NodeNeeds.UnprovedLinks] : []
-            );
+            )
+            .Concat(Last.CanReplicate ? [NodeNeeds.Replicas] : []);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];

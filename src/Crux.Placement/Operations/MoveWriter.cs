@@ -102,7 +102,9 @@ internal sealed class MoveWriter(NodeContext node, IGroupInfo info, ProctorQueri
     private static InfoTransaction SwitchOf(MoveRequest request, Catalog catalog, ReplicaState replicas)
     {
         if (request.Cancel)
-            throw CallFault.Refused("A switchover takes seconds, and can't be cancelled. Move the volume back after it.");
+            throw CallFault.Refused(
+                "A switchover takes seconds, and can't be cancelled. Move the volume back after it."
+            );
         var owner = request.Volume[..request.Volume.LastIndexOf('.')];
         return SwitchRequests.Try(catalog, owner, request.To, replicas, out var problem)
             ?? throw CallFault.Refused(problem);

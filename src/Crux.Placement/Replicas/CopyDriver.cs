@@ -135,7 +135,12 @@ internal sealed class CopyDriver
                 return RepeatPause;
             _reader.Take(next, outcome.Revision);
             _keeper.Won(outcome.Revision);
-            _reporter.CopiesRecorded(_owner, next.Primary.Node, next.Secondary.Node, next.Mirrored ? "current" : "behind");
+            _reporter.CopiesRecorded(
+                _owner,
+                next.Primary.Node,
+                next.Secondary.Node,
+                next.Mirrored ? "current" : "behind"
+            );
             return TimeSpan.Zero;
         }
         catch (GroupInfoException problem)

@@ -50,7 +50,10 @@ internal sealed class ReplicaLinks(NodeContext node, ReplicaAccess access, Place
                 .Select(copy => ReplicaSets.IdOf(copy.Peer).Node);
             foreach (var peer in apart.Except(exchanges.Keys).ToList())
                 exchanges[peer] = ExchangeAndRestAsync(peer, cancellationToken);
-            await _wakeup.WaitAsync(exchanges.Count > 0 ? ExchangePeriod / 2 : Timeout.InfiniteTimeSpan, cancellationToken);
+            await _wakeup.WaitAsync(
+                exchanges.Count > 0 ? ExchangePeriod / 2 : Timeout.InfiniteTimeSpan,
+                cancellationToken
+            );
         }
     }
 

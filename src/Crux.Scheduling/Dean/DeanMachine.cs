@@ -243,7 +243,9 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     // As after a reboot, when the other node may have taken over.
     private string? FindClosedCopy(InstanceSpec spec) =>
         spec
-            .ReplicatedOwners.Where(owner => !Replicas.Any(it => it.Owner == owner && it is { Ready: true, Frozen: false }))
+            .ReplicatedOwners.Where(owner =>
+                !Replicas.Any(it => it.Owner == owner && it is { Ready: true, Frozen: false })
+            )
             .Select(owner => $"waits for this node's copy of {HordeNames.LocalOf(owner)} to open")
             .FirstOrDefault();
 

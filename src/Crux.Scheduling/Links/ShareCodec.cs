@@ -79,6 +79,7 @@ public sealed class ShareCodec
             Unpack = { current.Unpack },
             Survey = { current.Survey },
             Moves = { current.Moves },
+            Replicas = { current.Replicas },
             Keep = { versions.Keep },
             FilesDigests = { versions.FilesDigests },
             EnvoyValues = { versions.EnvoyValues },

@@ -85,7 +85,10 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
             Note = Note with { Shortage = delay };
             return null;
         }
-        if (new SecondaryChoice(owner, situation, users).Choose(home, lost: null, _size.Value, out var shortage) is not { } second)
+        if (
+            new SecondaryChoice(owner, situation, users).Choose(home, lost: null, _size.Value, out var shortage)
+            is not { } second
+        )
         {
             Note = Note with { Shortage = shortage };
             return null;
@@ -192,15 +195,19 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
 
     // The serial also keys the copies' connection, so it has a part that a user of the machine can't guess.
     private ReplicaPlace NewPlace(NodeId node) =>
-        PlaceOf(new(node, Assignments.HashOf($"{situation.Intent.Proctor?.StoreId} {situation.Intent.Revision} {owner} {node}")));
+        PlaceOf(
+            new(
+                node,
+                Assignments.HashOf($"{situation.Intent.Proctor?.StoreId} {situation.Intent.Revision} {owner} {node}")
+            )
+        );
 
     private ReplicaPlace PlaceOf(ReplicaId id) =>
         new()
         {
             NodeId = BytesOf(id.Node),
             Serial = id.Serial,
-            Node =
-                situation.Book.Nodes.GetValueOrDefault(id.Node)?.Inventory.Name
+            Node = situation.Book.Nodes.GetValueOrDefault(id.Node)?.Inventory.Name
                 ?? situation.Intent.Nodes.GetValueOrDefault(id.Node)?.Name
                 ?? $"{id.Node}",
         };

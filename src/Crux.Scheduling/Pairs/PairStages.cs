@@ -20,7 +20,9 @@ internal sealed class PairStages(ReplicatedFolder folder, Situation situation, P
 
     /// <summary>The primary's copy, if it works on the present stage.</summary>
     private ReplicaView? Worker =>
-        folder.PrimaryCopy is { } copy && copy.TaskId == _set.StageId && folder.Primary == folder.PlainNode ? copy : null;
+        folder.PrimaryCopy is { } copy && copy.TaskId == _set.StageId && folder.Primary == folder.PlainNode
+            ? copy
+            : null;
 
     private string? Failure => Worker is { TaskProblem: { Length: > 0 } problem } ? problem : null;
 
@@ -39,8 +41,9 @@ internal sealed class PairStages(ReplicatedFolder folder, Situation situation, P
         return _set.Stage switch
         {
             ReplicaStage.Starting or ReplicaStage.Importing when size == 0 => Remove(),
-            ReplicaStage.Starting or ReplicaStage.Importing or ReplicaStage.FinishingImport when Failure is { } problem =>
-                Fail(Remove(), problem),
+            ReplicaStage.Starting
+            or ReplicaStage.Importing
+            or ReplicaStage.FinishingImport when Failure is { } problem => Fail(Remove(), problem),
             ReplicaStage.Importing when hasLeftPlainNode => Remove(),
             ReplicaStage.Importing when _set.Mirrored && MayPause() => Enter(ReplicaStage.FinishingImport),
             // The last pass of an import can't be called off: it may have ended already, and the plain folder with it.

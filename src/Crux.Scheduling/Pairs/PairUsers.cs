@@ -90,7 +90,10 @@ internal sealed class PairUsers
         var primary = _situation.Book.Nodes.GetValueOrDefault(Folders.First(it => it.Owner == _owner).Primary);
         if (primary?.Report.Moves?.OneOffOwners.Any(folders.Contains) is true)
             return "a one-off command to end";
-        return Services.Select(service => FindDelay(service, to, isElsewhere: to != primary?.Id)).OfType<string>().FirstOrDefault();
+        return Services
+            .Select(service => FindDelay(service, to, isElsewhere: to != primary?.Id))
+            .OfType<string>()
+            .FirstOrDefault();
     }
 
     private string? FindDelay(ServiceVersions service, NodeId to, bool isElsewhere)

@@ -38,7 +38,8 @@ internal sealed class SecondaryChoice(string owner, Situation situation, PairUse
             .Take(MaxTrials)
             .ToList();
         var reasons = judged.Where(it => it.Key is not null).Select(it => $"{it.First().Inventory.Name}: {it.Key}");
-        shortage = $"no other node can take a copy{string.Concat(reasons.Take(3).Select(it => $"; {it.TrimEnd('.')}"))}";
+        shortage =
+            $"no other node can take a copy{string.Concat(reasons.Take(3).Select(it => $"; {it.TrimEnd('.')}"))}";
         if (best is not [var first, ..])
             return null;
         if (others.Exists(set => Involves(set, first.Id)))

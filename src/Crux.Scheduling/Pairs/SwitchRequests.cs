@@ -28,7 +28,13 @@ public static class SwitchRequests
         return MoveRequests.Join(changes);
     }
 
-    private static string? FindProblem(IntentSnapshot intent, ReplicaSet set, string to, string name, ReplicaState state)
+    private static string? FindProblem(
+        IntentSnapshot intent,
+        ReplicaSet set,
+        string to,
+        string name,
+        ReplicaState state
+    )
     {
         if (to == set.Primary.Node || to == $"{set.PrimaryNode}")
             return $"It is on {set.Primary.Node} already.";
@@ -39,7 +45,9 @@ public static class SwitchRequests
             return $"{name} is draining. Run 'crux node undrain {name}' first.";
         if (state.TakeoverProblem.Length > 0)
             return $"{name} can't take it: {state.TakeoverProblem.TrimEnd('.')}.";
-        return set is { Mirrored: true, Restored: false, Stage: ReplicaStage.InUse } && (state.Redundant || set.IsSwitching)
+        return
+            set is { Mirrored: true, Restored: false, Stage: ReplicaStage.InUse }
+            && (state.Redundant || set.IsSwitching)
             ? null
             : $"It can't switch over yet. It waits for {state.WaitsFor.TrimEnd('.')}.";
     }

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Replication;
@@ -41,7 +42,11 @@ internal static class ReplicaViews
         {
             var folder = ReplicatedFolder.Find(owner, snapshot.Situation.Intent, snapshot.Situation.Book);
             if (folder is null && note.Shortage.Length > 0)
-                yield return Of("copy-missing", owner, $"The volumes of {owner} have no second copy yet: {note.Shortage}");
+                yield return Of(
+                    "copy-missing",
+                    owner,
+                    $"The volumes of {owner} have no second copy yet: {note.Shortage}"
+                );
             if (folder is null)
                 continue;
             if (FindWeakness(folder, note) is { } weakness)
@@ -52,7 +57,8 @@ internal static class ReplicaViews
     }
 
     private static PairNote NoteOf(string owner, ProctorSnapshot snapshot) =>
-        snapshot.Outcomes.GetValueOrDefault(owner[..owner.LastIndexOf('.')])?.CopyNotes.GetValueOrDefault(owner) ?? new();
+        snapshot.Outcomes.GetValueOrDefault(owner[..owner.LastIndexOf('.')])?.CopyNotes.GetValueOrDefault(owner)
+        ?? new();
 
     private static CopyState DescribeCopy(ReplicatedFolder folder, NodeId node)
     {
@@ -63,6 +69,7 @@ internal static class ReplicaViews
             Node = folder.NameOf(node),
             Primary = node == folder.Primary,
             State = state,
+            Incomplete = folder.ViewOn(node) is { Disk: DiskState.Inconsistent },
             OutOfSyncBytes = state == CopyStates.Syncing ? folder.ViewOn(node)!.OutOfSyncBytes : 0,
         };
     }
@@ -80,7 +87,11 @@ internal static class ReplicaViews
             var since = set.AloneUnixMs > 0 ? $" since {ReplicaText.TimeOf(set.AloneUnixMs)}" : "";
             var shortage = note.Shortage.Length > 0 ? $", and {note.Shortage}" : "";
             var kind = set.IsNew || folder.IsPlain ? "copy-missing" : "copy-lost";
-            return Of(kind, folder.Owner, $"{subject} has no current second copy{since}. It waits for {weakness}{shortage}");
+            return Of(
+                kind,
+                folder.Owner,
+                $"{subject} has no current second copy{since}. It waits for {weakness}{shortage}"
+            );
         }
         var second = folder.NameOf(folder.Secondary);
         return note.TakeoverProblem.Length == 0

@@ -78,7 +78,9 @@ internal static class ReplicaText
         HordeNames.LocalOf(folder.Bindings is [var (name, _), ..] ? $"{folder.Owner}.{name}" : folder.Owner);
 
     public static string TimeOf(long unixMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+        DateTimeOffset
+            .FromUnixTimeMilliseconds(unixMs)
+            .ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     private static string LabelOf(ReplicatedFolder folder) => $"the volume {IdOf(folder)}";
 
@@ -129,8 +131,9 @@ internal static class ReplicaText
             { Disk: DiskState.Inconsistent } => $"{subject}. The copy on {other} is incomplete, and can't be used",
             _ when set.Mirrored => $"{subject}. The copy on {other} has restarted since they last met, and can't tell "
                 + $"alone whether it has every write. {OfferForce(folder, folder.Secondary)}",
-            _ => $"{subject}. The copy on {other} lacks all writes since {TimeOf(set.AloneUnixMs)}. To lose those and go on, "
-                + $"see 'crux volume promote {IdOf(folder)} --node {other}'",
+            _ =>
+                $"{subject}. The copy on {other} lacks all writes since {TimeOf(set.AloneUnixMs)}. To lose those and go on, "
+                    + $"see 'crux volume promote {IdOf(folder)} --node {other}'",
         };
     }
 

@@ -229,15 +229,12 @@ public sealed class VolumeBook
     public IEnumerable<VolumeState> Describe() =>
         from it in _paths
             .Keys.Where(it => IsConnected(it.Node))
-            .Union(
-                _bindings.Select(it => (Id: it.Key, Node: FindReplicated(it.Key.Index)?.Home ?? NodeOf(it.Value)))
-            )
+            .Union(_bindings.Select(it => (Id: it.Key, Node: FindReplicated(it.Key.Index)?.Home ?? NodeOf(it.Value))))
         let state = new VolumeState
         {
             Id = it.Id.ToString(),
             NodeId = BytesOf(it.Node),
-            Node =
-                _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name
+            Node = _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name
                 ?? FindReplicated(it.Id.Index)?.NameOf(it.Node)
                 ?? _bindings[it.Id].Node,
             State = StateOf(it.Id, it.Node),

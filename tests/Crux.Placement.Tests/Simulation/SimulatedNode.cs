@@ -141,6 +141,13 @@ internal sealed class SimulatedNode(int number)
         calls.Failed += failed;
     }
 
+    /// <summary>What the launcher does when it closes a copy.</summary>
+    public void KillUsersOf(string owner)
+    {
+        foreach (var process in _processes.Values.Where(it => it.Spec.VolumeOwners.Contains(owner)))
+            (process.Status.Phase, process.Status.Pid) = (InstancePhase.Stopped, 0);
+    }
+
     public void PowerOn() => IsPowered = true;
 
     public DeanReport Report(Instant now)
@@ -167,6 +174,7 @@ internal sealed class SimulatedNode(int number)
         report.Volumes.AddRange(Volumes.Select(Disk.Describe));
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
         report.Moves = Disk.Report();
+        report.Replicas.AddRange(Dean.Replicas);
         report.Followed.AddRange(Calls);
         report.Surveyed.Add(Dean.Duties.Survey.ToDictionary(path => path, FilledPaths.Contains));
         report.Prepared.Add(

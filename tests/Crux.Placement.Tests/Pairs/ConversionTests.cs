@@ -1,0 +1,101 @@
+using Crux.Intent;
+using Crux.Scheduling.Volumes;
+using Google.Protobuf;
+
+namespace Crux.Placement.Tests.Pairs;
+
+public sealed class ConversionTests
+{
+    private const string Plain = "run db1 {\n exec \"/db\"\n volume data\n}";
+
+    [Fact]
+    public void A_volume_gains_grows_and_loses_its_second_copy_with_one_stop_each_way()
+    {
+        var site = Start();
+        var node = site.Flock.Running("db1")[0].Node;
+
+        site.Flock.Apply(FailoverTests.Database);
+        site.Settle();
+        Assert.Equal(2, node.StartRequests);
+        site.Flock.Apply(FailoverTests.Database.Replace("1GiB", "3GiB"));
+        site.Flock.Run(10);
+        Assert.Equal([3L << 30, 3L << 30], site.Nodes.SelectMany(it => it.Dean.Replicas).Select(it => it.SizeBytes));
+
+        site.Flock.Apply(Plain);
+        site.Flock.Run(30);
+        Assert.Equal(3, site.Nodes.Sum(it => it.StartRequests));
+        Assert.Empty(site.Nodes.SelectMany(it => it.Dean.Replicas));
+        Assert.Null(Assert.Single(site.Volumes).Replicas);
+        Assert.InRange(site.AwaitWrite(), 0, 1);
+    }
+
+    [Fact]
+    public void Files_that_do_not_fit_stop_nothing_and_a_larger_size_is_tried_at_once()
+    {
+        var site = Start();
+        var (node, pids) = (site.Flock.Running("db1")[0].Node, site.Flock.Pids("db1"));
+        site.CopyOn(node).ImportProblem = "The files do not fit.";
+        site.Flock.Apply(FailoverTests.Database);
+        site.Flock.Run(60);
+        Assert.Equal(pids, site.Flock.Pids("db1"));
+        Assert.Contains("have no second copy yet: the last attempt has failed. The files do not fit.", site.Troubles);
+
+        site.CopyOn(node).ImportProblem = "";
+        site.Flock.Apply(FailoverTests.Database.Replace("1GiB", "2GiB"));
+        site.Flock.Run(30);
+        Assert.True(site.IsRedundant);
+    }
+
+    [Fact]
+    public void Status_warns_before_a_volume_is_full()
+    {
+        var site = new MirroredFlock(FailoverTests.Database).Settle();
+        site.CopyOn(site.PrimaryOf()).UsedPercent = 90;
+        site.Flock.Run(2);
+
+        Assert.Matches("^volume-full: The volume db1.0.data is 9[01]% full.$", site.Troubles);
+    }
+
+    [Fact]
+    public void The_copies_outlive_their_service_and_go_with_the_last_volume()
+    {
+        var site = new MirroredFlock(FailoverTests.Database).Settle();
+        site.Flock.Apply("run web1", allowsStop: true);
+        site.Flock.Run(120);
+        Assert.Equal(2, site.Nodes.Sum(it => it.Dean.Replicas.Count));
+        Assert.Equal(VolumeStates.Unused, Assert.Single(site.Volumes).State);
+
+        site.RemoveVolumes("db1.0");
+        site.Flock.Run(10);
+        Assert.Empty(site.Nodes.SelectMany(it => it.Dean.Replicas));
+        Assert.Empty(site.Volumes);
+    }
+
+    [Fact]
+    public void A_snapshot_that_is_restored_after_the_loss_of_both_nodes_gets_new_copies()
+    {
+        var site = new MirroredFlock(FailoverTests.Database, nodes: 5).Settle();
+        var lost = new[] { site.PrimaryOf(), site.SecondaryOf() };
+        var heir = site.Nodes.Except(lost).First();
+        site.CopyOn(heir).Plain = site.CopyOn(lost[0]).Drbd!.Stored.Writes;
+        Array.ForEach(lost, node => node.PowerOff());
+        var binding = new VolumeBinding(site.Flock.Proctor.Intent.Volumes["db1.0.data"])
+        {
+            NodeId = ByteString.CopyFrom(heir.Id.ToArray()),
+            Node = heir.Name,
+        };
+        site.Flock.Write(IntentKeys.Volumes + "db1.0.data", binding.ToByteArray());
+
+        site.Settle();
+        Assert.Equal(heir.Name, site.Flock.Where("db1"));
+        Assert.DoesNotContain(site.SecondaryOf(), lost);
+    }
+
+    private static MirroredFlock Start()
+    {
+        var site = new MirroredFlock(Plain);
+        site.AwaitWrite();
+        site.Flock.Run(30);
+        return site;
+    }
+}
