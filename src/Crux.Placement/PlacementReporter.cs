@@ -89,7 +89,7 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6781,
         Level = LogLevel.Warning,
-        Message = "This node's copy of {Owner} is stuck after the step {Step}: {Problem}"
+        Message = "This node's copy of {Owner} has a problem after the step {Step}: {Problem}"
     )]
     public partial void CopyStepFails(string owner, Contracts.Instances.ReplicaCommand step, string problem);
 

@@ -85,7 +85,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             .Concat(
                 !HasProvedLinks && _board.Current.Any(it => it.Status.LacksAddress) ? [NodeNeeds.UnprovedLinks] : []
             )
-            .Concat(Last.CanReplicate ? [NodeNeeds.Replicas] : []);
+            .Concat(CanReplicate ? [NodeNeeds.Replicas] : []);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -117,6 +117,12 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     // Only for the planner and for warnings. Until a launcher has reported, the node reads the file itself.
     private Consent Consent =>
         Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Last;
+
+    // A node that starts its launcher only when it needs one can just guess until then.
+    private bool CanReplicate =>
+        Last.Revision > 0
+            ? Last.CanReplicate
+            : Libc.EffectiveUser() == 0 && File.Exists("/proc/drbd") && Spawner.FindTool("drbdadm") is not null;
 
     // No other machine reaches the ports of a node on loopback.
     private IEnumerable<string> Grants =>

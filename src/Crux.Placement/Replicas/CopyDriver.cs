@@ -30,6 +30,7 @@ internal sealed class CopyDriver
     private readonly SetReader _reader;
     private readonly CopyKeeper _keeper;
     private ReplicaCommand _lastCommand;
+    private string _lastProblem = "";
     private Instant? _failingSince;
 
     public CopyDriver(string owner, NodeContext node, IGroupInfo info, ReplicaAccess access, ReplicaLinks links)
@@ -119,11 +120,16 @@ internal sealed class CopyDriver
         var connects = call.Command is ReplicaCommand.Connect or ReplicaCommand.ConnectDiscarding;
         if (connects || call.Command == ReplicaCommand.Create)
             await _links.OpenAsync(cancellationToken);
-        await _access.CallAsync(call, cancellationToken);
-        if (!isRepeated && !connects)
+        var problem = (await _access.CallAsync(call, cancellationToken))?.Problem ?? "";
+        if (problem.Length > 0 && problem != _lastProblem)
+            _reporter.CopyStepFails(_owner, call.Command, problem);
+        else if (problem.Length == 0 && !isRepeated && !connects)
             _reporter.CopyStepDone(_owner, call.Command);
+        _lastProblem = problem;
         // Some commands only begin their work.
-        return isRepeated ? RepeatPause : TimeSpan.Zero;
+        return !isRepeated ? TimeSpan.Zero
+            : problem.Length > 0 ? LookPeriod
+            : RepeatPause;
     }
 
     private async Task<TimeSpan> SwapAsync(ReplicaSet next, long revision, CancellationToken cancellationToken)

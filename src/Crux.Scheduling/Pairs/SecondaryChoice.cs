@@ -10,7 +10,7 @@ internal sealed class SecondaryChoice(string owner, Situation situation, PairUse
 {
     /// <summary>Follows a node's name.</summary>
     public const string Inability =
-        "can't keep a copy. Run 'apt-get install drbd-utils wireguard-tools' there, and see that its kernel has the module drbd";
+        "can't keep a copy. Run 'apt-get install drbd-utils e2fsprogs nftables rsync wireguard-tools' there, and see that its kernel has the module drbd";
 
     /// <summary>So many of the best nodes are asked whether the services would fit there now.</summary>
     private const int MaxTrials = 8;
