@@ -14,7 +14,7 @@ public static class VolumeChanges
         VolumeChange change,
         LauncherSite site,
         InstanceTable table,
-        Action<string, string>? replaceContent = null
+        Action<string, string> replaceContent
     )
     {
         var (volumes, owner, id) = (site.Volumes, change.Owner, change.Id);
@@ -87,7 +87,7 @@ public static class VolumeChanges
         VolumeChange change,
         LauncherSite site,
         InstanceTable table,
-        Action<string, string>? replaceContent
+        Action<string, string> replaceContent
     )
     {
         var (volumes, owner, id) = (site.Volumes, change.Owner, change.Id);
@@ -107,7 +107,7 @@ public static class VolumeChanges
         if (!copy.Committed)
             DemandUnused(new(owner, []), table);
         if (!copy.Committed || volumes.Incoming.DropMounts(copy))
-            (replaceContent ?? throw new InvalidOperationException())(owner, volumes.Incoming.FolderOf(owner, id));
+            replaceContent(owner, volumes.Incoming.FolderOf(owner, id));
         volumes.Incoming.Discard(owner, id);
         return true;
     }

@@ -29,6 +29,9 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
     /// <summary>A device that nothing has needed for so long is removed.</summary>
     private const int IdleMs = 60_000;
 
+    /// <summary>Between two attempts to set rules that the kernel has refused.</summary>
+    private const int RetryMs = 60_000;
+
     private readonly Lock _gate = new();
     private readonly string _name = Prefix + ReplicaPaths.TagOf(folder, bytes: 4);
     private readonly string _path = Path.Combine(ReplicaPaths.RunOf(folder), ".link");
@@ -36,9 +39,10 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
     private HashSet<uint> _addresses = [],
         _routes = [];
     private uint? _rulesGeneration;
-    private long _neededAtMs;
+    private long _neededAtMs,
+        _retryAtMs;
 
-    /// <summary>Why copies can't be kept from the machine's other programs; null if they are.</summary>
+    /// <summary>Null unless the machine's other programs can reach DRBD's port.</summary>
     public string? Warning { get; private set; }
 
     private Links Machine => field ??= new();
@@ -113,7 +117,7 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
                 Apply();
             else if (count == 0 && Libc.BootMs > _neededAtMs + IdleMs)
                 Remove();
-            else if (count > 0 && _rulesGeneration is { } generation && Nft.ReadGeneration() != generation)
+            else if (count > 0 && MayLackRules())
                 Guard(_addresses);
         }
     }
@@ -137,6 +141,9 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
 
     private static InstanceRange RangeOf(uint address) => new(address, 32);
 
+    private bool MayLackRules() =>
+        _rulesGeneration is { } generation ? Nft.ReadGeneration() != generation : Libc.BootMs >= _retryAtMs;
+
     private void SetAddresses(HashSet<uint> wanted)
     {
         if (wanted.SetEquals(_addresses))
@@ -144,7 +151,8 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
         foreach (var address in _addresses.Except(wanted))
             Machine.Unassign(_name, address);
         // The kernel drops all routes of a device with its last address.
-        _routes.RemoveWhere(_ => !wanted.Overlaps(_addresses));
+        if (!wanted.Overlaps(_addresses))
+            _routes = [];
         Guard(wanted);
         foreach (var address in wanted.Except(_addresses))
             Machine.Assign(_name, address, isHidden: true);
@@ -171,9 +179,11 @@ internal sealed class ReplicaLink(string folder, Func<List<StoredReplica>> copie
         catch (IOException problem) when (own.Count > 0)
         {
             _rulesGeneration = null;
+            _retryAtMs = Libc.BootMs + RetryMs;
+            if (Warning is null)
+                log(problem.Message);
             Warning =
-                "The kernel refuses the firewall rules that keep this machine's other programs from the copies of volumes. It needs nftables for IPv4.";
-            log($"{Warning} {problem.Message}");
+                "The kernel refuses the firewall rules that keep this machine's other programs from the copies of volumes. Use a kernel with nftables for IPv4.";
         }
         catch (IOException)
         {

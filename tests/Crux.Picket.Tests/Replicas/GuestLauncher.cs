@@ -26,7 +26,8 @@ internal sealed class GuestLauncher(GuestPair pair, int number, string relay)
 
     public string Address => $"10.77.0.{number}";
 
-    public ReplicaName Name { get; } = new() { Node = ByteString.CopyFrom((byte)number), Serial = 40 + (ulong)number };
+    public ReplicaName Name { get; set; } =
+        new() { Node = ByteString.CopyFrom((byte)number), Serial = 40 + (ulong)number };
 
     /// <summary>An instance with the volume "data", which its script finds in <c>$1</c>.</summary>
     public static InstanceSpec Script(string id, string script, bool isReplicated = true) =>

@@ -263,6 +263,56 @@ public sealed class ReplicaGuestTests
             );
     }
 
+    [Fact]
+    public async Task A_copy_whose_disk_fails_is_replaced_and_a_lone_copy_can_be_forced()
+    {
+        const string Faults = "cd /sys/module/drbd/parameters; echo 100 >fault_rate";
+        await using var pair = await GuestPair.StartAsync();
+        var (one, two) = (pair.One, pair.Two);
+        await pair.CreateAsync(16 * MiB);
+        Assert.Equal("", await one.RunTaskAsync(ContentTask.StartEmpty));
+        await one.StartAsync(Script("writer", Writer));
+
+        // 16 selects the writes of data.
+        await two.RunAsync($"{Faults}; echo 16 >enable_faults");
+        await one.UntilAsync("the peer's failure", view => view is { PeerDisk: DiskState.Diskless, Frozen: false });
+        await one.UntilNumberAsync("writer", above: await one.LastNumberAsync("writer"));
+        await two.RunAsync($"{Faults}; echo 0 >enable_faults");
+        await one.DoAsync(Permit);
+        await pair.DoAsync("cut", "1", "2");
+        await two.UntilAsync("the end of its calls", view =>
+            view is { Disk: DiskState.Diskless, Link: CopyLink.StandAlone }
+        );
+        Assert.Equal("The copy has no disk.", (await two.CallAsync(new() { Command = Connect }))!.Problem);
+        await pair.DoAsync("heal");
+
+        Assert.Null(await two.CallAsync(new() { Command = Retire }));
+        two.Name = new(two.Name) { Serial = 99 };
+        await two.CallAsync(
+            new()
+            {
+                Command = Create,
+                Id = two.Name,
+                Peer = one.Name,
+                SizeBytes = 16 * MiB,
+            }
+        );
+        await one.DoAsync(Disconnect);
+        await one.CallAsync(new() { Command = ChangePeer, Peer = two.Name });
+        await pair.LinkAsync();
+        await one.DoAsync(Connect);
+        await two.DoAsync(Attach, Connect);
+        await pair.UntilInSyncAsync();
+        var acknowledged = await one.LastNumberAsync("writer");
+
+        await two.DoAsync(Disconnect);
+        await pair.DoAsync("off", "1");
+        Assert.True(await two.CallAsync(new() { Command = Promote }) is { Primary: false, Disk: DiskState.Outdated });
+        await two.DoAsync(Permit, ForcePromote, Open);
+        await two.UntilAsync("the content", view => view.Ready);
+        Assert.Contains($"{acknowledged} PLAINTEXT", await two.RunAsync($"cat {Data}/log"), StringComparison.Ordinal);
+    }
+
     // It fails until the unmount has ended.
     private static async Task DemoteAsync(GuestLauncher guest)
     {
