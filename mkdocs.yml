@@ -25,6 +25,7 @@ nav:
       - guides/deploy-from-ci.md
       - guides/instances.md
       - guides/rotate-a-secret.md
+      - guides/survive-a-loss.md
       - guides/postgresql.md
       - guides/backup.md
       - guides/troubleshooting.md
@@ -54,6 +55,7 @@ nav:
       - concepts/networks.md
       - concepts/connecting.md
       - concepts/volumes.md
+      - concepts/two-copies.md
       - concepts/manifests.md
       - concepts/files.md
       - concepts/group-info.md

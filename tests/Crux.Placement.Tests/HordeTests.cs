@@ -100,6 +100,27 @@ public sealed class HordeTests : IDisposable
     }
 
     [Fact]
+    public void The_quota_of_disk_counts_both_copies_of_each_volume_once()
+    {
+        const string List = """
+            volume files copies 2 size 1GiB
+            run a1 x2 { exec "/a"
+              mount files shared
+              volume own copies 2 size 2GiB }
+            run b1 { exec "/b"
+              disk 1GiB
+              mount files }
+            """;
+        Create("a", new() { Nodes = "all", DiskBytes = 10L << 30 });
+        _flock.Run(5);
+        var body = new ListBody(SimulatedFlock.Body(List)) { Version = ListFormat.VersionFor("a"), Horde = "a" };
+
+        var verdict = _flock.Preview(new() { List = body }).Admission;
+
+        Assert.StartsWith("disk would be 11GiB", Assert.Single(verdict.Violations).Text);
+    }
+
+    [Fact]
     public void The_verdict_on_a_revert_counts_the_earlier_version()
     {
         Create("a", new() { Nodes = "all" });

@@ -33,7 +33,7 @@ internal sealed class LossEffects(Situation situation, IReadOnlyList<PlanNode> n
         Ingress is { Addresses.Count: 0, Proxies.Count: > 0 } && IngressNodes.Count > 1
             ?
             [
-                "This assumes that the load balancer in 'proxies' avoids a lost ingress node, and does not run on one of the nodes.",
+                "This assumes that the load balancer in 'proxy' avoids a lost ingress node, and does not run on one of the nodes.",
             ]
             : [];
 

@@ -45,6 +45,14 @@ public sealed class AtomicApplyTests(ApplyFlock flock) : IClassFixture<ApplyFloc
     }
 
     [Fact]
+    public async Task Two_copies_are_refused_in_a_flock_of_one()
+    {
+        var list = flock.Write("pair.khan", "run pair1 { exec \"/bin/true\"\n volume data copies 2 size 1GiB }");
+
+        await flock.RefuseAsync("pair", $"apply {list}", "Two copies need 3 nodes");
+    }
+
+    [Fact]
     public async Task A_refused_apply_stores_no_secret()
     {
         flock.Build("deny", "db", "1");
