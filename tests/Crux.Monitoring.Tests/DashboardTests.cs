@@ -44,6 +44,15 @@ public sealed class DashboardTests
         await page.ClickAsync("[aria-label=Theme] :nth-child(2)");
         await page.WaitForExpressionAsync($"{Red} > 200");
 
+        await dashboard.ShowsAsync("If one node is lost.*n1 db1 the copy on n2 is not current");
+        await page.ClickAsync("nav a[href='#/volumes']");
+        await dashboard.ShowsAsync(
+            "db1.0.data n1 primary current n2 secondary syncing 1 GiB left in-use 3 GiB of 4 GiB"
+        );
+        await DashboardRun.LookAsync(page, "volumes");
+        await page.ClickAsync("nav a[href='#/flock']");
+        await dashboard.ShowsAsync("Nodes 10,000");
+
         await RefuseOthersAsync(link, await page.EvaluateExpressionAsync<string>("localStorage.session"));
         Assert.NotEqual(link, await dashboard.LinkAsync());
 

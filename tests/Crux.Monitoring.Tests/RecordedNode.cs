@@ -60,6 +60,37 @@ internal sealed class RecordedNode : Operator.OperatorBase
         }.ToByteArray();
     }
 
+    /// <summary>A volume whose second copy lacks a quarter.</summary>
+    public static VolumeState Volume =>
+        new()
+        {
+            Id = "db1.0.data",
+            Node = "n1",
+            State = "in-use",
+            Replicas = new()
+            {
+                SizeBytes = 4L << 30,
+                TotalBytes = 4L << 30,
+                FreeBytes = 1L << 30,
+                WaitsFor = "the copy on n2 to catch up",
+                Copies =
+                {
+                    new CopyState
+                    {
+                        Node = "n1",
+                        Primary = true,
+                        State = "current",
+                    },
+                    new CopyState
+                    {
+                        Node = "n2",
+                        State = "syncing",
+                        OutOfSyncBytes = 1L << 30,
+                    },
+                },
+            },
+        };
+
     public StewardState Steward { get; set; } = StewardState.Ready;
 
     public async Task<WebApplication> ServeAsync(string socket)
@@ -74,6 +105,7 @@ internal sealed class RecordedNode : Operator.OperatorBase
         var app = builder.Build();
         app.MapGrpcService<RecordedNode>();
         app.MapGrpcService<Desk>();
+        app.MapGrpcService<Proctor>();
         await app.StartAsync();
         return app;
     }
@@ -93,6 +125,44 @@ internal sealed class RecordedNode : Operator.OperatorBase
 
     public override Task<ListMembersReply> ListMembers(ListMembersRequest request, ServerCallContext context) =>
         Task.FromResult(_members);
+
+    public override Task<GetAuthorityReply> GetAuthority(GetAuthorityRequest request, ServerCallContext context) =>
+        Task.FromResult(
+            new GetAuthorityReply
+            {
+                Bloc = "tests",
+                Flock = "large",
+                Protocol = Contracts.ProtocolVersion.Current,
+            }
+        );
+
+    private sealed class Proctor : Placement.Placements.PlacementsBase
+    {
+        public override Task GetState(
+            StateRequest request,
+            IServerStreamWriter<PlacementState> responseStream,
+            ServerCallContext context
+        ) => responseStream.WriteAsync(new PlacementState { Volumes = { Volume } }, context.CancellationToken);
+
+        public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context)
+        {
+            var part = new LostPart
+            {
+                Kind = "service",
+                Name = "db1",
+                Reason = "the copy on n2 is not current",
+            };
+            return Task.FromResult(
+                new PreviewReply
+                {
+                    Losses =
+                    {
+                        new NodeLoss { Node = "n1", Down = { part } },
+                    },
+                }
+            );
+        }
+    }
 
     // Like the leader, it builds the whole state for an answer, and then reduces it.
     private sealed class Desk(RecordedNode node) : MonitorDesk.MonitorDeskBase

@@ -1,6 +1,5 @@
 using Crux.Contracts.Files;
 using Crux.Contracts.Info;
-using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Khan.Model;
 
@@ -32,7 +31,7 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     public bool HasNamedVolumes { get; } = Services.Any(it => it.Statement.Program.NamedVolumes.Count > 0);
 
     /// <summary>The names of its services that have a volume with two copies.</summary>
-    public IReadOnlySet<string> WithReplicas { get; } = ReplicatedFolders.FindUsers(Services);
+    public IReadOnlySet<string> WithReplicas { get; } = ReplicaUsers.Find(Services);
 
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }
