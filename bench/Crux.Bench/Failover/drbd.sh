@@ -7,7 +7,8 @@ LOG_LEVEL=error wireguard-go hand0 >/dev/null 2>&1
 wg set hand0 listen-port 51820 private-key <(key_of "$GUEST") \
     peer "$(key_of "$peer" | wg pubkey)" endpoint "10.77.0.$peer:51820" allowed-ips "10.78.0.$peer"
 ip address add "10.78.0.$GUEST/24" dev hand0
-ip link set hand0 up
+# As tests/guests/enlarge-packets does for Crux.
+ip link set hand0 mtu 16000 up
 
 fallocate --length 512M /var/lib/hand.disk
 disk=$(losetup --find --show --direct-io=on /var/lib/hand.disk)

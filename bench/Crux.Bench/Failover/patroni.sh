@@ -12,7 +12,7 @@ restapi: {listen: "$address:8008", connect_address: "$address:8008"}
 etcd3: {hosts: ["10.77.0.1:2379", "10.77.0.2:2379", "10.77.0.3:2379"]}
 bootstrap:
   dcs: {synchronous_mode: true}
-  initdb: [no-locale, no-sync]
+  initdb: [no-locale, no-sync, wal-segsize: "4"]
   pg_hba: ["host all all all trust", "host replication all all trust"]
 postgresql:
   listen: "$address,127.0.0.1:5432"

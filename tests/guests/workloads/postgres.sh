@@ -1,10 +1,10 @@
-# Runs Debian's PostgreSQL with its default settings. Usage: sh postgres.sh FOLDER PORT
+# Runs Debian's PostgreSQL with its default settings, but for smaller files of the log. Usage: sh postgres.sh FOLDER PORT
 set -e
 bin=$(ls -d /usr/lib/postgresql/*/bin | sort -V | tail -1)
 cd "$1"
 if [ ! -d cluster ]; then
     rm -rf new
-    "$bin/initdb" --pgdata new --username shop --auth trust --no-sync --no-locale
+    "$bin/initdb" --pgdata new --username shop --auth trust --no-sync --no-locale --wal-segsize 4
     echo 'host all all all trust' >>new/pg_hba.conf
     mv new cluster
     sync -f cluster
