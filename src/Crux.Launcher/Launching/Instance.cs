@@ -432,19 +432,7 @@ public sealed class Instance
                 beside: null,
                 (process, keeper) =>
                 {
-                    _state.KeeperPid = keeper?.Process.Pid ?? 0;
-                    _state.KeeperStartTicks = keeper?.Process.StartTicks ?? 0;
-                    (_state.Phase, _state.Pid, _state.StartTicks) = (
-                        InstancePhase.Starting,
-                        process.Pid,
-                        process.StartTicks
-                    );
-                    (_state.StartedBootMs, _state.StartedUnixMs) = (
-                        Libc.BootMs,
-                        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
-                    );
-                    _state.Cgroups.Clear();
-                    _state.Cgroups.Add(cgroup.Directories);
+                    StartedRun.Note(_state, process, keeper, cgroup);
                     Write();
                     _site.Isolation.Cgroups.Prepare();
                     cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes, SpecRules.MaxTasksOf(Spec));

@@ -18,10 +18,11 @@ internal sealed class FolderCopy(LauncherSite site, string source, string target
     // only a flush makes the next write to a mapped page set the ctime. rsync writes in place, so such a file with several names is deleted.
     private const string Script = """
         export LC_ALL=C
+        now=$(mktemp) || exit 1
         since=$(($(date +%s) - 2)) stale=1000000007
         for volume; do case $(stat -f -c %T "$SOURCE/$volume") in ext2/ext3 | xfs | btrfs) sync -f "$SOURCE/$volume" || since=0 ;; *) since=0 ;; esac; done
-        (cd "$SOURCE" && find "$@" -type f \( -newerct "@$since" -printf 'U ' -o -printf 'T ' \) -printf '%i %C@ %p\0') | sort -z >/tmp/now || exit 1
-        comm -z -13 - /tmp/now | cut -z -d ' ' -f 4- | xargs -0 -r touch -c -h -d "@$stale" 2>/dev/null
+        (cd "$SOURCE" && find "$@" -type f \( -newerct "@$since" -printf 'U ' -o -printf 'T ' \) -printf '%i %C@ %p\0') | sort -z >"$now" || exit 1
+        comm -z -13 - "$now" | cut -z -d ' ' -f 4- | xargs -0 -r touch -c -h -d "@$stale" 2>/dev/null
         find "$@" -type f -newermt "@$((stale - 1))" ! -newermt "@$stale" -links +1 -delete || exit 1
         result=0
         for volume; do
@@ -30,7 +31,7 @@ internal sealed class FolderCopy(LauncherSite site, string source, string target
             code=$?
             case $code in 0) ;; 24) result=24 ;; *) exit $code ;; esac
         done
-        grep -az '^T' /tmp/now
+        grep -az '^T' "$now"
         exit $result
         """;
 
