@@ -37,9 +37,10 @@ internal sealed class FaultLab
     public static async Task<FaultLab> StartAsync(GuestSite site, bool hasOthers, CancellationToken cancellationToken)
     {
         await site.StartFlockAsync();
-        await site.CruxAsync("apply", GuestSite.Workload("database.khan"), "--wait");
+        // Without --wait, whose limit is too short for initdb in a guest on a busy machine.
+        await site.CruxAsync("apply", GuestSite.Workload("database.khan"));
         if (hasOthers)
-            await site.CruxAsync("apply", GuestSite.Workload("others.khan"), "--wait");
+            await site.CruxAsync("apply", GuestSite.Workload("others.khan"));
         string[] others = hasOthers ? [History.Store, History.Exclusive, History.Ingress] : [];
         var history = new History(site, ["commits", "reads", .. others], cancellationToken);
         var lab = new FaultLab(site, history, [History.Database, .. others], cancellationToken);
