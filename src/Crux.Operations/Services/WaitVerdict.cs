@@ -207,6 +207,23 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
                 MayPass = true,
                 Problem = $"{kept.Name} keeps running on the node. {Unreplaced(kept)}",
             };
+        var switching = state.Services.Where(service =>
+            service.Switchover.Length > 0 && left.Exists(it => it.Name == service.Name)
+        );
+        if (switching.MaxBy(service => service.SwitchoverStuck) is { } mirrored)
+        {
+            var wait = $"waits for {mirrored.Switchover.TrimEnd('.')}";
+            return mirrored.SwitchoverStuck
+                ? verdict with
+                {
+                    MayPass = true,
+                    Problem = $"{mirrored.Name} keeps running on the node, and {wait}.",
+                }
+                : verdict with
+                {
+                    Progress = $"{verdict.Progress}; {mirrored.Name} {wait}",
+                };
+        }
         return
             state.Services.FirstOrDefault(service =>
                 service.Unplaced > 0 && left.Exists(it => it.Name == service.Name && it.State == InstanceStates.Serving)

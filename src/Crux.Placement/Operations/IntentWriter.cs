@@ -7,6 +7,7 @@ using Crux.Node.Systems;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
 using Google.Protobuf;
@@ -307,8 +308,17 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
     private static string HordeOf(string volume) =>
         Contracts.Instances.VolumeId.TryParse(volume, out var id) ? HordeNames.HordeOf(id.Service) : "";
 
+    // Those with two copies switch over.
     private static List<string> VolumesOn(NodeId id, IntentSnapshot intent) =>
-        [.. intent.Volumes.Concat(intent.Mounts).Where(it => VolumeBook.NodeOf(it.Value) == id).Select(it => it.Key)];
+        [
+            .. intent
+                .Volumes.Where(it =>
+                    intent.Replicas.GetValueOrDefault(it.Key[..it.Key.LastIndexOf('.')]) is not { IsLive: true }
+                )
+                .Concat(intent.Mounts)
+                .Where(it => VolumeBook.NodeOf(it.Value) == id)
+                .Select(it => it.Key),
+        ];
 
     private static ListedService Find(IntentSnapshot intent, string name) =>
         intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)

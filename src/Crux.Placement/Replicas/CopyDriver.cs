@@ -14,6 +14,9 @@ internal sealed class CopyDriver
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(250),
         RepeatPause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>While a copy serves, nobody waits for a timer of the arbiter.</summary>
+    private static readonly TimeSpan ServingPeriod = TimeSpan.FromSeconds(1);
+
     /// <summary>In case that a watch has missed a change.</summary>
     private static readonly TimeSpan SettledPeriod = TimeSpan.FromSeconds(10);
 
@@ -104,7 +107,9 @@ internal sealed class CopyDriver
         _lastCommand = ReplicaCommand.None;
         if (step.Swap is { } next)
             return await SwapAsync(next, facts.Revision, cancellationToken);
-        return step.IsSettled && _reader.IsFresh ? SettledPeriod : LookPeriod;
+        if (step.IsSettled && _reader.IsFresh)
+            return SettledPeriod;
+        return copy is { Ready: true, Frozen: false } or { PeerPrimary: true } ? ServingPeriod : LookPeriod;
     }
 
     private bool IsLost(NodeId peer)

@@ -3,7 +3,6 @@ using Crux.Contracts.Instances;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Replication;
-using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Holds;
 
@@ -119,9 +118,9 @@ internal sealed class HoldBoard
         var down =
             from it in intent.Replicas
             where it.Value is { IsLive: true, Mirrored: false, Restored: false, IsNew: false }
-            let folder = new ReplicatedFolder(it.Key, it.Value, intent, book)
-            where folder.PrimaryCopy is { Link: not CopyLink.Connected }
-            select folder.Secondary;
+            from copy in book.Nodes.GetValueOrDefault(it.Value.PrimaryNode)?.Report.Replicas ?? []
+            where copy.Owner == it.Key && copy.Link != CopyLink.Connected
+            select it.Value.SecondaryNode;
         return down.ToHashSet().IsSupersetOf(Expected.Awaited.Select(it => it.Node));
     }
 

@@ -2,7 +2,6 @@ using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
-using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Pairs;
@@ -63,6 +62,11 @@ internal sealed class PairStages(ReplicatedFolder folder, Situation situation, P
             ),
             ReplicaStage.Leaving when folder.IsConnected(folder.PlainNode) && folder.ViewOn(folder.PlainNode) is null =>
                 Remove(),
+            // As when a reboot has voided the export. A plain folder that is put into use all the same supersedes the copies.
+            ReplicaStage.Leaving when folder.RefusalOn(folder.PlainNode) is { } refusal => Fail(
+                Enter(ReplicaStage.InUse),
+                refusal
+            ),
             _ => _set.Clone(),
         };
     }

@@ -1,4 +1,5 @@
 using Crux.Contracts.Instances;
+using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Replication;
@@ -9,8 +10,7 @@ namespace Crux.Scheduling.Pairs;
 internal sealed class SecondaryChoice(string owner, Situation situation, PairUsers users)
 {
     /// <summary>Follows a node's name.</summary>
-    public const string Inability =
-        "can't keep a copy. Run 'apt-get install drbd-utils e2fsprogs nftables rsync wireguard-tools' there, and see that its kernel has the module drbd";
+    public const string Inability = $"can't keep a copy, which needs {PlanNode.ReplicaTools}";
 
     /// <summary>So many of the best nodes are asked whether the services would fit there now.</summary>
     private const int MaxTrials = 8;

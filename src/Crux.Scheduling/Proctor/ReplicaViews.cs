@@ -33,6 +33,30 @@ internal static class ReplicaViews
         };
     }
 
+    /// <summary>What a drain waits for until a service's folders have switched over; null if none has to.</summary>
+    public static (string Text, bool IsStuck)? FindSwitchover(string service, ProctorSnapshot snapshot)
+    {
+        var situation = snapshot.Situation;
+        if (situation.Intent.Replicas.IsEmpty)
+            return null;
+        var drained = situation
+            .Book.InstancesOf(service)
+            .Where(instance => situation.Intent.Drains.ContainsKey(instance.Node))
+            .SelectMany(instance => instance.Assignment.VolumeIds)
+            .Select(id => ReplicatedFolder.Find(id.Owner, situation.Intent, situation.Book));
+        if (drained.OfType<ReplicatedFolder>().FirstOrDefault() is not { } folder)
+            return null;
+
+        var note = NoteOf(folder.Owner, snapshot);
+        var second = DescribeCopy(folder, folder.Secondary);
+        var left = second.OutOfSyncBytes > 0 ? $" ({second.OutOfSyncBytes >> 20} MiB left)" : "";
+        var isStuck =
+            second.State is CopyStates.Away or CopyStates.Failed
+            || note.TakeoverProblem.Length > 0
+            || situation.Intent.Drains.ContainsKey(folder.Secondary);
+        return (note.Delay.Length > 0 ? note.Delay + left : $"its volumes to switch over to {second.Node}", isStuck);
+    }
+
     public static IEnumerable<Trouble> FindTroubles(ProctorSnapshot snapshot, string horde)
     {
         var notes = snapshot

@@ -58,7 +58,7 @@ public static class StateView
             rows = InstanceSummary.Summarize(rows, row => row.Facts, request, head);
         return new StateAnswer(
             head,
-            planned.Select(outcome => Describe(outcome, situation, withHistory: request.Service.Length > 0)),
+            planned.Select(outcome => Describe(outcome, snapshot, withHistory: request.Service.Length > 0)),
             rows.Select(row => row.Describe()),
             request.IncludeVolumes ? DescribeVolumes(snapshot) : []
         );
@@ -151,8 +151,10 @@ public static class StateView
             MayRunList = list.Length > 0 && absence.MayRun(list),
         };
 
-    private static ServiceState Describe(ServiceOutcome outcome, Situation situation, bool withHistory)
+    private static ServiceState Describe(ServiceOutcome outcome, ProctorSnapshot snapshot, bool withHistory)
     {
+        var situation = snapshot.Situation;
+        var switchover = ReplicaViews.FindSwitchover(outcome.Name, snapshot);
         var service = outcome.Versions!.Effective!;
         var plan = outcome.Plan!;
         var record = outcome.Versions.Record;
@@ -177,6 +179,8 @@ public static class StateView
             Server = outcome.IsServer,
             Replacement = replacement?.Text ?? "",
             ReplacementStuck = replacement?.IsStuck == true,
+            Switchover = switchover?.Text ?? "",
+            SwitchoverStuck = switchover?.IsStuck == true,
             CanSpread = plan.CanSpread,
             Healing = { withHistory ? situation.Health[service.Name].Notes : [] },
             RefusedChange = record?.Refusal ?? "",

@@ -126,6 +126,8 @@ internal static class ReplicaText
             : $"{lost}, which is away with {LabelOf(folder)}";
         return folder.SecondaryCopy switch
         {
+            { PeerPrimary: true } when !folder.IsConnected(folder.Primary) =>
+                $"fulcrum on {lost}. That machine still has {LabelOf(folder)} open, so {other} does not take over",
             { Disk: DiskState.UpToDate } when set.Mirrored => $"{other} to take over {LabelOf(folder)} from {lost}",
             null or { Disk: DiskState.Diskless } => $"{subject}. The copy on {other} is out of reach too",
             { Disk: DiskState.Inconsistent } => $"{subject}. The copy on {other} is incomplete, and can't be used",

@@ -1,4 +1,3 @@
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;

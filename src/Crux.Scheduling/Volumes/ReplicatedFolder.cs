@@ -87,10 +87,11 @@ public sealed class ReplicatedFolder(string owner, ReplicaSet set, IntentSnapsho
         ?? "";
 
     /// <summary>Why a node's copy is not as asked for, in sentences; empty if the node has said nothing of that.</summary>
-    public string ProblemOn(NodeId node) =>
-        book.Nodes.GetValueOrDefault(node)?.Report.ReplicaProblems.GetValueOrDefault(owner)
-        ?? ViewOn(node)?.Problem
-        ?? "";
+    public string ProblemOn(NodeId node) => RefusalOn(node) ?? ViewOn(node)?.Problem ?? "";
+
+    /// <summary>Why a node's steps keep being refused, in sentences; null if they aren't.</summary>
+    public string? RefusalOn(NodeId node) =>
+        IsConnected(node) ? book.Nodes[node].Report.ReplicaProblems.GetValueOrDefault(owner) : null;
 
     private bool HasOtherFolder(NodeId node) =>
         !set.Names(node)

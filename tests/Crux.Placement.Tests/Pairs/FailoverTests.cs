@@ -156,6 +156,8 @@ public sealed class FailoverTests
         Drain(site, first);
         site.Flock.Run(20);
         Assert.Equal(pids, site.Flock.Pids("db1"));
+        var state = site.Flock.State.Services.Single(it => it.Name == "db1");
+        Assert.Equal(($"{second.Name}, which is away", true), (state.Switchover, state.SwitchoverStuck));
 
         second.PowerOn();
         site.Settle();
