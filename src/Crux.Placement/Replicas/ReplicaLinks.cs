@@ -4,7 +4,6 @@ using Crux.Node.Systems;
 using Crux.Picket.Volumes;
 using Crux.Plumbing;
 using Crux.Scheduling.Replication;
-using Crux.Services;
 
 namespace Crux.Placement.Replicas;
 

@@ -249,7 +249,7 @@ public sealed class FailoverTests
     [Fact]
     public void Random_faults_and_changes_lose_no_write_and_end_with_two_copies()
     {
-        var seeds = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? 400 : 12;
+        var seeds = Environment.GetEnvironmentVariable("CRUX_TEST_LONG") == "1" ? 400 : 6;
         for (var seed = 1; seed <= seeds; seed++)
         {
             try

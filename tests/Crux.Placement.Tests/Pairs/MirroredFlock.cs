@@ -115,12 +115,12 @@ internal sealed class MirroredFlock
 
     private List<SimulatedCopy> CopiesOf(string owner)
     {
-        if (!_folders.ContainsKey(owner))
-        {
-            var names = new SortedSet<string>(StringComparer.Ordinal);
-            _folders[owner] = (names, Nodes.ConvertAll(node => new SimulatedCopy(node, owner, names)));
-        }
-        return _folders[owner].Copies;
+        if (_folders.TryGetValue(owner, out var known))
+            return known.Copies;
+        var names = new SortedSet<string>(StringComparer.Ordinal);
+        var copies = Nodes.ConvertAll(node => new SimulatedCopy(node, owner, names));
+        _folders[owner] = (names, copies);
+        return copies;
     }
 
     private void Step()

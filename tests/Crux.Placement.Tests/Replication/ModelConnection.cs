@@ -1,6 +1,5 @@
 using Crux.Contracts.Instances;
 using Crux.Machines;
-using Crux.Scheduling.Replication;
 
 namespace Crux.Placement.Tests.Replication;
 
