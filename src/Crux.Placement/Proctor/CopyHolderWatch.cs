@@ -2,6 +2,7 @@ using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Membership;
 using Crux.Node.Systems;
+using Crux.Scheduling.Replication;
 using Crux.Services;
 using Crux.Store;
 
@@ -48,13 +49,6 @@ internal sealed class CopyHolderWatch(NodeContext node, IGroupInfo info)
         // All members see an eviction at the same moment.
         await Task.Delay(Stagger.RetryDelayOf(node.View.Current), node.Clock.Time, cancellationToken);
         var sets = IntentSnapshot.Of(await info.ListAsync(IntentKeys.Replicas, cancellationToken)).Replicas.Values;
-        return
-        [
-            .. from set in sets
-            where set.Stage != ReplicaStage.Removed
-            from place in (ReplicaPlace?[])[set.Primary, set.Secondary]
-            where place?.NodeId.Length == NodeId.SizeBytes
-            select NodeId.Read(place.NodeId.Span),
-        ];
+        return [.. sets.Where(set => set.IsLive).SelectMany(set => (NodeId[])[set.PrimaryNode, set.SecondaryNode])];
     }
 }

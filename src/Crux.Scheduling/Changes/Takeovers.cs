@@ -2,7 +2,7 @@ using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
-using Google.Protobuf;
+using Crux.Scheduling.Replication;
 
 namespace Crux.Scheduling.Changes;
 
@@ -36,12 +36,10 @@ internal sealed class Takeovers(Situation situation, IReadOnlySet<NodeId> gone, 
         return named
             .Concat(input.Bound.Select(it => OwnerOf(it.Slot)))
             .Select(Find)
-            .Any(set => set is { Mirrored: true } && gone.Contains(NodeOf(set.Secondary?.NodeId)));
+            .Any(set => set is { Mirrored: true } && gone.Contains(set.SecondaryNode));
     }
 
     private static string OwnerOf(Slot slot) => $"{slot.Service}.{slot.Index}";
-
-    private static NodeId NodeOf(ByteString? id) => id?.Length == NodeId.SizeBytes ? NodeId.Read(id.Span) : default;
 
     private (Slot Slot, string Rule) Redirect((Slot Slot, string Rule) bound)
     {
@@ -69,12 +67,12 @@ internal sealed class Takeovers(Situation situation, IReadOnlySet<NodeId> gone, 
         foreach (var (owner, set) in owners.Zip(sets))
             _found[owner] = Describe(owner, set);
         var secondary = sets[0].Secondary;
-        return (NodeOf(secondary.NodeId), $"{HordeNames.LocalOf(owners[0])} has its other copy on {secondary.Node}");
+        return (sets[0].SecondaryNode, $"{HordeNames.LocalOf(owners[0])} has its other copy on {secondary.Node}");
     }
 
     private string? FindProblem(ReplicaSet set)
     {
-        var secondary = NodeOf(set.Secondary?.NodeId);
+        var secondary = set.SecondaryNode;
         var name = set.Secondary?.Node;
         if (gone.Contains(secondary) || situation.Book.Nodes.GetValueOrDefault(secondary) is not { AwaySince: null })
             return $"{name}, which has the other copy, is gone too";
