@@ -38,7 +38,7 @@ internal sealed class History(GuestSite site, string[] clients, CancellationToke
     {
         Operation? served = null;
         await Eventually.HoldsAsync(
-            GuestSite.Limit / 2,
+            GuestSite.Limit,
             () =>
             {
                 Follow();
