@@ -82,8 +82,8 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
         }
         if (IsDiskBroken)
             Drbd?.Detach();
-        // The fence handler answers also while nothing is written.
-        if (Drbd is { IsFrozen: true, HasPermit: true })
+        // The fence handler answers, and a pending write ends, also while no instance writes.
+        if (Drbd is { IsFrozen: true, HasPermit: true } or { IsOpen: true })
             Drbd.Write(() => Drbd.Stored.Writes & Content);
         if (Drbd is { IsOpen: true, IsFrozen: false } && _task is { IsDone: false, Problem: "" })
             Work();

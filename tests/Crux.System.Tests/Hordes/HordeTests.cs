@@ -33,7 +33,7 @@ public sealed class HordeTests
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, Trait("Length", "Long")]
     public async Task Two_hordes_run_the_same_apis_and_call_each_other_only_by_a_rule()
     {
         await using var flock = await RunningFlock.CreateAsync(2);

@@ -11,7 +11,7 @@ public sealed class FulcrumUpdateTests
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, Trait("Length", "Long")]
     public async Task Unfit_builds_are_refused_a_crashing_one_halts_and_a_good_one_reaches_the_leader_last_with_no_instance_restarted()
     {
         await using var flock = await RunningFlock.CreateAsync(3);
