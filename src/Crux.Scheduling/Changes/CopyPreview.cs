@@ -59,6 +59,12 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
         }
         if (gainsAny && FindNoMajority() is { } problem)
             refusals = [problem];
+        // The nodes that seem to be missing may have yet to report.
+        if (refusals.Count > 0 && situation.Restraint == Restraint.Starting)
+            refusals =
+            [
+                "Proctor has just started, and does not know yet which nodes can keep a copy. Try again in a few seconds.",
+            ];
         if (gainsAny && store is { IsEtcd: true })
             reply.CopyWarnings.Add(
                 "Group info is in etcd, whose members Crux can't see. A volume fails over only if etcd keeps its majority without the lost machine."
