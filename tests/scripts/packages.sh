@@ -111,7 +111,11 @@ find_servers() {
 # Sets CRUX_TEST_GUESTS to a folder with user-mode Linux and the tools that its guests need.
 find_guests() {
     unset CRUX_TEST_GUESTS
-    unpack_packages "$PWD/artifacts/guests" user-mode-linux drbd-utils kmod libkmod2 socat libwrap0 && export CRUX_TEST_GUESTS=$PWD/artifacts/guests
+    local folder=$PWD/artifacts/guest-tools missing
+    mapfile -t missing < <(missing_packages tests/guests/packages.txt)
+    [ ${#missing[@]} -eq 0 ] || install_packages "${missing[@]}" >/dev/null 2>&1 || return 1
+    unpack_packages "$folder" drbd-utils kmod libkmod2 socat libwrap0 &&
+        tests/guests/build-kernel "$folder/kernel" && export CRUX_TEST_GUESTS=$folder
 }
 
 # Unpacks Patroni with the modules of Python that it needs for etcd.
@@ -130,7 +134,7 @@ find_peers() {
         say "Missing: Debian's MariaDB, PHP and s6, so their tests are skipped. Check that 'apt-get download mariadb-server php-fpm s6' works."
     fi
     if [ "$CRUX_TEST_LONG" = 1 ] && { chosen Crux.System.Tests || chosen Crux.Picket.Tests; } && ! find_guests; then
-        say "Missing: Debian's user-mode Linux and DRBD, so the tests in guests are skipped. Check that 'apt-get download user-mode-linux drbd-utils' works."
+        say "Missing: the guests' kernel or tools, so the tests in guests are skipped. As root, 'tests/guests/site up 1' says why."
     fi
     if chosen Crux.System.Tests && ! find_minio; then
         say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."

@@ -15,7 +15,7 @@ internal static class FailoverContest
         new(
             "failover",
             "Every server runs in three guests of user-mode Linux, whose system calls are slow. The clients run outside. "
-                + "PostgreSQL has its default settings: on a Crux volume with two copies, on DRBD that is set up by hand over wireguard-go, "
+                + "PostgreSQL has its default settings: on a Crux volume with two copies, on DRBD that is set up by hand over WireGuard, "
                 + "and under Patroni with etcd, its defaults and synchronous mode. A client commits 20 times a second, "
                 + $"and a time is the longest pause between two commits. The rates are those of pgbench with one client, in turns. Medians of {Runs} runs.",
             RunAsync
