@@ -32,10 +32,10 @@ internal sealed class BackingFiles(string folder)
         Allocate(DataPath, DeviceBytesFor(sizeBytes));
     }
 
-    /// <param name="minor">Of no existing device. The program only locks it.</param>
-    public void CreateMetadata(int minor)
+    public void CreateMetadata()
     {
-        DiskTool.Run("drbdmeta", "--force", $"{minor}", "v08", MetadataPath, "flex-external", "create-md");
+        // Without a minor. drbdmeta would lock that, while another copy may be taking it.
+        DiskTool.Run("drbdmeta", "--force", "-", "v08", MetadataPath, "flex-external", "create-md");
         Libc.Flush(MetadataPath);
     }
 

@@ -34,9 +34,8 @@ internal sealed class ReplicaStore(string launcher, VolumeStore volumes, Retired
             ? stored
             : throw new IOException($"{paths.Record} has an unknown format.");
 
-    /// <param name="freeMinor">That of no device.</param>
     /// <exception cref="IOException">The disk lacks the room, or refuses.</exception>
-    public StoredReplica Create(ReplicaPaths paths, ReplicaCall call, int freeMinor)
+    public StoredReplica Create(ReplicaPaths paths, ReplicaCall call)
     {
         var stored = new StoredReplica
         {
@@ -53,7 +52,7 @@ internal sealed class ReplicaStore(string launcher, VolumeStore volumes, Retired
         {
             var files = new BackingFiles(Directory.CreateDirectory(paths.Creating, Modes.Private).FullName);
             files.Allocate(call.SizeBytes);
-            files.CreateMetadata(freeMinor);
+            files.CreateMetadata();
             DurableFile.Replace(Path.Combine(paths.Creating, Record), stored.ToByteArray());
             Directory.Move(paths.Creating, paths.Folder);
         }

@@ -215,7 +215,7 @@ internal sealed class ReplicaTable
         var paths = PathsOf(call.Owner);
         try
         {
-            var copy = new Replica(_site, paths, _store.Create(paths, call, FindFreeMinor()));
+            var copy = new Replica(_site, paths, _store.Create(paths, call));
             _copies[call.Owner] = copy;
             copy.Content.Start();
             _site.Changed();
