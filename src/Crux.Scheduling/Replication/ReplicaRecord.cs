@@ -19,7 +19,4 @@ public sealed record ReplicaRecord(long Epoch, ReplicaId Primary, ReplicaId Seco
 
     /// <summary>An operator has chosen the primary, and accepts the loss of what it lacks.</summary>
     public bool IsForced { get; init; }
-
-    /// <summary>What a restore of group info stores for this record from a backup.</summary>
-    public ReplicaRecord AsRestored() => this with { IsRestored = true, ConfirmedBy = null };
 }

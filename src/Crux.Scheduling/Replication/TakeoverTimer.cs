@@ -16,10 +16,12 @@ internal sealed class TakeoverTimer
 
     private Instant? _since;
 
-    /// <summary>Counts the time in which group info answers and no copy is seen as primary.</summary>
+    /// <summary>Counts the time in which group info answers and lists this copy as the current secondary, and no copy is seen as primary.</summary>
     public void Observe(Instant now, ReplicaFacts facts)
     {
-        var isMissing = facts is { HasStore: true, Status: { IsPrimary: false, IsPeerPrimary: false } };
+        var isMissing =
+            facts is { HasStore: true, Status: { IsPrimary: false, IsPeerPrimary: false }, Record.IsMirrored: true }
+            && facts.Record.Secondary == facts.Status.Id;
         _since = isMissing ? _since ?? now : null;
     }
 

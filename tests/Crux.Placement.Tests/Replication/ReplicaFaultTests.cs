@@ -1,5 +1,8 @@
 using Crux.Contracts.Instances;
+using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Scheduling.Replication;
+using Google.Protobuf;
 
 namespace Crux.Placement.Tests.Replication;
 
@@ -114,7 +117,9 @@ public sealed class ReplicaFaultTests
 
     private static void Restore(ReplicaRun run)
     {
-        if (run.Random.Next(4) == 0)
-            run.Store.Put(run.Store.History[run.Random.Next(run.Store.History.Count)].AsRestored());
+        if (run.Random.Next(4) != 0)
+            return;
+        var old = new ReplicaSet().With(run.Store.History[run.Random.Next(run.Store.History.Count)], nowUnixMs: 0);
+        run.Store.Put(ReplicaSet.Parser.ParseFrom(BackupContents.VoidReplicas(old.ToByteString())).ToRecord(0));
     }
 }

@@ -50,6 +50,22 @@ public sealed class ReplicaStoryTests
     }
 
     [Fact]
+    public void New_copies_that_meet_late_keep_the_primary_that_proctor_chose()
+    {
+        foreach (var seed in Enumerable.Range(1, 20))
+        {
+            var run = new ReplicaRun((ulong)seed);
+            var chosen = run.Primary;
+            run.LinkCutUntil = run.In(30);
+
+            run.Run(60);
+
+            Assert.True(run.IsWhole);
+            Assert.All(run.Store.History, record => Assert.Equal(chosen.Id, record.Primary.Node));
+        }
+    }
+
+    [Fact]
     public void A_cut_link_between_two_living_nodes_causes_no_failover()
     {
         _run.LinkCutUntil = _run.In(60);
