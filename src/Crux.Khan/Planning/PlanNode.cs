@@ -16,7 +16,7 @@ public sealed record PlanNode(
 )
 {
     /// <summary>What a node needs for <see cref="CanKeepReplicas"/>, as messages name it.</summary>
-    public const string ReplicaTools = "the kernel's drbd module and 'apt-get install drbd-utils wireguard-tools'";
+    public const string ReplicaTools = $"the kernel's drbd module and '{Contracts.Instances.ReplicaTools.Install}'";
 
     /// <summary>Whether it can keep one of a volume's two copies.</summary>
     public bool CanKeepReplicas => Attributes.ContainsKey(NodeNeeds.Replicas);

@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
 using Crux.Linux;
 
@@ -6,7 +7,7 @@ namespace Crux.Launcher.Replicas;
 /// <summary>Finds out whether this machine can hold copies, and loads DRBD's module if only that is missing.</summary>
 internal sealed class ReplicaSupport(Isolation isolation)
 {
-    public const string Install = "Run 'apt-get install drbd-utils e2fsprogs nftables rsync wireguard-tools'.";
+    public const string Install = $"Run '{ReplicaTools.Install}'.";
 
     /// <summary>The kernel gives its first network namespace this number since Linux 6.18.</summary>
     private const ulong FirstNetwork = 0xEFFF_FFF9;

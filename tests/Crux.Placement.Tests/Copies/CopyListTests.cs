@@ -47,7 +47,7 @@ public sealed class CopyListTests
         };
         _flock.Run(3);
         var rules = _flock.Preview(request).Services.Single(it => it.Name == "db1").Rules;
-        Assert.Contains("apt-get install drbd-utils wireguard-tools", rules.Single().Rule);
+        Assert.Contains("apt-get install drbd-utils e2fsprogs nftables rsync wireguard-tools", rules.Single().Rule);
 
         Equip("n3");
 
