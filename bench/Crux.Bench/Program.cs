@@ -51,7 +51,7 @@ Bench[] benches =
     NetworkContest.Bench,
     IngressContest.Bench,
     Crux.Bench.Addresses.AddressContest.Bench,
-    Crux.Bench.Failover.FailoverContest.Bench, Crux.Bench.Failover.RandomFaults.Bench,
+    Crux.Bench.Failover.FailoverContest.Bench, Crux.Bench.Failover.RandomFaults.Bench, Crux.Bench.Failover.BusyMachines.Bench,
     ComposeContest.Bench,
     ApplicationContest.Bench,
     ProgramsContest.Bench,
