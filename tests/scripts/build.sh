@@ -25,8 +25,8 @@ start_programs() {
     local command
     # UpgradeTests, which are long, run the last release.
     [ "$CRUX_TEST_LONG" = 0 ] || ! chosen Crux.System.Tests || programs+=("tests/build-release 5cb88fe7")
-    # Users get native programs, in which reflection can fail only at run time.
-    ! $is_whole || programs+=(deploy/build)
+    # Users get native programs, in which reflection can fail only at run time. The native compiler often uses one core, so both are built at once.
+    ! $is_whole || programs+=("deploy/build fulcrum" "deploy/build crux")
     set -m
     for command in "${programs[@]}"; do
         # shellcheck disable=SC2086
@@ -36,7 +36,7 @@ start_programs() {
     set +m
 }
 
-log_of() { echo "$results/$(basename "${1%% *}").log"; }
+log_of() { echo "$results/$(basename "${1// /-}").log"; }
 
 await_programs() {
     local command
