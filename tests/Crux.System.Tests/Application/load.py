@@ -1,16 +1,18 @@
-"""Usage: load.py URL. Places ten orders a second, and prints the start, the end and the order's number or the failure of each."""
+"""Usage: load.py URL [HOST PAUSE]. Places ten orders a second, or one after each PAUSE, and prints the start, the end and the order's number or the failure of each."""
 import sys
 import threading
 import time
 import urllib.request
 
 printing = threading.Lock()
+headers, pause = ({"Host": sys.argv[2]}, float(sys.argv[3])) if sys.argv[2:] else ({}, 0.1)
 
 
 def order():
     start = time.time()
     try:
-        result = urllib.request.urlopen(f"{sys.argv[1]}/orders", data=b"", timeout=5).read().decode().strip()
+        request = urllib.request.Request(f"{sys.argv[1]}/orders", b"", headers)
+        result = urllib.request.urlopen(request, timeout=5).read().decode().strip()
     except Exception as problem:
         result = f"failed: {problem}"
     with printing:
@@ -19,4 +21,4 @@ def order():
 
 while True:
     threading.Thread(target=order).start()
-    time.sleep(0.1)
+    time.sleep(pause)

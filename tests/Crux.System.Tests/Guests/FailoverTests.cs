@@ -68,19 +68,6 @@ public sealed class FailoverTests
         }
     }
 
-    private static async Task RunAsync(Func<GuestSite, FaultLab, Task> story)
-    {
-        Assert.SkipUnless(GuestSite.IsAvailable, "Guests need the machine's root, and what './test --long' fetches.");
-        try
-        {
-            await GuestSite.UseAsync(
-                async site => await story(site, await FaultLab.StartAsync(site, hasOthers: false, Cancel)),
-                Cancel
-            );
-        }
-        catch (GuestCrashException crash)
-        {
-            Assert.Skip($"{crash.Message}\nThen: {crash.InnerException!.Message}");
-        }
-    }
+    private static Task RunAsync(Func<GuestSite, FaultLab, Task> story) =>
+        GuestStory.RunAsync(async site => await story(site, await FaultLab.StartAsync(site, hasOthers: false, Cancel)));
 }

@@ -16,7 +16,10 @@ namespace Crux.System.Tests.Manual;
 /// </summary>
 public sealed class ManualTests
 {
-    private const string Tutorial = "docs/tutorial/README.md";
+    internal const string Tutorial = "docs/tutorial/README.md";
+
+    /// <summary>It needs DRBD, so <see cref="Guests.TutorialEndTests"/> follows it.</summary>
+    internal const string LastStep = "\n## 8. ";
 
     [Fact]
     public Task The_tutorial_works_as_it_is_written() => FollowAsync([]);
@@ -52,13 +55,13 @@ public sealed class ManualTests
         var lab = await NetLab.CreateAsync(Reader.Machines.Length, TestContext.Current.CancellationToken);
         await using var reader = new Reader(lab);
         await reader.PrepareAsync();
-        await reader.FollowAsync(Tutorial);
+        await reader.FollowAsync(Tutorial, until: LastStep);
         if (guides.Length == 0)
             return;
 
         DebianImages.Nginx(lab.Directory.In("nginx"));
         await reader.PushAsync("nginx", "1.27");
-        // The tutorial ends with the advice to switch node3 on again.
+        // Step 7 ends with the advice to switch node3 on again.
         await reader.DemandAsync("node3", "systemctl restart fulcrum");
         await reader.DemandAsync("node1", "until crux node safe-to-stop node2; do sleep 0.5; done");
         foreach (var guide in guides)

@@ -32,6 +32,8 @@ internal sealed partial record PageStep(string Machine, string Command, List<str
         Command.Split(' ')
             is ["crux", "ps" or "doctor" or "members" or "status" or "ingress" or "why" or "logs" or "events", ..]
                 or ["crux", "update", "status", ..]
+                or ["crux", "volume", "ls", ..]
+                or ["crux", "whatif", "any"]
                 or ["curl", not "-d", ..];
 
     public static List<PageStep> Read(string page)

@@ -45,9 +45,11 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
             $"until skopeo copy -q --dest-tls-verify=false oci:$LAB/{name} docker://{Registry}/{name}:{tag}; do sleep 0.2; done"
         );
 
-    public async Task FollowAsync(string page)
+    /// <param name="until">The text at which to stop; null for the page's end.</param>
+    public async Task FollowAsync(string page, string? until = null)
     {
-        var steps = PageStep.Read(await File.ReadAllTextAsync(Path.Combine(Programs.Root, page), Cancel));
+        var text = await File.ReadAllTextAsync(Path.Combine(Programs.Root, page), Cancel);
+        var steps = PageStep.Read(text.Split(until)[0]);
         Assert.NotEmpty(steps);
         foreach (var step in steps)
         {

@@ -7,7 +7,7 @@ namespace Crux.System.Tests.Networks;
 /// <summary>Three sealed nodes, and a registry that stands in for the public ones, so that Compose files run unedited.</summary>
 internal sealed class NetworkSite : IAsyncDisposable
 {
-    private const string Mirrors = $"""
+    public const string Mirrors = $"""
         [[registry]]
         prefix = "docker.io"
         location = "{LabRegistry.Address}"

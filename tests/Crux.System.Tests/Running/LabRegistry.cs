@@ -5,13 +5,12 @@ internal static class LabRegistry
 {
     public const string Address = "127.0.0.1:5000";
 
+    public static string SettingsFor(string storage) =>
+        $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {storage}}}}}\nhttp: {{addr: '{Address}'}}\n";
+
     public static void Start(RunningFlock flock, OperatorShell shell)
     {
-        var storage = flock.Flock.Lab.Directory.In("registry");
-        flock.Write(
-            "registry.yml",
-            $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {storage}}}}}\nhttp: {{addr: '{Address}'}}\n"
-        );
+        flock.Write("registry.yml", SettingsFor(flock.Flock.Lab.Directory.In("registry")));
         shell.Start("exec docker-registry serve registry.yml");
     }
 
