@@ -38,14 +38,21 @@ internal static class RandomFaults
                 var random = new Random(Seed);
                 List<Fault> faults = [];
                 List<string> findings = [];
-                for (var time = Stopwatch.StartNew(); time.Elapsed.TotalMinutes < Minutes && findings.Count == 0; )
+                for (
+                    var time = Stopwatch.StartNew();
+                    time.Elapsed.TotalMinutes < Minutes && findings.TrueForAll(IsStaleRead);
+
+                )
                 {
                     faults.Add(Fault.Draw(random));
                     Console.Write(Invariant($"  {History.Now:0}: {faults[^1]} (node{lab[faults[^1].Target]})"));
                     Console.WriteLine(
                         Invariant($"; commits paused for {(await lab.InjectAsync(faults[^1])).TotalSeconds:0.0} s")
                     );
+                    var known = findings.Count;
                     findings = await lab.CheckAsync();
+                    if (findings.Count > known)
+                        Console.WriteLine($"    new findings: {findings.Count - known}");
                 }
                 rows = Summarize(lab.History, faults, findings);
             },
@@ -67,14 +74,19 @@ internal static class RandomFaults
                 $"{history.Of(History.Exclusive).DistinctBy(it => it.Id).Count()} runs"
             ),
             Row.OfCount("the ingress", Invariant($"{history.Of(History.Ingress).Count:N0} answers")),
-            new(
-                "lost writes, second writers, stale reads, overlapping runs and wrong answers",
-                string.Join(' ', [$"{findings.Count}", .. findings.Take(5)]),
-                "0",
-                findings.Count == 0
+            RowOf(
+                "lost writes, second writers, overlapping runs and wrong answers",
+                findings.FindAll(it => !IsStaleRead(it))
             ),
+            RowOf("stale reads", findings.FindAll(IsStaleRead)),
         ];
     }
+
+    // It leaves the data whole, so the run can go on.
+    private static bool IsStaleRead(string finding) => finding.StartsWith("Stale read:", StringComparison.Ordinal);
+
+    private static Row RowOf(string what, List<string> findings) =>
+        new(what, string.Join(' ', [$"{findings.Count}", .. findings.Take(2)]), "0", findings.Count == 0);
 
     private static string DescribeLog(List<Operation> operations) =>
         Invariant(

@@ -78,7 +78,15 @@ internal sealed class FaultLab
         catch (TimeoutException late)
         {
             var why = await _site.TryAsync("crux", "volume", "ls");
-            throw new TimeoutException($"{fault}, node{node}: {late.Message}\n{why}\n{_site.ReadLogs()}", late);
+            var kernel = await _site.TryAsync(
+                "run",
+                $"{node}",
+                "cat /proc/drbd; ps -eLo stat,wchan:30,pid,comm | grep -v '^[IS]'"
+            );
+            throw new TimeoutException(
+                $"{fault}, node{node}: {late.Message}\n{why}\n{kernel}\n{_site.ReadLogs()}",
+                late
+            );
         }
     }
 

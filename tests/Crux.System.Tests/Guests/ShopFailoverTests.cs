@@ -19,6 +19,8 @@ public sealed class ShopFailoverTests
 
         """;
 
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(3);
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -40,7 +42,9 @@ public sealed class ShopFailoverTests
                 await site.DoAsync("on", $"{node}");
                 await WhenNoMachineMattersAsync(site);
                 await WhenOrderedAsync(site, load);
-                Figure.Note($"node{node} was off, and has returned: orders paused for {LongestPause(load, start):0.0} s");
+                Figure.Note(
+                    $"node{node} was off, and has returned: orders paused for {LongestPause(load, start):0.0} s"
+                );
             }
 
             load.Signal(LabSignal.Kill);
@@ -74,7 +78,7 @@ public sealed class ShopFailoverTests
             2 * GuestSite.Limit,
             async () =>
             {
-                await Task.Delay(TimeSpan.FromSeconds(3), Cancel);
+                await Task.Delay(LookPeriod, Cancel);
                 var answer = site.Start("crux", "whatif", "any");
                 await answer.WaitForExitAsync(GuestSite.Limit, Cancel);
                 return answer.Out.Contains("none of 3", StringComparison.Ordinal) ? null : answer.Story;
