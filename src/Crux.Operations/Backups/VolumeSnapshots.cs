@@ -110,6 +110,16 @@ public static class VolumeSnapshots
         var node = await ChooseNodeAsync(client, state, recovery.Node, owner, subject);
         var snapshot = Choose(session, await client.ListAsync(subject), subject, recovery.SnapshotId, state.Flock);
         DemandAllNamed(recovery, owner, snapshot, volumes);
+        var replicas = CopyRestores.ReplicasOf(owner, volumes);
+        var bytes = snapshot.DiskBytes > 0 ? snapshot.DiskBytes : snapshot.Bytes;
+        var refusal =
+            recovery.Overwrites ? CopyRestores.FindRefusal(owner, replicas, node.Name, bytes)
+            : recovery.IsLost ? CopyRestores.FindBetterCopy(owner, replicas)
+            : null;
+        if (refusal is not null)
+            throw new Failure(ExitCode.Refused, $"Nothing was changed. {refusal}");
+        if (replicas is not null && recovery.IsLost)
+            session.Warn($"If a node returns with an old copy of {owner}, it keeps that for one day only.");
         var order = new RestoreOrder
         {
             Snapshot = snapshot.Id,

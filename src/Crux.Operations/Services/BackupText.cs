@@ -1,6 +1,8 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Launcher.Disks;
+using Crux.Operations.Backups;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;
@@ -35,8 +37,13 @@ public static class BackupText
         var lost = state.Parts.Where(part =>
             part.NodeIsAway && part.Subject[..part.Subject.LastIndexOf('.')] == service
         );
+        IReadOnlyCollection<VolumeState>? volumes = null;
         foreach (var part in lost.Where(_ => state.Target is not null).Take(MaxLostShown))
         {
+            volumes ??= await VolumeNames.ReadAsync(client.Session, part.Subject, client.Cancellation);
+            // That copy may be newer, and the service's own line offers it.
+            if (CopyRestores.FindUsable(CopyRestores.ReplicasOf(part.Subject, volumes)) is not null)
+                continue;
             client.Session.Warn(
                 part.Newest is null
                     ? $"The volumes of {part.Subject} are on {part.Node}, which is away, and have no snapshot."
