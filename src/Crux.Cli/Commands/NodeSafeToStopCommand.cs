@@ -14,7 +14,7 @@ internal static class NodeSafeToStopCommand
         var target = new System.CommandLine.Argument<string>("NODE") { Description = NodeNames.InWords };
         var command = new TaughtCommand(
             "safe-to-stop",
-            "Says whether a node can be powered off without the loss of a quorum. Exit code 1 if not.",
+            "Says whether a node can be powered off without the loss of a quorum, or of the only current copy of a volume. Exit code 1 if not.",
             Traits.OnlyReads | Traits.OnNamedNode
         )
         {

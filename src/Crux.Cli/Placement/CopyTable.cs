@@ -57,6 +57,7 @@ internal static class CopyTable
             { Stage: "gaining" } => "is gaining its second copy",
             { Stage: "losing" } => "is losing its second copy",
             { AloneSince: { } since } => $"has had one current copy since {since}",
+            { UsedBytes: null } => "is not open",
             { Redundant: false } => "can't lose a node now",
             _ => null,
         };

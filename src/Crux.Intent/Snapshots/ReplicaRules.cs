@@ -71,9 +71,9 @@ internal static class ReplicaRules
             folder.DistinctBy(it => it.Id.Name).Count() == 1 ? $"The volume {names}" : $"The folder of {names}";
         if (bytes > CopiesParser.MaxBytes)
             return $"{subject} would have {CopiesParser.TextOf(bytes)}, and the limit is {CopiesParser.TextOf(CopiesParser.MaxBytes)}. Lower a size.";
-        if (bytes == 0 || present is not { Stage: not ReplicaStage.Removed } || bytes >= present.SizeBytes)
+        if (bytes == 0 || present is not { Stage: not ReplicaStage.Removed } || bytes >= present.HeldBytes)
             return null;
-        return $"{subject} has {CopiesParser.TextOf(present.SizeBytes)}, and can't shrink to {CopiesParser.TextOf(bytes)}. "
+        return $"{subject} has {CopiesParser.TextOf(present.HeldBytes)}, and can't shrink to {CopiesParser.TextOf(bytes)}. "
             + "Keep that size, or apply 'copies 1' first, and the smaller size once 'crux volume ls' shows one copy.";
     }
 }

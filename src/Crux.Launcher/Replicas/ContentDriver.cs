@@ -148,7 +148,7 @@ internal sealed class ContentDriver : IDisposable
         catch (IOException problem) when (ReplicaContent.IsFull(problem))
         {
             throw new InstanceRefusedException(
-                $"The restored data does not fit into {_paths.Owner} beside the present data. Raise its 'size'."
+                $"The restored data does not fit into {_paths.Owner} beside the present data. Restore it with --to and a node that has neither copy."
             );
         }
         finally

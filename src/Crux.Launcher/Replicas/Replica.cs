@@ -23,6 +23,7 @@ internal sealed class Replica : IDisposable
     private volatile StoredReplica _stored;
     private volatile DrbdStatus _status = DrbdStatus.Down;
     private volatile string _problem = "";
+    private volatile bool _hasTriedDisk;
 
     public Replica(ReplicaSite site, ReplicaPaths paths, StoredReplica stored)
     {
@@ -70,6 +71,9 @@ internal sealed class Replica : IDisposable
         var status = _status =
             Content.Minor > 0 ? devices.GetValueOrDefault(Content.Minor, DrbdStatus.Down) : DrbdStatus.Down;
         var view = ReplicaViews.Of(Owner, _stored, status);
+        if (status.Disk != DiskState.Diskless)
+            _hasTriedDisk = true;
+        view.Attaching = !_hasTriedDisk;
         view.Permit = File.Exists(_paths.Permit);
         Content.Describe(view);
         ReplicaViews.Continue(view, View, Libc.BootMs);
@@ -84,7 +88,12 @@ internal sealed class Replica : IDisposable
 
     /// <summary>A failure goes into the view.</summary>
     /// <param name="giveMinor">Gives the copy a minor that no device has.</param>
-    public void Run(ReplicaCall call, Action<Replica> giveMinor) => Try(() => Execute(call, giveMinor));
+    public void Run(ReplicaCall call, Action<Replica> giveMinor)
+    {
+        Try(() => Execute(call, giveMinor));
+        if (call.Command == ReplicaCommand.Attach)
+            _hasTriedDisk = true;
+    }
 
     /// <summary>Does what follows from DRBD's state without a command.</summary>
     public void Tend()

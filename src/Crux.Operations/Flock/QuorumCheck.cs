@@ -35,6 +35,8 @@ public static class QuorumCheck
                         : JudgeKeepersAsync(node, members, target, call)
                 )
                 : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
+        if (Array.TrueForAll(verdicts, verdict => verdict is null) && !status.SealedAs.IsEmpty)
+            verdicts = [await SoleCopies.JudgeAsync(session, id, cancellationToken)];
         var answer = new SafeToStopJson(
             target?.Name ?? word,
             Array.TrueForAll(verdicts, verdict => verdict is null),

@@ -54,7 +54,7 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
             || (verdict is { Problem: null } or { MayPass: true } && WaitVerdict.FindFailedJob(state) is not null)
         )
             verdict = WaitVerdict.OfServices(state, expected);
-        return verdict with { Rollouts = Awaited(state) };
+        return verdict.AwaitCopies(state) with { Rollouts = Awaited(state) };
     }
 
     /// <summary>For the one service whose count was changed. During its rollout, instances of both versions count.</summary>

@@ -17,7 +17,7 @@ public static class VolumeMoving
         var volumes = await VolumeNames.ReadAsync(session, move.Volume, cancellationToken);
         var request = new MoveRequest
         {
-            Volume = VolumeNames.IdOf(move.Volume, volumes),
+            Volume = VolumeNames.IdOrFolderOf(move.Volume, volumes),
             To = move.To ?? "",
             Cancel = move.Cancels,
         };

@@ -12,6 +12,10 @@ internal static class VolumeNames
             ? text
             : volumes.FirstOrDefault(it => AliasesOf(it).Contains(text))?.Id ?? text;
 
+    /// <summary>The same, and for a folder with two copies one of its volumes, which all switch over together.</summary>
+    public static string IdOrFolderOf(string text, IReadOnlyCollection<VolumeState> volumes) =>
+        volumes.FirstOrDefault(it => it.Replicas is not null && Parse(it).Owner == text)?.Id ?? IdOf(text, volumes);
+
     /// <summary>The folder for one of those, or for <c>SERVICE.0</c>; null if the text has none of these forms.</summary>
     /// <exception cref="Failure">The service has volumes in several folders.</exception>
     public static string? OwnerOf(string text, IReadOnlyCollection<VolumeState> volumes)

@@ -14,7 +14,7 @@ public static class VolumePromotion
     {
         var client = new PlacementClient(session);
         var volumes = await VolumeNames.ReadAsync(session, promotion.Volume, cancellationToken);
-        var id = VolumeNames.IdOf(promotion.Volume, volumes);
+        var id = VolumeNames.IdOrFolderOf(promotion.Volume, volumes);
         var request = new PromoteRequest
         {
             Volume = id,

@@ -125,6 +125,23 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             : verdict;
     }
 
+    /// <summary>Not done while a volume lacks the copies or the size that its list asks for.</summary>
+    public WaitVerdict AwaitCopies(PlacementState state)
+    {
+        var waits = state.Services.Select(service => service.CopyWait).OfType<CopyWait>();
+        if (Problem is not null || waits.MaxBy(it => it.Stuck) is not { } wait)
+            return this;
+        var text = wait.Text.TrimEnd('.');
+        return this with
+        {
+            IsDone = false,
+            Progress = wait.Stuck ? Progress : $"{Progress}; {text}",
+            Problem = wait.Stuck ? $"{text}." : null,
+            MayPass = wait.Stuck,
+            HasOwnDeadline = HasOwnDeadline || wait.CopiesFiles,
+        };
+    }
+
     /// <summary>An instance with a port or a check that has exited with 0 for good; null if there is none.</summary>
     public static InstanceState? FindEndedServer(PlacementState state)
     {

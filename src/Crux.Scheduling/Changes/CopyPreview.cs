@@ -6,6 +6,7 @@ using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Khan.Syntax;
 using Crux.Scheduling.Holds;
+using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Changes;
@@ -47,6 +48,7 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
                 refusals.AddRange(FindUnfitHomes(unit));
                 reply.CopyWarnings.AddRange(FindTooSmallDisks(unit));
             }
+            reply.CopyWarnings.AddRange(FindNoRoomToGrow(unit));
 
             CopyChange ChangeOf(SizedVolume volume) =>
                 new()
@@ -131,6 +133,15 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
 
     private static string LackOfTools(List<string> nodes) =>
         $"{HoldText.Names(nodes)} can't keep a copy of a volume. That needs {PlanNode.ReplicaTools} there.";
+
+    private IEnumerable<string> FindNoRoomToGrow(ReplicaUnit unit) =>
+        from folder in unit.Volumes.GroupBy(volume => volume.Id.Owner)
+        let set = Intent.Replicas.GetValueOrDefault(folder.Key)
+        where set is { Stage: ReplicaStage.InUse, HeldBytes: > 0 }
+        let more = SizedVolume.Sum(folder) - set.HeldBytes
+        from node in new[] { table.Find(set.PrimaryNode), table.Find(set.SecondaryNode) }
+        where node is { Disk.TotalBytes: > 0 } && node.Disk.FreeBytes < more
+        select $"The copy of {folder.First().Words} on {node.Name} needs {CopiesParser.TextOf(more)} more, and that node has less free. See 'crux node disk'.";
 
     private IEnumerable<string> FindTooSmallDisks(ReplicaUnit unit)
     {

@@ -66,8 +66,9 @@ internal sealed class Takeovers(Situation situation, IReadOnlySet<NodeId> gone, 
 
         foreach (var (owner, set) in owners.Zip(sets))
             _found[owner] = Describe(owner, set);
-        var secondary = sets[0].Secondary;
-        return (sets[0].SecondaryNode, $"{HordeNames.LocalOf(owners[0])} has its other copy on {secondary.Node}");
+        var secondary = sets[0].SecondaryNode;
+        var draining = situation.Intent.Drains.ContainsKey(secondary) ? ", which is draining" : "";
+        return (secondary, $"{HordeNames.LocalOf(owners[0])} has its other copy on {sets[0].Secondary.Node}{draining}");
     }
 
     private string? FindProblem(ReplicaSet set)

@@ -42,12 +42,21 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
         if (!next.IsLive || next.Stage == ReplicaStage.Leaving)
             return next;
 
-        next.SizeBytes = Math.Max(next.SizeBytes, _size ?? 0);
+        Resize(folder, next);
         var choice = new PrimaryChoice(folder, situation, users);
         next.WantedPrimary = choice.Choose() is { } wanted ? BytesOf(wanted) : ByteString.Empty;
         Note = Note with { Delay = choice.Delay ?? Note.Delay, TakeoverProblem = choice.TakeoverProblem ?? "" };
         ReplaceSecondary(folder, next);
         return next;
+    }
+
+    // A size that one copy has not reached can be taken back. While a node is away, it may have reached it unseen.
+    private void Resize(ReplicatedFolder folder, ReplicaSet next)
+    {
+        var smaller = Math.Min(folder.PrimaryCopy?.SizeBytes ?? 0, folder.SecondaryCopy?.SizeBytes ?? 0);
+        next.HeldBytes = Math.Max(next.HeldBytes, smaller);
+        var mayFall = _size > 0 && folder.IsConnected(folder.Primary) && folder.IsConnected(folder.Secondary);
+        next.SizeBytes = Math.Max(mayFall ? next.HeldBytes : next.SizeBytes, _size ?? 0);
     }
 
     // As after the restore of an older backup. The record counts only when both copies have confirmed it.
@@ -69,6 +78,7 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
             Secondary = PlaceOf(IdOf(copy.Peer)),
             Restored = true,
             SizeBytes = copy.SizeBytes,
+            HeldBytes = copy.SizeBytes,
             Stage = isImporting ? ReplicaStage.Importing : ReplicaStage.InUse,
             StageId = PairStages.NewId(situation),
             PlainNode = BytesOf(node),

@@ -45,6 +45,12 @@ internal sealed class PairStep(string api, Situation situation, VolumeBook volum
             if (Notes.ContainsKey(owner) || set is { IsLive: true })
                 Due = Instant.Min(Due, situation.Now + (isBusy ? LookPeriod : IdlePeriod));
             var mayWrite = situation.Restraint is Restraint.None or Restraint.NodesMissing;
+            var isHeldBack = !mayWrite && situation.Restraint != Restraint.Starting && set is not { IsLive: true };
+            if (isHeldBack && next is { IsLive: true, IsNew: true })
+                Notes[owner] = decisions.Note with
+                {
+                    Shortage = "they gain it after 'crux hold release', with one short stop",
+                };
             if (mayWrite && next is not null && !next.Equals(set))
                 Changes.Add(ReplicaSets.Store(situation.Intent, owner, next));
         }

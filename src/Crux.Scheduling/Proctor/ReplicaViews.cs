@@ -1,5 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Intent;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
@@ -19,10 +20,12 @@ internal static class ReplicaViews
             return null;
         var note = NoteOf(owner, snapshot);
         var weakness = ReplicaText.FindOutage(folder) ?? ReplicaText.FindWeakness(folder);
+        if (weakness is not null && situation.Restraint == Restraint.Starting)
+            weakness = "proctor, which has just started, to hear from the nodes";
         return new()
         {
             Stage = folder.Set.Stage,
-            SizeBytes = folder.Set.SizeBytes,
+            SizeBytes = folder.Set.HeldBytes > 0 ? folder.Set.HeldBytes : folder.Set.SizeBytes,
             TotalBytes = folder.PrimaryCopy?.TotalBytes ?? 0,
             FreeBytes = folder.PrimaryCopy?.FreeBytes ?? 0,
             Copies = { DescribeCopy(folder, folder.Primary), DescribeCopy(folder, folder.Secondary) },
@@ -75,12 +78,14 @@ internal static class ReplicaViews
                 continue;
             if (FindWeakness(folder, note) is { } weakness)
                 yield return weakness;
+            if (ReplicaText.FindGrowthProblem(folder) is { } problem)
+                yield return Of("volume-size", owner, $"The volume {ReplicaText.IdOf(folder)} {problem}");
             if (FindShortageOfRoom(folder) is { } full)
                 yield return full;
         }
     }
 
-    private static PairNote NoteOf(string owner, ProctorSnapshot snapshot) =>
+    public static PairNote NoteOf(string owner, ProctorSnapshot snapshot) =>
         snapshot.Outcomes.GetValueOrDefault(owner[..owner.LastIndexOf('.')])?.CopyNotes.GetValueOrDefault(owner)
         ?? new();
 
@@ -108,14 +113,13 @@ internal static class ReplicaViews
             return Of("copy-lost", folder.Owner, $"{subject} can't be used. It waits for {outage}");
         if (ReplicaText.FindWeakness(folder) is { } weakness)
         {
-            var since = set.AloneUnixMs > 0 ? $" since {ReplicaText.TimeOf(set.AloneUnixMs)}" : "";
+            var lack =
+                set.AloneUnixMs > 0
+                    ? $"has had one current copy since {ReplicaText.TimeOf(set.AloneUnixMs)}"
+                    : "has no current second copy";
             var shortage = note.Shortage.Length > 0 ? $", and {note.Shortage}" : "";
             var kind = set.IsNew || folder.IsPlain ? "copy-missing" : "copy-lost";
-            return Of(
-                kind,
-                folder.Owner,
-                $"{subject} has no current second copy{since}. It waits for {weakness}{shortage}"
-            );
+            return Of(kind, folder.Owner, $"{subject} {lack}. It waits for {weakness}{shortage}");
         }
         var second = folder.NameOf(folder.Secondary);
         return note.TakeoverProblem.Length == 0

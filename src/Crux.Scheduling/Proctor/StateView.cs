@@ -181,6 +181,7 @@ public static class StateView
             ReplacementStuck = replacement?.IsStuck == true,
             Switchover = switchover?.Text ?? "",
             SwitchoverStuck = switchover?.IsStuck == true,
+            CopyWait = CopyWaits.Find(service, plan, snapshot),
             CanSpread = plan.CanSpread,
             Healing = { withHistory ? situation.Health[service.Name].Notes : [] },
             RefusedChange = record?.Refusal ?? "",

@@ -12,7 +12,7 @@ public static class CopyStates
     /// <summary>It lacks writes, and is not connected to the other copy.</summary>
     public const string Behind = "behind";
 
-    /// <summary>Its node has not created it yet.</summary>
+    /// <summary>Its node has not created or attached it yet.</summary>
     public const string Pending = "pending";
 
     /// <summary>Its node is away.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Crux.Contracts.Instances;
 using Crux.Intent;
+using Crux.Khan.Syntax;
 using Crux.Scheduling.Replication;
 
 namespace Crux.Scheduling.Volumes;
@@ -27,6 +28,8 @@ internal static class ReplicaText
         if (set.Restored)
             return $"both copies of {LabelOf(folder)} to meet, because the restored group info may name the wrong one. "
                 + OfferForce(folder, folder.PrimaryCopy is null ? folder.Secondary : folder.Primary);
+        if (folder.PrimaryCopy is { Attaching: true })
+            return $"{folder.NameOf(folder.Primary)} to open its copy of {LabelOf(folder)}";
         return folder.PrimaryCopy is { Disk: not DiskState.Diskless } copy
             ? DescribeStart(folder, copy)
             : DescribeLoss(folder);
@@ -48,11 +51,32 @@ internal static class ReplicaText
             CopyStates.Current => null,
             CopyStates.Away => $"{name}, which is away",
             CopyStates.Syncing => $"the copy on {name} to catch up",
-            CopyStates.Pending => $"{name} to make its copy{ProblemOn(folder, folder.Secondary)}",
+            CopyStates.Pending => $"{name} to set up its copy{ProblemOn(folder, folder.Secondary)}",
             CopyStates.Failed => $"the disk of the copy on {name}, which has failed",
-            _ => $"the copy on {name} to connect. UDP port 23126 must be open between the two nodes"
+            _ => $"the copy on {name} to connect. If that lasts, open UDP port 23126 between the two nodes"
                 + ProblemOn(folder, folder.Secondary),
         };
+    }
+
+    /// <summary>Why it keeps a smaller size than its list asks for, as a phrase that follows its name; null if it does not, or is growing.</summary>
+    public static string? FindGrowthProblem(ReplicatedFolder folder)
+    {
+        var set = folder.Set;
+        if (set.HeldBytes == 0 || set.HeldBytes >= set.SizeBytes)
+            return null;
+        var cause = FindCause(folder.Primary) ?? FindCause(folder.Secondary);
+        return cause is null
+            ? null
+            : $"keeps its {CopiesParser.TextOf(set.HeldBytes)}, and can't grow to {CopiesParser.TextOf(set.SizeBytes)}. {cause}";
+
+        string? FindCause(NodeId node)
+        {
+            if (!folder.IsConnected(node))
+                return $"It waits for {folder.NameOf(node)}, which is away";
+            return folder.ViewOn(node)?.SizeBytes < set.SizeBytes && folder.ProblemOn(node) is { Length: > 0 } problem
+                ? $"On {folder.NameOf(node)}: {problem.TrimEnd('.')}. Make room there, or lower its 'size'"
+                : null;
+        }
     }
 
     /// <summary>One of <see cref="CopyStates"/>.</summary>
@@ -65,6 +89,7 @@ internal static class ReplicaText
         return (isPrimary ? folder.PrimaryCopy : folder.SecondaryCopy) switch
         {
             null => isListed && !folder.Set.IsNew ? CopyStates.Failed : CopyStates.Pending,
+            { Attaching: true } => CopyStates.Pending,
             { Disk: DiskState.Diskless } => CopyStates.Failed,
             _ when folder.Set.IsNew => CopyStates.Pending,
             { Disk: DiskState.UpToDate or DiskState.Consistent } when isListed => CopyStates.Current,
@@ -98,7 +123,7 @@ internal static class ReplicaText
     private static string DescribeCreation(ReplicatedFolder folder)
     {
         if (folder.PrimaryCopy is not null && folder.SecondaryCopy is not null)
-            return $"the new copies of {LabelOf(folder)} to connect. UDP port 23126 must be open between "
+            return $"the new copies of {LabelOf(folder)} to connect. If that lasts, open UDP port 23126 between "
                 + $"{folder.NameOf(folder.Primary)} and {folder.NameOf(folder.Secondary)}{ProblemOn(folder, folder.Primary)}";
         var node = folder.PrimaryCopy is null ? folder.Primary : folder.Secondary;
         return $"{folder.NameOf(node)} to make its copy of {LabelOf(folder)}{ProblemOn(folder, node)}";

@@ -1,4 +1,6 @@
 using Crux.Operations;
+using Crux.Operations.Backups;
+using Crux.Operations.Flock;
 using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Replication;
@@ -32,6 +34,68 @@ public sealed class CopyViewTests
         );
         Assert.Equal(1_000, json.GetProperty("usedBytes").GetInt64());
         Assert.Equal("secondary", json.GetProperty("nodes")[1].GetProperty("role").GetString());
+    }
+
+    [Fact]
+    public void Only_the_node_with_the_only_current_copy_must_stay_on()
+    {
+        VolumeState[] behind = [VolumeOn("n0", CopyOn("n1", CopyStates.Syncing))];
+
+        Assert.Contains($"only current copy of {Id}", SoleCopies.Judge(behind, IdOf("n0")));
+        Assert.Null(SoleCopies.Judge(behind, IdOf("n1")));
+        Assert.Null(SoleCopies.Judge([VolumeOn("n0", CopyOn("n1", CopyStates.Current))], IdOf("n0")));
+    }
+
+    [Theory]
+    [InlineData("n0", 3_000, null)]
+    [InlineData("n0", 3_001, "a node that has neither copy")]
+    [InlineData("n1", 1, "Leave out --to")]
+    [InlineData("n2", 3_001, null)]
+    public void A_restore_that_would_fail_on_a_copy_is_refused_before_the_download(
+        string node,
+        long bytes,
+        string? advice
+    )
+    {
+        var replicas = VolumeOn("n0", CopyOn("n1", CopyStates.Current)).Replicas;
+
+        var refusal = CopyRestores.FindRefusal("s0.0", replicas, node, bytes);
+
+        Assert.Equal(advice is null, refusal is null);
+        Assert.Contains(advice ?? "", refusal ?? "");
+    }
+
+    [Theory]
+    [InlineData(CopyStates.Current, true)]
+    [InlineData(CopyStates.Behind, true)]
+    [InlineData(CopyStates.Away, false)]
+    [InlineData(CopyStates.Failed, false)]
+    public void A_snapshot_does_not_silently_replace_a_copy_that_may_be_newer(string other, bool isRefused)
+    {
+        var replicas = VolumeOn("n0", CopyOn("n1", other)).Replicas;
+        replicas.Copies[0].State = CopyStates.Away;
+
+        var refusal = CopyRestores.FindBetterCopy("s0.0", replicas) ?? "";
+
+        Assert.Equal(isRefused, refusal.Contains("'crux volume promote s0.0 --node n1'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_list_is_not_done_while_a_volume_lacks_its_copies()
+    {
+        var wait = new CopyWait { Text = "s0.0 is growing" };
+        var state = new PlacementState
+        {
+            Services =
+            {
+                new ServiceState { Name = "s0", CopyWait = wait },
+            },
+        };
+        var done = new WaitVerdict(true, "1 of 1 serving");
+
+        Assert.Equal(new WaitVerdict(false, "1 of 1 serving; s0.0 is growing"), done.AwaitCopies(state));
+        wait.Stuck = true;
+        Assert.Equal("s0.0 is growing.", done.AwaitCopies(state).Problem);
     }
 
     [Fact]

@@ -135,7 +135,12 @@ public sealed class CopyListTests
     public void A_size_grows_and_never_shrinks()
     {
         Equip("n1", "n2", "n3");
-        var set = new ReplicaSet { Version = 1, SizeBytes = 5 * GiB };
+        var set = new ReplicaSet
+        {
+            Version = 1,
+            SizeBytes = 9 * GiB,
+            HeldBytes = 5 * GiB,
+        };
         _flock.Write(IntentKeys.Replicas + "db1.0", set.ToByteArray());
 
         Assert.Contains("can't shrink to 4GiB", RefusalOf(ListWith("copies 2 size 4GiB")));

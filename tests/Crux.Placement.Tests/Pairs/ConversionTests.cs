@@ -29,6 +29,47 @@ public sealed class ConversionTests
         Assert.InRange(site.AwaitWrite(), 0, 1);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_wait_for_the_list_lasts_until_the_one_stop_is_over(bool gains)
+    {
+        var site = gains ? Start() : new MirroredFlock(FailoverTests.Database).Settle();
+        Assert.Null(site.CopyWait);
+
+        site.Flock.Apply(gains ? FailoverTests.Database : Plain);
+        site.Flock.Run(0.3);
+        Assert.Contains(gains ? "is gaining" : "is losing", site.CopyWait?.Text);
+        bool IsDone() => site.CopyWait is null && site.Flock.Proctor.Snapshot.Outcomes["db1"].Ready == 1;
+        for (var tick = 0; tick < 600 && !IsDone(); tick++)
+            site.Flock.Run(0.1);
+
+        var pids = site.Flock.Pids("db1");
+        site.Flock.Run(60);
+        Assert.Null(site.CopyWait);
+        Assert.Equal(pids, site.Flock.Pids("db1"));
+        Assert.Equal(gains, site.IsRedundant);
+    }
+
+    [Fact]
+    public void A_size_that_one_disk_can_not_hold_is_reported_and_can_be_taken_back()
+    {
+        var site = new MirroredFlock(FailoverTests.Database).Settle();
+        site.CopyOn(site.SecondaryOf()).RoomBytes = 4L << 30;
+
+        site.Flock.Apply(FailoverTests.Database.Replace("1GiB", "20GiB"));
+        site.Flock.Run(10);
+        Assert.Equal(1L << 30, Assert.Single(site.Volumes).Replicas.SizeBytes);
+        Assert.Contains($"keeps its 1GiB, and can't grow to 20GiB. On {site.SecondaryOf().Name}:", site.Troubles);
+        Assert.True(site.CopyWait?.Stuck);
+
+        site.Flock.Apply(FailoverTests.Database.Replace("1GiB", "2GiB"));
+        site.Flock.Run(10);
+        Assert.Equal(2L << 30, Assert.Single(site.Volumes).Replicas.SizeBytes);
+        Assert.Equal("", site.Troubles);
+        Assert.Null(site.CopyWait);
+    }
+
     [Fact]
     public void Files_that_do_not_fit_stop_nothing_and_a_larger_size_is_tried_at_once()
     {

@@ -76,7 +76,7 @@ public sealed class FailoverTests
         Assert.InRange(site.AwaitWrite(), 4, 9.5);
         Assert.Equal(second.Name, site.Flock.Where("db1"));
         site.Flock.Run(20);
-        Assert.Contains("copy-lost: The volume db1.0.data has no current second copy since", site.Troubles);
+        Assert.Contains("copy-lost: The volume db1.0.data has had one current copy since", site.Troubles);
         Assert.All(site.Flock.Proctor.Intent.Volumes.Values, binding => Assert.Equal(second.Name, binding.Node));
 
         var pids = site.Flock.Pids("db1");

@@ -46,6 +46,8 @@ internal sealed class MirroredFlock
 
     public string Troubles => string.Join('\n', View.Troubles.Select(it => $"{it.Kind}: {it.Text}"));
 
+    public CopyWait? CopyWait => View.Services.Single().CopyWait;
+
     public bool IsRedundant => Volumes.Any() && Volumes.All(it => it.Replicas is { Redundant: true });
 
     private PlacementState View =>

@@ -15,6 +15,7 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
 
     private ModelDisk? _disk;
     private long _size;
+    private string _problem = "";
     private (ContentTask Kind, ulong Id, bool IsDone, string Problem) _task = (default, 0, false, "");
     private BigInteger? _exported;
     private bool _wasReady;
@@ -35,6 +36,9 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
 
     /// <summary>Why an import fails; empty if it doesn't.</summary>
     public string ImportProblem { get; set; } = "";
+
+    /// <summary>It can't grow beyond this.</summary>
+    public long RoomBytes { get; set; } = long.MaxValue;
 
     public int UsedPercent { get; set; } = 10;
 
@@ -66,6 +70,7 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
                 TaskId = _task.Id,
                 TaskDone = _task.IsDone,
                 TaskProblem = _task.Problem,
+                Problem = _problem,
             };
 
     public void Tick(Instant now)
@@ -105,7 +110,8 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
                 (_disk, Drbd, _exported) = (null, null, null);
                 break;
             case ReplicaCommand.Grow:
-                _size = call.SizeBytes;
+                _problem = call.SizeBytes > RoomBytes ? "The disk is too small." : "";
+                _size = call.SizeBytes > RoomBytes ? _size : call.SizeBytes;
                 break;
             case ReplicaCommand.SetTask:
                 _task = (call.Task, call.TaskId, false, "");
