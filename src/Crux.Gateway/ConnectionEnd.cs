@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Grpc.Core;
@@ -27,25 +26,8 @@ public abstract class ConnectionEnd : IDisposable
     /// <summary>Copies both ways until both have ended. If one breaks, both sides are reset and the result is false.</summary>
     public async Task<bool> JoinAsync(ConnectionEnd other, CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAll(CopyOrResetAsync(this, other), CopyOrResetAsync(other, this));
-        return !end.IsCancellationRequested;
-
-        async Task CopyOrResetAsync(ConnectionEnd from, ConnectionEnd to)
-        {
-            try
-            {
-                // A sender that never pauses would otherwise keep the other direction from starting.
-                await Task.Yield();
-                await from.CopyToAsync(to, end.Token);
-            }
-            catch (Exception problem) when (IsBreak(problem))
-            {
-                from.Reset();
-                to.Reset();
-                await end.CancelAsync();
-            }
-        }
+        using var splice = new Splice(this, other, cancellationToken);
+        return await splice.RunAsync();
     }
 
     /// <summary>Ends both directions so that the peer sees an error.</summary>
@@ -68,6 +50,9 @@ public abstract class ConnectionEnd : IDisposable
     public ValueTask GiveAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
         WriteAsync(data, cancellationToken);
 
+    /// <summary>Whether the peer has reset the connection or has vanished. It is asked while no read is under way to notice that.</summary>
+    internal virtual bool HasPeerLeft() => false;
+
     /// <summary>Frees what it holds.</summary>
     protected virtual void Close() { }
 
@@ -76,16 +61,4 @@ public abstract class ConnectionEnd : IDisposable
 
     /// <summary>Empty data ends this direction.</summary>
     protected abstract ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken);
-
-    private async Task CopyToAsync(ConnectionEnd to, CancellationToken cancellationToken)
-    {
-        for (var count = -1; count != 0; )
-        {
-            await ReadAsync(Memory<byte>.Empty, cancellationToken);
-            var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-            count = await ReadAsync(buffer, cancellationToken);
-            await to.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
 }

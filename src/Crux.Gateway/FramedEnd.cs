@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net.Sockets;
 
 namespace Crux.Gateway;
 
@@ -10,6 +11,7 @@ public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null
     private readonly byte[] _readHead = new byte[sizeof(int)],
         _writeHead = new byte[sizeof(int)];
     private int _unread;
+    private volatile bool _isWritingEnd;
     private bool _hasReadEnd,
         _hasWrittenEnd,
         _isReset,
@@ -24,6 +26,20 @@ public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null
                 return;
             _isReset = true;
             carrier.Reset();
+        }
+    }
+
+    // After its end the peer sends nothing until it has read this side's. So a readable carrier has been closed.
+    internal override bool HasPeerLeft()
+    {
+        try
+        {
+            return carrier.HasPeerLeft()
+                || (_hasReadEnd && carrier.Socket.Poll(TimeSpan.Zero, SelectMode.SelectRead) && !_isWritingEnd);
+        }
+        catch (Exception problem) when (IsBreak(problem))
+        {
+            return true;
         }
     }
 
@@ -60,6 +76,7 @@ public sealed class FramedEnd(SocketEnd carrier, Action<SocketEnd>? reuse = null
 
     protected override async ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
+        _isWritingEnd = data.IsEmpty;
         BinaryPrimitives.WriteInt32LittleEndian(_writeHead, data.Length);
         await carrier.SendAsync(_writeHead, data, cancellationToken);
         _hasWrittenEnd = data.IsEmpty;

@@ -20,6 +20,7 @@ public sealed class GatewayHost : IDisposable
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly X509Certificate2 _certificate;
     private readonly NodeLink _node;
+    private readonly HandoverStore _store;
     private readonly LauncherWatch _launcher;
     private readonly OpenConnections _open;
     private readonly DrainDriver _drains;
@@ -44,6 +45,7 @@ public sealed class GatewayHost : IDisposable
         _retiring = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         _certificate = TunnelKey.Load(folder);
         _node = new(folder, new GatewayFacts(predecessor.Handover.State));
+        _store = new(folder);
         _launcher = new(launcherFolder);
         _open = new(_node);
         _drains = new(_launcher);
@@ -103,6 +105,8 @@ public sealed class GatewayHost : IDisposable
         [
             _node.RunAsync(stopping),
             _launcher.RunAsync(stopping),
+            _launcher.PulseAsync(stopping),
+            StoreAsync(stopping),
             _open.RunAsync(stopping),
             _drains.RunAsync(stopping),
             SignalAsync(_node.WatchAsync(stopping)),
@@ -112,6 +116,8 @@ public sealed class GatewayHost : IDisposable
         var first = await Task.WhenAny(loops);
         await _stopping.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_launcher.Current is { Revision: > 0, HasGateway: false })
+            _store.Delete();
         await _table.KeepOnlyAsync([]);
         _tunnels.CloseAll();
         _spares.KeepOnly([]);
@@ -123,6 +129,18 @@ public sealed class GatewayHost : IDisposable
     {
         await foreach (var _ in changes)
             _changes.Writer.TryWrite(true);
+    }
+
+    private Handover CreateHandover() => new() { State = _node.Facts.State, Peers = { _tunnels.Peers } };
+
+    // A loop of its own, so that a slow disk delays no listener.
+    private async Task StoreAsync(CancellationToken stopping)
+    {
+        for (; ; await Task.Delay(LookPeriod, stopping))
+        {
+            if (_node.Facts.IsKnown && !_retiring.IsCancellationRequested)
+                _store.Write(CreateHandover());
+        }
     }
 
     private async Task ServeAsync(Predecessor predecessor)
@@ -196,11 +214,7 @@ public sealed class GatewayHost : IDisposable
         await _changing.WaitAsync(_retiring.Token);
         try
         {
-            await Predecessor.HandOverAsync(
-                successor,
-                new() { State = _node.Facts.State, Peers = { _tunnels.Peers } },
-                _table
-            );
+            await Predecessor.HandOverAsync(successor, CreateHandover(), _table);
             await _retiring.CancelAsync();
         }
         finally

@@ -8,7 +8,8 @@ namespace Crux.Gateway;
 /// <remarks>Thread-safe.</remarks>
 public sealed class LauncherWatch(string folder)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100),
+        PulsePeriod = TimeSpan.FromSeconds(1);
 
     private readonly Latest<Snapshot> _snapshot = new(new Snapshot());
     private volatile Dictionary<string, InstanceView> _byEntry = [];
@@ -46,6 +47,24 @@ public sealed class LauncherWatch(string folder)
                 // Its instances keep running, so the last snapshot holds.
             }
             await Task.Delay(RetryDelay, stopping);
+        }
+    }
+
+    /// <summary>Shows the launcher that this process runs. It replaces a gateway that falls silent.</summary>
+    public async Task PulseAsync(CancellationToken stopping)
+    {
+        for (; ; await Task.Delay(PulsePeriod, stopping))
+        {
+            try
+            {
+                await using var call = await LauncherCall.OpenAsync(folder, new Request { Pulse = true }, stopping);
+                do await Task.Delay(PulsePeriod, stopping);
+                while (await call.TrySendAsync(new Request { Pulse = true }, stopping));
+            }
+            catch (InstanceRefusedException)
+            {
+                // The next launcher begins to count anew.
+            }
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class Predecessor : IDisposable
 
     public Dictionary<string, Socket[]> Sockets { get; } = [];
 
-    /// <summary>It is empty if no gateway runs.</summary>
+    /// <summary>If no gateway runs, it has no sockets, and a state only if no daemon runs either.</summary>
     /// <exception cref="IOException">One runs and does not hand over. It keeps its sockets.</exception>
     public static async Task<Predecessor> AskAsync(GatewayFolder folder, CancellationToken cancellationToken)
     {
@@ -25,7 +25,12 @@ internal sealed class Predecessor : IDisposable
             _stream = await folder.TryConnectAsync(GatewayFolder.GatewaySocket, cancellationToken),
         };
         if (predecessor._stream is not { } stream)
+        {
+            await using var daemon = await folder.TryConnectAsync(GatewayFolder.NodeSocket, cancellationToken);
+            if (daemon is null && new HandoverStore(folder).Read() is { } stored)
+                predecessor.Handover = stored;
             return predecessor;
+        }
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Limit);
         try

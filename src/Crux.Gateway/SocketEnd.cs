@@ -7,13 +7,15 @@ namespace Crux.Gateway;
 /// <summary>A TCP connection, with or without TLS. It owns its socket.</summary>
 public sealed class SocketEnd(Socket socket) : ConnectionEnd
 {
-    private const int KeepAliveSeconds = 60;
+    private const int KeepAliveSeconds = 60,
+        HalfOpenProbeSeconds = 5;
 
     private RecordStream? _records;
     private SslStream? _tls;
     private long _usedMs = Environment.TickCount64;
     private volatile bool _awaitsAnswer;
     private volatile bool _awaitsLastResponse;
+    private bool _isProbed;
 
     internal Socket Socket => socket;
 
@@ -28,6 +30,25 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     /// <inheritdoc/>
     public override void Reset() => socket.Close(timeout: 0);
 
+    /// <inheritdoc/>
+    internal override bool HasPeerLeft()
+    {
+        try
+        {
+            // A peer that has closed looks like one that has only ended its direction, until its kernel refuses a probe.
+            if (HasPeerEnded && !_isProbed)
+            {
+                _isProbed = true;
+                Probe(HalfOpenProbeSeconds);
+            }
+            return socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is not 0;
+        }
+        catch (Exception problem) when (IsBreak(problem))
+        {
+            return true;
+        }
+    }
+
     /// <summary>Whether the other side has sent last, and nothing has moved since.</summary>
     internal bool IsIdleFor(TimeSpan time) =>
         !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
@@ -36,8 +57,7 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     internal SslStream Encrypt()
     {
         socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        Probe(KeepAliveSeconds);
         return _tls = new SslStream(_records = new RecordStream(socket));
     }
 
@@ -110,6 +130,12 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
             await _tls.ShutdownAsync();
         else
             socket.Shutdown(SocketShutdown.Send);
+    }
+
+    private void Probe(int afterSeconds)
+    {
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, afterSeconds);
     }
 
     private void NoteUse(bool awaitsAnswer)

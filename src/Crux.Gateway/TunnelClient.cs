@@ -24,7 +24,12 @@ public sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnections
             peer.KeepIdle(tunnel);
         else
             tunnel.Dispose();
-        throw reply.Gone ? new InstanceGoneException(reply.Problem) : new IOException(reply.Problem);
+        throw reply switch
+        {
+            { Gone: true } => new InstanceGoneException(reply.Problem),
+            { Busy: true } => new ServiceBusyException(reply.Problem),
+            _ => new IOException(reply.Problem),
+        };
     }
 
     private static async Task<TunnelReply> AskAsync(

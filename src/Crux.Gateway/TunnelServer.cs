@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -20,13 +19,17 @@ internal sealed class TunnelServer(
 )
 {
     /// <summary>A further tunnel is reset: to this node, or from one address.</summary>
-    public const int MaxTunnels = 8_192,
+    public const int MaxTunnels = 32_768,
         MaxFromOneHost = MaxTunnels / 2;
+
+    /// <summary>A further connection to one service is refused, so that a stalled one leaves tunnels for the others.</summary>
+    public const int MaxToOneService = MaxFromOneHost / 2;
 
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10),
         IdleLimit = 2 * TunnelBook.IdleLimit;
 
-    private readonly ConcurrentDictionary<NetAddress, int> _openByHost = [];
+    private readonly Quota<NetAddress> _openByHost = new(MaxFromOneHost);
+    private readonly Quota<string> _openByService = new(MaxToOneService);
     private readonly Lazy<SslServerAuthenticationOptions> _options = new(() =>
         PinnedCertificate.ServerOptions(certificate, shown => node.Facts.FindCaller(TunnelKey.PinOf(shown)) is not null)
     );
@@ -49,17 +52,11 @@ internal sealed class TunnelServer(
         var host = NetAddress.From((IPEndPoint)socket.RemoteEndPoint!).WithPort(0);
         if (!node.Facts.IsCallerAt(host))
             return;
-        try
-        {
-            if (_openByHost.AddOrUpdate(host, 1, (_, open) => open + 1) <= MaxFromOneHost)
-                await ServeAsync(socket, host);
-            else
-                node.Dropped(Acceptor.ConnectionLimit);
-        }
-        finally
-        {
-            _openByHost.AddOrUpdate(host, 0, (_, open) => open - 1);
-        }
+        using var place = _openByHost.TryTake(host);
+        if (place is not null)
+            await ServeAsync(socket, host);
+        else
+            node.Dropped(Acceptor.ConnectionLimit);
     }
 
     private static async Task<TunnelRequest> ReadRequestAsync(
@@ -103,7 +100,15 @@ internal sealed class TunnelServer(
     )
     {
         var reply = new TunnelReply { Reusable = request.Reusable };
-        using var program = await TryOpenAsync(from, host, request, reply);
+        var service = InstanceName.TryParse(request.Instance, out var name, out _) ? name.Api : "";
+        using var place = _openByService.TryTake(service);
+        if (place is null)
+        {
+            node.Dropped(Acceptor.ConnectionLimit);
+            reply.Problem = $"Its service already has {MaxToOneService} connections from other nodes there.";
+            reply.Busy = true;
+        }
+        using var program = place is null ? null : await TryOpenAsync(from, host, request, reply);
         await tls.WriteAsync(Wire.Frame(reply), stopping);
         if (program is null)
             return request.Reusable;

@@ -23,6 +23,7 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
     private readonly Lock _gate = new();
     private readonly BootAlarm _alarm = new();
     private readonly List<ProcessHandle> _retired = [];
+    private readonly PulseWatch _pulses = new();
     private ProcessHandle? _current;
     private GatewayCall? _call;
     private volatile int[] _pids = [];
@@ -59,6 +60,17 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
                 _retired.Add(handle);
         }
         _pids = [.. All().Select(process => process.Pid)];
+        ExpectPulse();
+    }
+
+    /// <summary>Notes that a gateway runs. One that falls silent is killed, and replaced unless it is retired.</summary>
+    public void NotePulse(int pid)
+    {
+        lock (_gate)
+        {
+            if (_pids.Contains(pid))
+                _pulses.NotePulse(pid);
+        }
     }
 
     /// <summary>Starts this gateway unless it runs, and retires the other.</summary>
@@ -109,6 +121,7 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
             bool hasExited;
             lock (_gate)
             {
+                KillSilent();
                 hasExited = Collect();
                 if (_call is not null && _current is null && Libc.BootMs >= _startAtMs)
                     Start(_call);
@@ -118,6 +131,7 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
                     _call is not null && _current is null ? _startAtMs
                     : _isUnsaved ? Libc.BootMs + LongestPauseMs
                     : long.MaxValue;
+                due = Math.Min(due, _pulses.DueMs);
                 watched = [.. All().Select(process => process.Handle.Number())];
             }
             if (hasExited)
@@ -134,12 +148,28 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
 
     private List<ProcessHandle> All() => _current is null ? [.. _retired] : [.. _retired, _current];
 
+    private void ExpectPulse()
+    {
+        if (_current is not null && _call is { Pulses: true })
+            _pulses.Expect(_current.Pid);
+    }
+
+    private void KillSilent()
+    {
+        foreach (var pid in _pulses.Look(Libc.BootMs))
+        {
+            log($"The gateway with pid {pid} does not answer, and is killed.");
+            All().Find(process => process.Pid == pid)?.Signal(Libc.SigKill);
+        }
+    }
+
     // Returns whether any has exited.
     private bool Collect()
     {
         var exited = All().FindAll(process => process.WaitForExit(TimeSpan.Zero));
         foreach (var process in exited)
         {
+            _pulses.Forget(process.Pid);
             var status = process.Reap();
             process.Dispose();
             if (_retired.Remove(process))
@@ -183,6 +213,7 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
             using var output = OpenLog();
             string[] command = [Spawner.Tool("setpriv"), "--no-new-privs", .. credentials, "--", .. gateway];
             _current = ProcessHandle.OfChild(Spawner.Start(command, variables, new(output)));
+            ExpectPulse();
             Save();
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)

@@ -28,12 +28,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private readonly CommandCalls _commands = new(site, supervisor.Table);
     private int _calls;
     private int _starts;
-    private int _gatewayWatches;
+    private int _gatewayCalls;
     private volatile bool _shuttingDown;
     private volatile bool _isShutDown;
 
-    /// <summary>Whether anybody is connected besides the gateways, which each have one watch. A running node always is.</summary>
-    public bool HasClients => Volatile.Read(ref _calls) > Volatile.Read(ref _gatewayWatches);
+    /// <summary>Whether anybody is connected besides the gateways. A running node always is.</summary>
+    public bool HasClients => Volatile.Read(ref _calls) > Volatile.Read(ref _gatewayCalls);
 
     /// <summary>Whether a shutdown has stopped all instances.</summary>
     public bool IsShutDown => _isShutDown;
@@ -152,13 +152,16 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         switch (request.CallCase)
         {
             case Request.CallOneofCase.Watch when site.Gateways.Pids.Contains(caller.Pid):
-                WatchAsGateway(stream);
+                ServeGateway(() => Watch(stream));
                 break;
             case Request.CallOneofCase.Watch when request.Protocol == 0:
                 return new() { Problem = ProtocolVersion.FindRefusal("This node's fulcrum", request.Protocol) };
             case Request.CallOneofCase.Watch:
                 supervisor.Table.NoteNode();
                 Watch(stream);
+                break;
+            case Request.CallOneofCase.Pulse:
+                ServeGateway(() => ReadPulses(stream, caller));
                 break;
             case Request.CallOneofCase.Gateway:
                 KeepGateway(request.Gateway.Program.Length > 0 ? request.Gateway : null, caller);
@@ -299,16 +302,23 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         }
     }
 
-    private void WatchAsGateway(NetworkStream stream)
+    // Until the connection ends.
+    private void ReadPulses(NetworkStream stream, Caller caller)
     {
-        Interlocked.Increment(ref _gatewayWatches);
+        do site.Gateways.NotePulse(caller.Pid);
+        while (Wire.ReadRequest(stream).Pulse);
+    }
+
+    private void ServeGateway(Action serve)
+    {
+        Interlocked.Increment(ref _gatewayCalls);
         try
         {
-            Watch(stream);
+            serve();
         }
         finally
         {
-            Interlocked.Decrement(ref _gatewayWatches);
+            Interlocked.Decrement(ref _gatewayCalls);
         }
     }
 

@@ -16,12 +16,16 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     private const int MaxLinks = 16,
         LogPauseMs = 1_000;
 
+    /// <summary>A serving gateway reports once a second.</summary>
+    private const int SilenceMs = 5_000;
+
     private static readonly TimeSpan IntroductionLimit = TimeSpan.FromSeconds(30),
         PulsePeriod = TimeSpan.FromSeconds(1);
 
     private readonly Latest<GatewayState> _state = new(new GatewayState());
     private readonly Latest<OpenListeners> _listening = new(new OpenListeners());
-    private long _logAtMs;
+    private long _logAtMs,
+        _heardMs;
     private int _count;
 
     /// <summary>Raised on any thread with what a gateway has counted of routes.</summary>
@@ -34,6 +38,9 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     public OpenListeners Listening => _listening.Current;
 
     public bool IsConnected => Volatile.Read(ref _count) > 0;
+
+    /// <summary>Whether a gateway is connected, and has stopped reporting.</summary>
+    public bool IsStalled => IsConnected && Libc.BootMs - Volatile.Read(ref _heardMs) > SilenceMs;
 
     /// <summary>The pin of the gateway's key.</summary>
     public ByteString Pin { get; set; } = ByteString.Empty;
@@ -60,6 +67,7 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     {
         await using var stream = new NetworkStream(socket, ownsSocket: true);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Volatile.Write(ref _heardMs, Libc.BootMs);
         using var writing = new SemaphoreSlim(1);
         var token = ending.Token;
         await Task.WhenAny(SendStatesAsync(), SendPulsesAsync(), ReadReportsAsync());
@@ -112,7 +120,10 @@ public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     private void Take(GatewayReport report)
     {
         if (report.Listening is { } listening)
+        {
+            Volatile.Write(ref _heardMs, Libc.BootMs);
             _listening.Publish(listening);
+        }
         if (!report.Ingress.IsEmpty)
             IngressReported?.Invoke(report.Ingress);
         foreach (var seen in report.Seen)

@@ -18,6 +18,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, 
         // An upgrade of the package keeps the path.
         Build = $"{Plumbing.RunningBuild.Version} {typeof(GatewayHost).Module.ModuleVersionId}",
         Folder = folder.Root,
+        Pulses = true,
     };
 
     /// <summary>Keeps a gateway running until it is cancelled. One that the launcher has started then stays.</summary>
