@@ -20,6 +20,9 @@ internal static class IngressKeys
     /// <summary>Followed by a host name; the value is an <see cref="OrderRecord"/>.</summary>
     public const string Orders = Prefix + "orders/";
 
+    /// <summary>Followed by a node's id; the value is a <see cref="ServingNode"/>.</summary>
+    public const string Nodes = Prefix + "nodes/";
+
     public const string Authority = Prefix + "authority",
         Account = Prefix + "account",
         Addresses = Prefix + "addresses";

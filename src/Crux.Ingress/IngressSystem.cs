@@ -101,7 +101,7 @@ public sealed class IngressSystem : INodeSystem, IDisposable
     public void AddServices(IServiceCollection services) =>
         services
             .AddSingleton(_ => new IngressDeskService(_node, _info, _manifests, _flock))
-            .AddSingleton(_ => new IngressPeersService(_node, _gateway, _proctor, _own));
+            .AddSingleton(_ => new IngressPeersService(_node, _info, _gateway, _proctor, _own));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<IngressDeskService>();

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
@@ -13,6 +14,10 @@ internal sealed class Nginx : IDisposable
     private readonly Process _process;
 
     public Nginx()
+        : this("") { }
+
+    /// <param name="servers">Further lines of its block <c>http</c>.</param>
+    private Nginx(string servers)
     {
         string[] folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
         File.WriteAllText(
@@ -25,6 +30,7 @@ internal sealed class Nginx : IDisposable
             http {
               access_log off;
               {{string.Concat(folders.Select(name => $"{name}_temp_path {_folder}/{name}; "))}}
+              {{servers}}
               server {
                 listen unix:{{SocketPath}};
                 return 200 $uri;
@@ -38,6 +44,15 @@ internal sealed class Nginx : IDisposable
     }
 
     private string SocketPath => $"{_folder}/http.sock";
+
+    public static Nginx With(string servers) => new(servers);
+
+    public static int FindFreePort()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return ((IPEndPoint)socket.LocalEndPoint!).Port;
+    }
 
     /// <summary>Null if it answers with 400.</summary>
     public string? Read(string target)

@@ -35,13 +35,22 @@ public sealed class RequestKindTests
         bool isStream
     )
     {
-        var request = new DefaultHttpContext { Request = { Method = "POST", Headers = { [name] = value } } }.Request;
+        var request = new DefaultHttpContext
+        {
+            Request =
+            {
+                Method = "POST",
+                Protocol = "HTTP/2",
+                Headers = { [name] = value },
+            },
+        }.Request;
 
         Assert.Equal((isGrpc, isStream), (RequestKinds.IsGrpc(request), RequestKinds.IsStream(request)));
     }
 
     [Theory]
     [InlineData("0", false)]
+    [InlineData("4", false)]
     [InlineData("5", false)]
     [InlineData("7", false)]
     [InlineData("13", true)]

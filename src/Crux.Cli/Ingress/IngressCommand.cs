@@ -60,7 +60,7 @@ internal static class IngressCommand
             var tone = node.State switch
             {
                 "serving" => Tone.Good,
-                "failing" or "unknown" => Tone.Bad,
+                "failing" or "stalled" or "unknown" or "lost" => Tone.Bad,
                 _ => Tone.Warn,
             };
             nodes.Add(

@@ -53,6 +53,17 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
         var heard = answers.Select(it => it.Answer).OfType<IngressOverview>().ToList();
         overview.Troubles.AddRange(heard.SelectMany(answer => answer.Troubles).Distinct());
         AddressStates.Join(heard.SelectMany(answer => answer.Addresses), overview);
+        foreach (var lost in members.Lost.Where(lost => answers.All(it => it.Name != lost.Name)))
+        {
+            overview.Nodes.Add(lost);
+            // A shared address moves to another node by itself.
+            if (overview.Addresses.Count == 0)
+                Add(
+                    "ingress-lost",
+                    $"The ingress node {lost.Name} is lost, so clients that call {lost.Address} may get no answer.",
+                    $"Bring it back, or take it out of DNS and run 'crux node forget {lost.Name}'."
+                );
+        }
         overview.Certificates.AddRange(heard.SelectMany(answer => answer.Certificates).Distinct());
         overview.Routes.AddRange(
             heard
@@ -157,7 +168,7 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
     )
         where T : class
     {
-        // One that has left the flock is named as a missing node.
+        // One that has left the flock is among the lost.
         var present = members.Nodes.Select(id => node.View.Current.Find(NodeId.Read(id.Span))).OfType<Member>();
         return await Task.WhenAll(
             present

@@ -1,7 +1,10 @@
+using Crux.Ingress.Tables;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Picket.Proxy;
 using Crux.Placement.Proctor;
 using Crux.Plumbing;
+using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -10,6 +13,7 @@ namespace Crux.Ingress.Operations;
 /// <summary>What other nodes ask the leader and the ingress nodes.</summary>
 internal sealed class IngressPeersService(
     NodeContext node,
+    IGroupInfo info,
     GatewayDriver gateway,
     ProctorSystem proctor,
     NodeOverview overview
@@ -36,6 +40,7 @@ internal sealed class IngressPeersService(
                     .Select(it => ByteString.CopyFrom(it.Id.ToArray())),
             },
             Routed = routed?.Name ?? "",
+            Lost = { statement is null ? [] : await ListLostAsync(catalog.Intent, context.CancellationToken) },
         };
     }
 
@@ -47,5 +52,29 @@ internal sealed class IngressPeersService(
         var name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name;
         var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return Task.FromResult(AccessLogReader.Read(gateway.Folder, name, request, now));
+    }
+
+    private async Task<List<IngressNode>> ListLostAsync(IntentSnapshot intent, CancellationToken cancellationToken)
+    {
+        var missing = intent.Nodes.Where(it => node.View.Current.Find(it.Key) is null).ToList();
+        if (missing.Count == 0)
+            return [];
+        var served = IngressRecords.Of((await info.ListAsync(IngressKeys.Nodes, cancellationToken)).Entries).Nodes;
+        List<IngressNode> lost = [];
+        foreach (var (id, expected) in missing)
+        {
+            if (served.GetValueOrDefault(id.ToString()) is { } record)
+                lost.Add(
+                    new()
+                    {
+                        Name = expected.Name,
+                        Address = record.Address,
+                        HttpPort = record.HttpPort,
+                        HttpsPort = record.HttpsPort,
+                        State = "lost",
+                    }
+                );
+        }
+        return lost;
     }
 }

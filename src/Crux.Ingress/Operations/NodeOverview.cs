@@ -39,6 +39,7 @@ internal sealed class NodeOverview(
         (self.HttpPort, self.HttpsPort) = (table.Settings.HttpPort, table.Settings.HttpsPort);
         self.State =
             !_gateway.IsConnected ? "starting"
+            : _gateway.IsStalled ? "stalled"
             : _gateway.Listening.IngressProblems.Count > 0 ? "failing"
             : !_gateway.Listening.IngressPorts.SequenceEqual([self.HttpPort, self.HttpsPort]) ? "starting"
             : table.Draining ? "draining"
@@ -88,6 +89,13 @@ internal sealed class NodeOverview(
                 Code = "ingress-port",
                 Text = $"The ingress on {name} can't listen. {problem}",
                 Advice = PortAdvice,
+            };
+        if (_gateway.IsStalled)
+            yield return new()
+            {
+                Code = "ingress-stalled",
+                Text = $"The gateway on {name} does not answer, so its routes fail.",
+                Advice = "The launcher replaces it if that lasts for 15 seconds.",
             };
         if (tables.DiskProblem is { } disk)
             yield return new()

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Crux.Gateway;
+using Crux.Ingress.Forwarding;
 
 namespace Crux.Ingress.Serving;
 
@@ -16,11 +17,11 @@ internal sealed class Backend(
     /// <summary>So long an instance is tried last after it took no connection.</summary>
     private const int AvoidMs = 3_000;
 
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(5),
-        IdleLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private HttpMessageInvoker? _client;
+    private Http2Probe? _http2;
     private volatile RouteEntry _entry = first;
     private volatile bool _isGone;
     private bool _isOffered;
@@ -30,6 +31,20 @@ internal sealed class Backend(
     public RouteEntry Entry => _entry;
 
     public InstanceCounter Counter => counter;
+
+    public ConnectionPool Pool { get; } = new();
+
+    public Http2Probe Http2 => LazyInitializer.EnsureInitialized(ref _http2, () => new(ConnectAsync));
+
+    /// <summary>For what <see cref="Pool"/> can't carry. Use it only between <see cref="Enter"/> and <see cref="Leave"/>.</summary>
+    public HttpMessageInvoker Client
+    {
+        get
+        {
+            lock (_gate)
+                return _client ??= CreateClient();
+        }
+    }
 
     /// <summary>For the access log.</summary>
     public string Name { get; } =
@@ -52,18 +67,16 @@ internal sealed class Backend(
         {
             _entry = entry;
             _isOffered = isOffered;
+            Pool.SetOpen(isOffered);
             CloseIfUnused();
         }
     }
 
     /// <summary>Begins a request. Call <see cref="Leave"/> when its answer has ended.</summary>
-    public HttpMessageInvoker Enter()
+    public void Enter()
     {
         lock (_gate)
-        {
             _open++;
-            return _client ??= CreateClient();
-        }
     }
 
     public void Leave()
@@ -75,33 +88,8 @@ internal sealed class Backend(
         }
     }
 
-    private void CloseIfUnused()
-    {
-        if (_open > 0 || (_isOffered && !_isGone))
-            return;
-        _client?.Dispose();
-        _client = null;
-    }
-
-    private HttpMessageInvoker CreateClient() =>
-        new(
-            new SocketsHttpHandler
-            {
-                ConnectCallback = (_, token) => ConnectAsync(token),
-                PooledConnectionIdleTimeout = IdleLimit,
-                EnableMultipleHttp2Connections = true,
-                UseProxy = false,
-                UseCookies = false,
-                AllowAutoRedirect = false,
-                AutomaticDecompression = DecompressionMethods.None,
-                ActivityHeadersPropagator = null,
-                // Every byte of a header passes as it is.
-                RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-                ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-            }
-        );
-
-    private async ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken)
+    /// <exception cref="NotDeliveredException">The instance takes no connection.</exception>
+    public async ValueTask<InstanceStream> ConnectAsync(CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(ConnectLimit);
@@ -117,7 +105,36 @@ internal sealed class Backend(
             var reason = limit.IsCancellationRequested
                 ? "It did not answer in time."
                 : (problem as Grpc.Core.RpcException)?.Status.Detail;
-            throw new NotDeliveredException(reason ?? problem.Message);
+            throw new NotDeliveredException(
+                reason ?? problem.Message,
+                problem is ServiceBusyException ? Ending.Busy : Ending.Undelivered
+            );
         }
     }
+
+    private void CloseIfUnused()
+    {
+        if (_open > 0 || (_isOffered && !_isGone))
+            return;
+        _client?.Dispose();
+        _client = null;
+    }
+
+    private HttpMessageInvoker CreateClient() =>
+        new(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = async (_, token) => await ConnectAsync(token),
+                PooledConnectionIdleTimeout = TimeSpan.FromMilliseconds(ConnectionPool.IdleLimitMs),
+                EnableMultipleHttp2Connections = true,
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+                AutomaticDecompression = DecompressionMethods.None,
+                ActivityHeadersPropagator = null,
+                // Every byte of a header passes as it is.
+                RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+                ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+            }
+        );
 }

@@ -1,4 +1,5 @@
 using Crux.Gateway;
+using Crux.Ingress.Forwarding;
 
 namespace Crux.Ingress.Serving;
 
@@ -18,6 +19,8 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
     public IReadOnlyList<string> Ports => ports;
 
     public BackendChoice Choice => _choice;
+
+    public WaitingRequests Waiting { get; } = new();
 
     /// <summary>The selector names the horde, so that the flock's own service of that name never stands in.</summary>
     public static HostUse UseOf(string service) =>

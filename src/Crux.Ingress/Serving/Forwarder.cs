@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Net;
 using Crux.Gateway;
+using Crux.Ingress.Forwarding;
 using Crux.Linux;
 using Microsoft.AspNetCore.Http;
 using Yarp.ReverseProxy.Forwarder;
@@ -16,91 +16,131 @@ internal sealed class Forwarder(IHttpForwarder yarp)
 
     private const int MaxAttempts = 4;
 
-    /// <summary>A stream that moves no byte for so long is ended.</summary>
-    private static readonly TimeSpan StreamTimeout = TimeSpan.FromHours(1);
-
-    /// <summary>If a client gives up after so long, that counts as a time-out of the instance.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly string TooManyWait =
+        $"{WaitingRequests.Max} requests already wait for the service's answer.";
 
     /// <summary>If no instance answers, the response has its status and has not begun.</summary>
     public async ValueTask<Outcome> SendAsync(HttpContext context, BackendSet backends, TimeSpan timeout)
     {
-        var isGrpc = RequestKinds.IsGrpc(context.Request);
-        timeout = RequestKinds.IsStream(context.Request) && timeout < StreamTimeout ? StreamTimeout : timeout;
+        var (request, response) = (context.Request, context.Response);
         var (outcome, status) = (new Outcome(null, 0, ""), StatusCodes.Status503ServiceUnavailable);
+        if (HttpMethods.IsConnect(request.Method) && !RequestKinds.IsHttp2Upgrade(request))
+        {
+            response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+            return outcome;
+        }
+        timeout = RequestKinds.IsStream(request) ? RequestKinds.ForStream(timeout) : timeout;
         for (List<Backend>? tried = null; tried is not { Count: MaxAttempts }; (tried ??= []).Add(outcome.Instance!))
         {
             if (backends.Choice.Pick(tried, Libc.BootMs, Random.Shared) is not { } backend)
                 break;
-            var isHttp2 = isGrpc || Dialer.IsDirect(backend.Entry, backends.Ports);
-            var config = new ForwarderRequestConfig
+            if (!backends.Waiting.TryEnter())
             {
-                Version = isHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
-                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-                ActivityTimeout = timeout,
-            };
-            var (error, answeredAt) = await TryAsync(context, backend, config, isGrpc);
-            if (error == ForwarderError.None || answeredAt != 0)
-                return new(backend, answeredAt, "");
-            var undelivered = FindUndelivered(context.GetForwarderErrorFeature()?.Exception);
-            outcome = new(
+                outcome = outcome with { Problem = TooManyWait };
+                break;
+            }
+            var attempt = new Attempt(backend.Counter, backends.Waiting);
+            var ending = await TryAsync(
+                context,
                 backend,
-                0,
-                undelivered is null || backend.IsGone ? outcome.Problem : $"{backend.Name}: {undelivered.Message}"
+                Dialer.IsDirect(backend.Entry, backends.Ports),
+                attempt,
+                timeout
             );
-            if (undelivered is null)
-                status = context.RequestAborted.IsCancellationRequested ? ClientLeft : context.Response.StatusCode;
-            var isLost = undelivered is not null || error == ForwarderError.Request;
-            if (isLost)
+            var isWhole =
+                ending == Ending.Answered || (RequestKinds.IsGrpc(request) && RequestKinds.HasGrpcFault(response));
+            // The client must not take a part of an answer for the whole.
+            if (!isWhole && response.HasStarted)
+                context.Abort();
+            if (isWhole || response.HasStarted)
+                return new(backend, attempt.AnsweredAt, "");
+
+            response.Clear();
+            var problem =
+                attempt.Problem is null || backend.IsGone ? outcome.Problem : $"{backend.Name}: {attempt.Problem}";
+            outcome = new(backend, 0, problem);
+            status = StatusOf(ending, attempt) ?? status;
+            if (ending is Ending.Undelivered or Ending.Busy or Ending.Lost)
                 backend.Avoid(Libc.BootMs);
             if (
-                !isLost
-                || context.Response.HasStarted
-                || (undelivered is null && !RequestKinds.IsRepeatable(context.Request))
+                ending is not (Ending.Undelivered or Ending.Busy)
+                && (ending != Ending.Lost || !RequestKinds.IsRepeatable(request))
             )
                 break;
-            context.Response.Clear();
         }
-        if (!context.Response.HasStarted)
-            context.Response.StatusCode = status;
+        response.StatusCode = context.RequestAborted.IsCancellationRequested ? ClientLeft : status;
         return outcome;
     }
 
-    private static NotDeliveredException? FindUndelivered(Exception? problem) =>
-        problem is null ? null : problem as NotDeliveredException ?? FindUndelivered(problem.InnerException);
+    // Null if the instance has not seen the request.
+    private static int? StatusOf(Ending ending, Attempt attempt) =>
+        ending switch
+        {
+            Ending.Undelivered or Ending.Busy => null,
+            Ending.TimedOut => StatusCodes.Status504GatewayTimeout,
+            Ending.WrongProtocol => StatusCodes.Status505HttpVersionNotsupported,
+            Ending.ClientFailed => attempt.ClientStatus,
+            Ending.ClientLeft => ClientLeft,
+            _ => StatusCodes.Status502BadGateway,
+        };
 
-    private async ValueTask<(ForwarderError Error, long AnsweredAt)> TryAsync(
+    private static async ValueTask<Ending> SendHttp1Async(
         HttpContext context,
         Backend backend,
-        ForwarderRequestConfig config,
-        bool isGrpc
+        Attempt attempt,
+        TimeSpan timeout
     )
     {
-        var began = Stopwatch.GetTimestamp();
-        var attempt = new Attempt(backend.Counter);
-        var client = backend.Enter();
-        var error = ForwarderError.None;
+        var isRepeatable = RequestKinds.IsRepeatable(context.Request);
+        for (var idle = backend.Pool.Take(isRepeatable); ; idle = null)
+        {
+            var connection = idle ?? new(await backend.ConnectAsync(context.RequestAborted));
+            using var exchange = new Http1Exchange(context, connection, attempt, timeout);
+            var ending = await exchange.RunAsync();
+            if (exchange.IsReusable)
+                backend.Pool.Keep(connection);
+            else
+                connection.Dispose();
+            // The instance may have closed the idle connection just then, which is its right.
+            if (ending != Ending.Lost || idle is null || !isRepeatable)
+                return ending;
+        }
+    }
+
+    private async ValueTask<Ending> TryAsync(
+        HttpContext context,
+        Backend backend,
+        bool isDirect,
+        Attempt attempt,
+        TimeSpan timeout
+    )
+    {
+        var ending = Ending.ClientLeft;
+        backend.Enter();
         try
         {
-            error = await yarp.SendAsync(context, Attempt.Destination, client, config, attempt);
-            return (error, attempt.AnsweredAt);
+            var isHttp2 = isDirect || (RequestKinds.IsGrpc(context.Request) && await backend.Http2.AskAsync());
+            var version = isHttp2 ? HttpVersion.Version20 : HttpVersion.Version11;
+            ending =
+                isHttp2 || RequestKinds.IsHttp2Upgrade(context.Request)
+                    ? await new Http2Exchange(attempt).RunAsync(yarp, context, backend.Client, version, timeout)
+                    : await SendHttp1Async(context, backend, attempt, timeout);
+        }
+        catch (NotDeliveredException problem)
+        {
+            attempt.Problem = problem.Message;
+            ending = problem.Ending;
+        }
+        catch (Exception problem)
+            when (ConnectionEnd.IsBreak(problem) && context.RequestAborted.IsCancellationRequested)
+        {
+            // The client has left while the connection was being made.
         }
         finally
         {
             backend.Leave();
-            attempt.End(
-                error switch
-                {
-                    ForwarderError.None => isGrpc && RequestKinds.HasGrpcFault(context.Response),
-                    ForwarderError.Request
-                    or ForwarderError.RequestTimedOut
-                    or ForwarderError.RequestBodyDestination
-                    or ForwarderError.ResponseHeaders
-                    or ForwarderError.ResponseBodyDestination => true,
-                    ForwarderError.RequestCanceled => Stopwatch.GetElapsedTime(began) >= Patience,
-                    _ => false,
-                }
-            );
+            attempt.End(ending);
         }
+        return ending;
     }
 }

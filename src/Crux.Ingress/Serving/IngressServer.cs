@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -11,6 +12,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -18,6 +20,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -26,8 +29,18 @@ namespace Crux.Ingress.Serving;
 /// <summary>The web server of a gateway.</summary>
 internal sealed class IngressServer : HttpSide
 {
-    /// <summary>A larger head is answered with 431.</summary>
-    private const int MaxHeadBytes = 32 << 10;
+    /// <summary>A longer request line is answered with 414, and larger or more headers with 431.</summary>
+    private const int MaxHeadBytes = 64 << 10,
+        MaxHeaders = 1_000;
+
+    /// <summary>For one connection in HTTP/2. A client's further requests wait.</summary>
+    private const int MaxStreams = 128;
+
+    /// <summary>Room for several uploads, so that one to a stalled service does not stop the connection's others.</summary>
+    private const int ConnectionWindowBytes = 4 << 20;
+
+    /// <summary>A client that reads more slowly is disconnected.</summary>
+    private static readonly MinDataRate MinReadRate = new(bytesPerSecond: 240, gracePeriod: TimeSpan.FromMinutes(2));
 
     /// <summary>For the handshake, and again for the head of each request. A slower client is disconnected.</summary>
     private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(10);
@@ -48,6 +61,7 @@ internal sealed class IngressServer : HttpSide
     private readonly CancellationTokenSource _ending = new();
     private readonly ClientLimits _limits = new();
     private readonly Counters _counters = new();
+    private readonly RefusalLog _refusals;
     private readonly SiteDriver _sites;
     private readonly AddressSet _addresses;
     private readonly WebApplication _application;
@@ -67,10 +81,13 @@ internal sealed class IngressServer : HttpSide
             .Services.RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, ConnectionQueue.Factory>();
         builder.Services.AddSingleton<IHostLifetime, Unmanaged>().AddHttpForwarder();
+        var log = new AccessLog(folder);
+        _refusals = new(log, _counters);
+        builder.Services.AddSingleton<DiagnosticSource>(_refusals);
+        builder.Logging.AddProvider(_refusals).SetMinimumLevel(LogLevel.Debug);
         _application = builder.Build();
         _sites = new(dialer, _counters);
         _sites.Take(node.Facts);
-        var log = new AccessLog(folder);
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
         var handler = new RequestHandler(_sites, forwarder, _counters, log, this, retiring);
         _addresses = new(node, this, launcherFolder);
@@ -102,14 +119,20 @@ internal sealed class IngressServer : HttpSide
         // A load balancer brings the connections of many clients.
         var isLimited = !_sites.Current.Forwarded.IsProxy(client.Address);
         if (isLimited && !_limits.TryEnter(client.Address, isTls, Libc.BootMs))
+        {
+            _refusals.Add(client.Text, StatusCodes.Status429TooManyRequests);
             return;
+        }
         try
         {
             var listener =
                 isTls ? _tls
                 : await StartsHttp2Async(socket) ? _http2
                 : _http1;
-            var connection = new HandedConnection(_connections.Create(socket));
+            var connection = new HandedConnection(_connections.Create(socket))
+            {
+                ConnectionId = RefusalLog.IdOf(client),
+            };
             connection.Features.Set(client);
             await (listener.TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask());
         }
@@ -155,7 +178,18 @@ internal sealed class IngressServer : HttpSide
         kestrel.AddServerHeader = false;
         kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
         kestrel.Limits.MaxRequestBodySize = null;
+        kestrel.AllowHostHeaderOverride = true;
+        kestrel.AllowAlternateSchemes = true;
+        kestrel.Limits.MaxRequestLineSize = MaxHeadBytes;
         kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeadBytes;
+        kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;
+        // Beyond this the whole connection ends, so a field that is only too large must still fit.
+        kestrel.Limits.Http2.MaxRequestHeaderFieldSize = 2 * MaxHeadBytes;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreams;
+        kestrel.Limits.Http2.InitialConnectionWindowSize = ConnectionWindowBytes;
+        // A body may pause for as long as the time-out of the ingress allows.
+        kestrel.Limits.MinRequestBodyDataRate = null;
+        kestrel.Limits.MinResponseDataRate = MinReadRate;
         kestrel.Limits.RequestHeadersTimeout = GreetingLimit;
         kestrel.Limits.KeepAliveTimeout = IdleLimit;
         Listen(_http1, HttpProtocols.Http1);

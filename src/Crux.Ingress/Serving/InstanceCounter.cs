@@ -12,6 +12,9 @@ internal sealed class InstanceCounter(string service, string id)
         _failed,
         _open;
 
+    /// <summary>When its last answer began, as a timestamp of the stopwatch.</summary>
+    public long AnsweredAt { get; set; }
+
     /// <summary>Returns whether it is one of the first requests.</summary>
     public bool Begin()
     {
@@ -21,7 +24,7 @@ internal sealed class InstanceCounter(string service, string id)
         return isFirst;
     }
 
-    /// <summary>Call it once for each <see cref="Begin"/>, when the answer begins or it is clear that none will.</summary>
+    /// <summary>Call it when the answer begins, or when the instance has failed to give one.</summary>
     public void Answer(bool isFirst, bool hasFailed)
     {
         if (isFirst)
@@ -29,6 +32,15 @@ internal sealed class InstanceCounter(string service, string id)
         Interlocked.Increment(ref _finished);
         if (hasFailed)
             Fail();
+    }
+
+    /// <summary>For a request that has ended in a way that says nothing about the instance.</summary>
+    public void Withdraw(bool isFirst)
+    {
+        if (!isFirst)
+            return;
+        Interlocked.Decrement(ref _open);
+        Interlocked.Decrement(ref _begun);
     }
 
     /// <summary>For a request that fails after its answer has begun well.</summary>

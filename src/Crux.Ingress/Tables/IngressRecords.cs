@@ -20,6 +20,10 @@ internal sealed record IngressRecords
     public ImmutableSortedDictionary<string, OrderRecord> Orders { get; private init; } =
         ImmutableSortedDictionary.Create<string, OrderRecord>(StringComparer.Ordinal);
 
+    /// <summary>By node id.</summary>
+    public ImmutableSortedDictionary<string, ServingNode> Nodes { get; private init; } =
+        ImmutableSortedDictionary.Create<string, ServingNode>(StringComparer.Ordinal);
+
     public StoredCertificate? Authority { get; private init; }
 
     public StoredAccount? Account { get; private init; }
@@ -78,6 +82,10 @@ internal sealed record IngressRecords
             IngressKeys.Orders => next with
             {
                 Orders = Set(Orders, key[name..], Parse<OrderRecord>(value, it => it.Version)),
+            },
+            IngressKeys.Nodes => next with
+            {
+                Nodes = Set(Nodes, key[name..], Parse<ServingNode>(value, it => it.Version)),
             },
             _ when key == IngressKeys.Authority => next with
             {

@@ -29,6 +29,7 @@ internal sealed class TableDriver
     private readonly NodeContext _node;
     private readonly GatewayDriver _gateway;
     private readonly TableStore _store;
+    private readonly NodeRecorder _recorder;
     private readonly string _folder;
     private volatile IngressTable? _table;
     private volatile Term? _term;
@@ -48,6 +49,7 @@ internal sealed class TableDriver
         _gateway = gateway;
         _folder = Path.Combine(node.FlockDirectory, "ingress");
         _store = new(_folder);
+        _recorder = new(node, info);
         Addresses = new(info, node.Clock.Time);
         // Before the gateway's driver runs, which would otherwise retire a running gateway.
         Publish(_store.Read());
@@ -80,6 +82,7 @@ internal sealed class TableDriver
             _term = null;
             Publish(null);
             DiskProblem = _store.Write(null);
+            await _recorder.RemoveAsync(stopping);
         }
     }
 
@@ -101,6 +104,7 @@ internal sealed class TableDriver
             token => BuildAsync(term, table, orders, token),
             token => FetchKeysAsync(term, keys, table, token),
             token => Addresses.RunAsync(mirror, token),
+            token => _recorder.RunAsync(() => (mirror.Current, _table), token),
             token => orderer.RunAsync(orders, token)
         );
     }

@@ -33,17 +33,18 @@ internal static class IngressWait
         for (; ; await Task.Delay(Period, cancellationToken))
         {
             var overview = await LookAsync(client, cancellationToken);
-            var late = overview.Nodes.FirstOrDefault(node => !Serves(node, wanted));
+            var present = overview.Nodes.Where(node => node.State != "lost").ToList();
+            var late = present.Find(node => !Serves(node, wanted));
             var holders = wanted
                 .Addresses.Select(address => (Address: address, Name: HolderOf(overview, address)))
                 .ToList();
             var unheld = holders.Find(holder => holder.Name is null).Address;
-            if (overview is { Unavailable: "", Nodes.Count: > 0 } && late is null && unheld is null)
+            if (overview.Unavailable.Length == 0 && present.Count > 0 && late is null && unheld is null)
             {
                 foreach (var unfit in overview.Troubles.Where(it => it.Code == "ingress-address"))
                     client.Session.Warn($"{unfit.Text} {unfit.Advice}");
                 var held = string.Concat(holders.Select(holder => $"; {holder.Name} holds {holder.Address}"));
-                var served = $"the ingress serves on {PlacementText.Count(overview.Nodes.Count, "node")}{held}";
+                var served = $"the ingress serves on {PlacementText.Count(present.Count, "node")}{held}";
                 return verdict with { Progress = list.Services.Count > 0 ? $"{verdict.Progress}; {served}" : served };
             }
             var trouble = overview.Troubles.FirstOrDefault(it => it.Code is "ingress-port" or "ingress-nodes");

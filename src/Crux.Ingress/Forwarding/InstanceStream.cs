@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Crux.Gateway;
 
-namespace Crux.Ingress.Serving;
+namespace Crux.Ingress.Forwarding;
 
-/// <summary>A connection to an instance, as the HTTP client needs it.</summary>
+/// <summary>A connection to an instance, as a stream.</summary>
 /// <remarks>One read and one write at a time. Disposing ends both directions in good order if it can, so that a tunnel is used again.</remarks>
 internal sealed class InstanceStream(ConnectionEnd end) : Stream
 {
@@ -17,6 +17,7 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
         _isWriting,
         _isBroken;
     private int _isDisposed;
+    private bool _hasEndedWriting;
 
     public override bool CanRead => true;
 
@@ -75,6 +76,27 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
         }
     }
 
+    /// <summary>Tells the instance that no more will come. It may still answer.</summary>
+    public async Task EndWritingAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            if (!Interlocked.Exchange(ref _hasEndedWriting, true))
+                await end.GiveAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
+        }
+        catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
+        {
+            _isBroken = true;
+        }
+    }
+
+    /// <summary>Ends the connection so that the instance sees an error. Any thread may call it, and a waiting read or write fails.</summary>
+    public void Reset()
+    {
+        _isBroken = true;
+        end.Reset();
+    }
+
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Flush() { }
@@ -124,7 +146,7 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
     private async Task<bool> TryEndAsync()
     {
         using var limit = new CancellationTokenSource(CloseLimit);
-        await end.GiveAsync(ReadOnlyMemory<byte>.Empty, limit.Token);
+        await EndWritingAsync(limit.Token);
         while (_isReading)
             await Task.Delay(ClosePause, limit.Token);
         return !_isBroken && await end.TakeAsync(new byte[ScrapBytes], limit.Token) == 0;
