@@ -21,6 +21,9 @@ public abstract class HttpSide : IAsyncDisposable
     /// <summary>Serves a client until its connection ends.</summary>
     public abstract Task ServeAsync(Socket socket, bool isTls);
 
+    /// <summary>The same for a client of a TCP route.</summary>
+    public abstract Task ServeTcpAsync(Socket socket, int port);
+
     /// <summary>What it has counted since the last call; empty if nothing.</summary>
     public abstract ByteString TakeReport();
 

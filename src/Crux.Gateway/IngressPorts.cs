@@ -33,17 +33,30 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
             names.Add($"ingress {(isTls ? "https" : "http")} {port}");
             await table.EnsureAsync(
                 names[^1],
-                () => OpenAsync(new IPEndPoint(host, port), listening),
+                () => OpenAsync(new IPEndPoint(host, port), listening.IngressProblems),
                 (sockets, token) =>
                     table.AcceptAsync(sockets[0], MaxConnections, socket => side.ServeAsync(socket, isTls), token)
             );
         }
         listening.IngressPorts.AddRange([ingress.HttpPort, ingress.HttpsPort]);
         side.LacksPort = listening.IngressProblems.Count > 0;
+        // One of these that is taken leaves the other routes as they are.
+        foreach (var port in ingress.TcpPorts)
+        {
+            names.Add($"ingress tcp {port}");
+            var isOpen = await table.EnsureAsync(
+                names[^1],
+                () => OpenAsync(new IPEndPoint(host, port), listening.TcpProblems),
+                (sockets, token) =>
+                    table.AcceptAsync(sockets[0], MaxConnections, socket => side.ServeTcpAsync(socket, port), token)
+            );
+            if (isOpen)
+                listening.TcpPorts.Add(port);
+        }
         return names;
     }
 
-    private async Task<Socket[]> OpenAsync(IPEndPoint address, OpenListeners listening)
+    private async Task<Socket[]> OpenAsync(IPEndPoint address, ICollection<string> problems)
     {
         try
         {
@@ -51,7 +64,7 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
         }
         catch (InstanceRefusedException problem)
         {
-            listening.IngressProblems.Add(problem.Message);
+            problems.Add(problem.Message);
             throw;
         }
     }

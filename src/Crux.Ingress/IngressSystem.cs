@@ -79,6 +79,14 @@ public sealed class IngressSystem : INodeSystem, IDisposable
             app == IngressKeys.App
                 ? proctor.FindDriver()?.Deans.Snapshot.IngressNodes?.Contains(host) == true
                 : runs(host, app);
+        var lends = manifests.LendsSecret;
+        manifests.LendsSecret = (host, app, reference) =>
+            lends(host, app, reference)
+            || (
+                proctor.FindDriver()?.Deans.Snapshot is { } snapshot
+                && snapshot.IngressNodes?.Contains(host) == true
+                && PasswordRing.IsNamed(snapshot.Situation.Catalog, app, reference)
+            );
     }
 
     /// <inheritdoc/>

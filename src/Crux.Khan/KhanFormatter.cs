@@ -8,6 +8,9 @@ public static class KhanFormatter
 {
     private const string Indent = "  ";
 
+    /// <summary>A route's block is inside a service's.</summary>
+    private const int MaxLevel = 2;
+
     /// <summary>Formats a list that has no errors.</summary>
     public static string Format(string text)
     {
@@ -69,10 +72,10 @@ public static class KhanFormatter
                 lines.Add(("", ""));
             lastLine = line.Key;
             var code = line.Where(token => token.Kind != TokenKind.Comment).ToList();
-            var isIndented = depth > 0 && !(code.Count > 0 && code[0].Is("}"));
+            var level = code.Count > 0 && code[0].Is("}") ? depth - 1 : depth;
             lines.Add(
                 (
-                    (isIndented ? Indent : "") + Join(code),
+                    string.Concat(Enumerable.Repeat(Indent, Math.Clamp(level, 0, MaxLevel))) + Join(code),
                     line.Last() is { Kind: TokenKind.Comment } comment ? comment.Text : ""
                 )
             );

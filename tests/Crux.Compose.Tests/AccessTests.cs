@@ -14,13 +14,9 @@ public sealed class AccessTests
     [InlineData($"{Router}.parentRefs=guard", "not known to be harmless")]
     [InlineData($"{Router}.middlewares=zip@file; traefik.http.middlewares.zip.compress=true", "without zip@file")]
     [InlineData($"{Router}.middlewares=m; traefik.http.middlewares.m.headers.allowedhosts=a.example", "might expose")]
+    [InlineData($"{Router}.middlewares=m; traefik.http.middlewares.m.buffering.maxResponseBodyBytes=9", "might expose")]
     [InlineData(
-        $"{Router}.middlewares=m; traefik.http.middlewares.m.headers.customrequestheaders.X-User=",
-        "might expose"
-    )]
-    [InlineData($"{Router}.middlewares=m; traefik.http.middlewares.m.buffering.maxRequestBodyBytes=9", "might expose")]
-    [InlineData(
-        $"{Router}.middlewares=m; traefik.http.middlewares.m.compress=true; traefik.http.middlewares.m.basicauth.users=u",
+        $"{Router}.middlewares=m; traefik.http.middlewares.m.compress=true; traefik.http.middlewares.m.digestauth.users=u",
         "might expose"
     )]
     // Traefik's own configuration may put it on an entry point.

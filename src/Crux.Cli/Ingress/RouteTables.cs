@@ -9,20 +9,29 @@ internal static class RouteTables
 {
     private const int MaxInstancesShown = 3;
 
-    public static void WriteRoutes(Terminal terminal, IEnumerable<RouteState> routes)
+    public static void WriteRoutes(Terminal terminal, IReadOnlyList<RouteState> routes)
     {
-        var table = new TextTable("ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQUESTS", "5XX", "MEDIAN", "P99");
+        string[] columns = ["ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQUESTS", "5XX", "MEDIAN", "P99"];
+        var hasOptions = routes.Any(route => route.Options.Count > 0);
+        var table = new TextTable(hasOptions ? [.. columns, "OPTIONS"] : columns);
         foreach (var route in routes)
         {
-            table.Add(
-                new Cell($"{(route.Plain ? "http" : "https")}://{route.Host}{route.Path}", Tone.Strong),
+            Cell[] cells =
+            [
+                new Cell(
+                    route.TcpPort > 0 ? route.Host : $"{(route.Plain ? "http" : "https")}://{route.Host}{route.Path}",
+                    Tone.Strong
+                ),
                 route.Service,
-                InstancesOf(route),
+                route.Redirect.Length > 0 ? $"redirects to {route.Redirect}" : InstancesOf(route),
                 Describe(route.Certificate),
                 Words.Number((ulong)route.Requests),
                 Words.Number((ulong)route.Errors),
                 Within(route, 0.5),
-                Within(route, 0.99)
+                Within(route, 0.99),
+            ];
+            table.Add(
+                hasOptions ? [.. cells, route.Options.Count > 0 ? string.Join(", ", route.Options) : "-"] : cells
             );
         }
         table.Write(terminal);

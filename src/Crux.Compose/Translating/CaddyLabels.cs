@@ -15,12 +15,9 @@ internal static class CaddyLabels
 
     public static bool Has(string key) => key.Split('.', '_')[0] == "caddy" && !OfTheProxy.Contains(key);
 
-    public static List<(Node At, string Address, int? Port)> Read(
-        Statement statement,
-        OrderedDictionary<string, Node> labels
-    )
+    public static List<LabelRoute> Read(Statement statement, OrderedDictionary<string, Node> labels)
     {
-        var routes = new List<(Node, string, int?)>();
+        var routes = new List<LabelRoute>();
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
             var parts = Key.Match(key).Groups;
@@ -40,7 +37,11 @@ internal static class CaddyLabels
                 var hosts = site.AsPlain("labels").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
                 RouteTranslator.AddRoutes(
                     routes,
-                    hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port))
+                    hosts.Select(host => new LabelRoute(
+                        site,
+                        host.Replace("https://", "", StringComparison.Ordinal),
+                        port
+                    ))
                 );
             }
             else if (!parts[1].Success || parts[2].Success)

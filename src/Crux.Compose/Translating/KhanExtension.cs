@@ -45,6 +45,15 @@ internal sealed class KhanExtension(
             .Split(line)
             .Exists(token => token.Is("{") || token.Is("}") || token.Kind is TokenKind.Comment or TokenKind.OpenString);
 
+    // One pair of braces, which opens on the first line and ends the item. So it can't end the service's block either.
+    private static bool IsOneBlock(List<Token> tokens)
+    {
+        var code = tokens.FindAll(token => token.Kind is not (TokenKind.Comment or TokenKind.LineEnd or TokenKind.End));
+        return code.FindAll(token => token.Is("{") || token.Is("}")) is [{ Text: "{", Line: 1 }, { Text: "}" } close]
+            && ReferenceEquals(close, code[^1])
+            && !code.Exists(token => token.Kind == TokenKind.OpenString);
+    }
+
     private void Line(Statement statement, Node item)
     {
         var line = item.AsPlain("x-crux").Trim();
@@ -57,6 +66,14 @@ internal sealed class KhanExtension(
                 "copies",
                 "'copies' belongs to volumes. Move the item to the 'x-crux' of a volume, or for all volumes to that at the top of the file."
             );
+        if (first.Is("route") && IsOneBlock(tokens))
+        {
+            var lines = line.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+            if (lines.Any(it => it.Any(c => char.IsControl(c) && c != '\t')))
+                throw item.Wrong("x-crux", "text without control characters");
+            statement.AddBlock(item, lines.Select(WithApi));
+            return;
+        }
         if (!IsOneLine(line) || !(isClause || BlockParser.Settings.Any(first.Is)))
             throw item.Wrong(
                 "x-crux",
@@ -84,6 +101,18 @@ internal sealed class KhanExtension(
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
         statement.Add(item, line);
+    }
+
+    // In a Compose file, 'ask' names a service as that file does. Any other name is one of another list.
+    private string WithApi(string line)
+    {
+        var tokens = Lexer.Split(line);
+        foreach (var (word, name) in tokens.Zip(tokens.Skip(1)))
+        {
+            if (word.Is("ask") && statements.TryGetValue(name.Text, out var asked))
+                return line.Remove(name.Column - 1, name.Text.Length).Insert(name.Column - 1, asked.Api);
+        }
+        return line;
     }
 
     // A service that runs beside another has no rules for nodes, so its main service stands for it on both sides.

@@ -105,7 +105,7 @@ internal sealed class ProjectTranslator(
         Each(ProcessTranslator.Translate);
         Each(networks.Translate);
         Each(PortTranslator.Translate);
-        Each(RouteTranslator.Translate);
+        Each(new RouteTranslator(_statements).Translate);
         Each(EnvironmentTranslator.Translate);
         Each(storage.Translate);
         _log.Try("", () => _volumes.AddRange(storage.Declarations));

@@ -1,13 +1,16 @@
 using Crux.Compose.Reading;
 using Crux.Khan;
+using Crux.Khan.Syntax;
 
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
-internal static class RouteTranslator
+internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> statements)
 {
+    private TraefikDefinitions Definitions => field ??= new(statements);
+
     /// <summary>Adds the routes of one label, which can name any number of hosts and paths.</summary>
-    public static void AddRoutes(List<(Node At, string, int?)> routes, IEnumerable<(Node At, string, int?)> more)
+    public static void AddRoutes(List<LabelRoute> routes, IEnumerable<LabelRoute> more)
     {
         foreach (var route in more)
         {
@@ -20,11 +23,14 @@ internal static class RouteTranslator
         }
     }
 
-    /// <summary>Stops publishing the ports 80 and 443 of a service that has a route. The ingress has those on the nodes.</summary>
+    /// <summary>Stops publishing the ports whose place its routes take: 80 and 443, and those of TCP routes. The ingress has those on the nodes.</summary>
     public static void ReplaceWebPorts(Statement statement)
     {
         var lines = statement.Lines;
-        if (!lines.Exists(line => line.Code.StartsWith("route ", StringComparison.OrdinalIgnoreCase)))
+        var routes = lines.Select(line => Lexer.Split(line.Code)).Where(tokens => tokens[0].Is("route")).ToList();
+        foreach (var port in routes.Where(tokens => tokens[1].Is("tcp")).Select(tokens => tokens[2].Text))
+            ReplaceTcpPort(statement, port);
+        if (routes.TrueForAll(tokens => tokens[1].Is("tcp")))
             return;
         foreach (var suffix in (string[])[" publish 443", " publish 80"])
         {
@@ -47,46 +53,42 @@ internal static class RouteTranslator
         }
     }
 
-    public static void Translate(Statement statement)
+    /// <summary>Those of the service and of its <c>deploy</c>.</summary>
+    public static OrderedDictionary<string, Node> LabelsOf(Statement statement)
     {
         var labels = new OrderedDictionary<string, Node>(StringComparer.OrdinalIgnoreCase);
         foreach (
             var (key, value) in new[] { statement.Service, statement.Service["deploy"] }.SelectMany(map =>
-                map?.TakeAll("labels")?.AsMap("labels") ?? []
+                map?.TakeAll("labels")?.Fields ?? []
             )
         )
             labels[key] = value.IsNull ? value.With("") : value;
-        var routes = TraefikLabels.Read(statement, labels).Concat(CaddyLabels.Read(statement, labels)).ToList();
+        return labels;
+    }
+
+    /// <summary>The name of a service's TCP port, which is declared if it has to be.</summary>
+    public static string PortName(Statement statement, Node at, int number)
+    {
+        if (statement.Ports.TryAdd(number, $"tcp{number}"))
+            statement.Add(at, $"port tcp{number} = {number}");
+        return statement.Ports[number];
+    }
+
+    public void Translate(Statement statement)
+    {
+        foreach (var map in new[] { statement.Service, statement.Service["deploy"] })
+            _ = map?["labels"]?.AsMap("labels");
+        var labels = LabelsOf(statement);
+        var routes = TraefikLabels
+            .Read(statement, labels, Definitions)
+            .Concat(CaddyLabels.Read(statement, labels))
+            .ToList();
         // A host that is served over HTTPS redirects plain HTTP there.
         var redirected = routes.Select(route => $"http://{route.Address}").ToHashSet();
         routes.RemoveAll(route => redirected.Contains(route.Address));
-        foreach (var (at, address, port) in routes.DistinctBy(route => route.Address))
-        {
-            if (statement.IsOnHostNetwork || statement.NetworkOwner != statement || statement.IsJob)
-                throw new ComposeException(
-                    at.Place,
-                    "route",
-                    "A route needs a service with a network of its own. Move the labels there."
-                );
-            var number = port
-                ?? (
-                    statement.Ports.Count > 0
-                        ? statement.Ports.Keys.Min()
-                        : throw new ComposeException(
-                            at.Place,
-                            "route",
-                            "The labels name no port for this route. Name it there, or add it to 'expose'."
-                        )
-                );
-            if (statement.Ports.TryAdd(number, $"tcp{number}"))
-                statement.Add(at, $"port tcp{number} = {number}");
-            statement.Todo(
-                at,
-                "ingress",
-                "Routes are served once a list of the flock has a statement such as: ingress on all"
-            );
-            statement.Add(at, $"route {KhanText.Quote(address)} to {statement.Ports[number]}");
-        }
+        DemandNoOverlap(routes);
+        foreach (var route in routes.DistinctBy(route => route.Address))
+            Add(statement, route);
         if (
             labels.Where(label => !TraefikLabels.Has(label.Key) && !CaddyLabels.Has(label.Key)).ToList()
             is [var first, .. var others]
@@ -96,5 +98,71 @@ internal static class RouteTranslator
                 "labels",
                 $"The label {first.Key}{(others.Count > 0 ? $" and {others.Count} more are" : " is")} ignored."
             );
+    }
+
+    private static void ReplaceTcpPort(Statement statement, string port)
+    {
+        var suffix = $" publish {port}";
+        var index = statement.Lines.FindIndex(line =>
+            line.Code.StartsWith("port tcp", StringComparison.Ordinal)
+            && line.Code.EndsWith(suffix, StringComparison.Ordinal)
+        );
+        if (index < 0)
+            return;
+        var (code, _, place) = statement.Lines[index];
+        statement.Lines[index] = (code[..^suffix.Length], "", place);
+        statement.Note(
+            new Node(place),
+            "ports",
+            $"The port {port} is not published, because its route takes its place."
+        );
+    }
+
+    // Traefik chooses among routers by entry point and priority, and the ingress by the longest path alone.
+    private static void DemandNoOverlap(List<LabelRoute> routes)
+    {
+        foreach (var guarded in routes.Where(route => route.HasGuards))
+        {
+            var isPassed = routes.Exists(other =>
+                other.Address == guarded.Address
+                    ? !other.Options.SequenceEqual(guarded.Options)
+                    : guarded.Priority > (other.Priority ?? 0)
+                        && other.Address.StartsWith($"{guarded.Address}/", StringComparison.Ordinal)
+            );
+            if (isPassed)
+                throw new ComposeException(
+                    guarded.At.Place,
+                    "Traefik rule",
+                    $"Another router takes requests for {guarded.Address} with other middleware, which might expose the service. "
+                        + "The longest path wins here, so give each host and path one router."
+                );
+        }
+    }
+
+    private static void Add(Statement statement, LabelRoute route)
+    {
+        var at = route.At;
+        if (statement.IsOnHostNetwork || statement.NetworkOwner != statement || statement.IsJob)
+            throw new ComposeException(
+                at.Place,
+                "route",
+                "A route needs a service with a network of its own. Move the labels there."
+            );
+        if (route is { Port: null, Redirect: null } && statement.Ports.Count == 0)
+            throw new ComposeException(
+                at.Place,
+                "route",
+                "The labels name no port for this route. Name it there, or add it to 'expose'."
+            );
+        var target = route.Redirect is { } url
+            ? $"redirect {KhanText.Quote(url)}"
+            : $"to {PortName(statement, at, route.Port ?? statement.Ports.Keys.Min())}";
+        statement.Todo(
+            at,
+            "ingress",
+            "Routes are served once a list of the flock has a statement such as: ingress on all"
+        );
+        var line = $"route {KhanText.Quote(route.Address)} {target}";
+        statement.AddBlock(at, route.Options.Count == 0 ? [line] : [$"{line} {{", .. route.Options, "}"]);
     }
 }

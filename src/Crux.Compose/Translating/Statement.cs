@@ -71,6 +71,13 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
         Lines.Add((code, comment, from.Place));
     }
 
+    /// <summary>Adds a setting that has several lines.</summary>
+    public void AddBlock(Node from, IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            Add(from, line);
+    }
+
     public void Note(Node at, string topic, string text) => Tell(MessageKind.Note, at, topic, text);
 
     public void Todo(Node at, string topic, string text) => Tell(MessageKind.Todo, at, topic, text);

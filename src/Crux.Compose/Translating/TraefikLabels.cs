@@ -7,7 +7,6 @@ namespace Crux.Compose.Translating;
 internal static class TraefikLabels
 {
     private const string Routers = "traefik.http.routers.",
-        Middlewares = "traefik.http.middlewares.",
         Services = "traefik.http.services.";
 
     private static readonly Regex Matcher = new(
@@ -17,69 +16,66 @@ internal static class TraefikLabels
 
     public static bool Has(string key) => key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
 
-    public static List<(Node At, string Address, int? Port)> Read(
+    public static List<LabelRoute> Read(
         Statement statement,
-        OrderedDictionary<string, Node> labels
+        OrderedDictionary<string, Node> labels,
+        TraefikDefinitions definitions
     )
     {
-        var routes = new List<(Node, string, int?)>();
+        var routes = new List<LabelRoute>();
         if (labels.GetValueOrDefault("traefik.enable")?.AsFlag("traefik.enable") is false)
             return routes;
         var groups = labels.Keys.ToLookup(GroupOf, StringComparer.OrdinalIgnoreCase);
         var ports = labels
             .Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
             .ToList();
+        var secrets = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
-            if (TraefikRules.FindRefusal(key, value.Text ?? "") is { } refusal)
+            if (TraefikRules.FindRefusal(key, value.Text ?? "", definitions.IsUsed) is { } refusal)
                 statement.Refuse(value, "Traefik label", $"{key} {refusal}");
             else if (TraefikRules.IsLeftOut(key))
                 statement.Note(value, "Traefik label", $"The label {key} is ignored.");
             else if (key.ToLowerInvariant().Split('.') is [_, "http", "routers", var router, "rule"])
                 statement.Try(() =>
-                    RouteTranslator.AddRoutes(routes, Router(statement, labels, groups, ports, router, value))
+                    RouteTranslator.AddRoutes(
+                        routes,
+                        Router(new(statement, definitions, secrets), labels, groups, ports, router, value)
+                    )
                 );
         }
+        if (
+            routes.Find(route =>
+                route.HasGuards
+                && route
+                    .Address.Replace("http://", "", StringComparison.Ordinal)
+                    .Contains('/', StringComparison.Ordinal)
+            ) is
+            { } guarded
+        )
+            statement.Todo(
+                guarded.At,
+                "Traefik rule",
+                "A route's guards cover whole segments of a path, while PathPrefix(`/admin`) also covers /admin2. If the service has such paths, give each a router."
+            );
         return routes;
     }
 
     // Such as traefik.http.routers.NAME. With the keys grouped so, no router goes through all labels.
     private static string GroupOf(string key) => string.Join('.', key.Split('.', 5).Take(4));
 
-    // Returns the keys that define a router's middlewares. Each of those is judged by itself.
-    private static List<string> MiddlewaresOf(Statement statement, ILookup<string, string> groups, Node? list)
+    // Null unless the service's labels ask for it.
+    private static string? StickyOf(OrderedDictionary<string, Node> labels, IEnumerable<string> keys)
     {
-        List<string> keys = [];
-        foreach (
-            var name in list?.AsPlain("labels")
-                .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-                .Distinct()
-                ?? []
-        )
-        {
-            // One of another provider, such as login@file, is not the one of that name in these labels.
-            var own = name.Split('@') is [var first, "docker" or "swarm"] ? first : name;
-            var prefix = $"{Middlewares}{own}.";
-            var defining = groups[GroupOf(prefix)]
-                .Where(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
-                .ToList();
-            if (defining.Count == 0)
-            {
-                throw new ComposeException(
-                    list!.Place,
-                    "Traefik middleware",
-                    $"A route has no middleware, and without {name} it might "
-                        + "expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service."
-                );
-            }
-            statement.Note(list!, "Traefik middleware", $"The middleware {own} is left out.");
-            keys.AddRange(defining);
-        }
-        return keys;
+        var own = keys.Where(key => key.Contains(".loadbalancer.sticky", StringComparison.OrdinalIgnoreCase)).ToList();
+        if (own.Count == 0 || (own is [var only] && labels[only].Text == "false"))
+            return null;
+        var name = own.Find(key => key.EndsWith(".cookie.name", StringComparison.OrdinalIgnoreCase));
+        return name is null ? "sticky" : $"sticky {labels[name].AsString(name)}";
     }
 
-    private static IEnumerable<(Node, string, int?)> Router(
-        Statement statement,
+    private static IEnumerable<LabelRoute> Router(
+        TraefikMiddlewares middlewares,
         OrderedDictionary<string, Node> labels,
         ILookup<string, string> groups,
         List<KeyValuePair<string, Node>> ports,
@@ -87,14 +83,14 @@ internal static class TraefikLabels
         Node rule
     )
     {
-        var middlewares = MiddlewaresOf(statement, groups, Setting("middlewares"));
+        middlewares.TakeAll(Setting("middlewares"));
         var tlsPrefix = $"{Routers}{name}.tls";
         var hasTls =
             groups[GroupOf(tlsPrefix)].Any(key => key.StartsWith(tlsPrefix, StringComparison.OrdinalIgnoreCase))
             && Setting("tls")?.Text != "false";
         var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
         // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
-        if (isPlain && middlewares.Exists(key => key.Contains(".redirectscheme.", StringComparison.OrdinalIgnoreCase)))
+        if (isPlain && middlewares.RedirectsScheme)
             return [];
         var scheme = isPlain ? "http://" : "";
         var service = Setting("service")?.Text?.Split('@')[0];
@@ -108,8 +104,18 @@ internal static class TraefikLabels
                 "Traefik label",
                 "This router leads to a service whose port these labels don't name. Name it, or remove the router."
             );
+        var serviceKeys = service is null
+            ? groups
+                .Where(group => group.Key.StartsWith(Services, StringComparison.OrdinalIgnoreCase))
+                .SelectMany(group => group)
+            : groups[$"{Services}{service}"];
+        var sticky = StickyOf(labels, serviceKeys);
+        var route = new LabelRoute(rule, "", port is null ? null : Units.Whole(port, "port"))
+        {
+            Priority = int.TryParse(Setting("priority")?.Text, out var priority) ? priority : null,
+        };
         return AddressesOf(rule)
-            .Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port")));
+            .Select(address => middlewares.ApplyTo(route with { Address = scheme + address }, sticky));
 
         Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");
     }

@@ -11,17 +11,21 @@ internal static class TraefikRules
         SecureEntryPoints = ["websecure", "web-secure", "https"];
 
     /// <summary>Why a route can't do without this label, in sentences that follow its key; null if it can.</summary>
-    public static string? FindRefusal(string key, string value) =>
+    /// <param name="isUsed">Whether a router has the middleware of this name, and so judges its settings.</param>
+    public static string? FindRefusal(string key, string value, Predicate<string> isUsed) =>
         PartsOf(key) switch
         {
             ["enable"] or ["docker" or "swarm", "network" or "lbswarm" or "allownonrunning"] => null,
             ["http", "routers", _, .. var setting] => OfRouter(setting, value),
-            ["http", "middlewares", _, .. var setting] => IsHarmlessMiddleware(setting, value)
+            ["http", "middlewares", var name, .. var setting] => isUsed(name) || IsHarmlessMiddleware(setting, value)
                 ? null
-                : $"has no counterpart, and without this middleware a route might expose the service or change its paths. {KeepProxy}",
+                : "belongs to no router. Traefik's own configuration may put it on an entry point, and without it a route might expose the service. "
+                    + "Name it in the router's 'middlewares', or remove it.",
             ["http", "services", _, "loadbalancer", .. var setting] => OfService(setting, value),
-            ["tcp" or "udp", ..] =>
-                "has no counterpart: a route leads to a port with plain HTTP. Publish the port instead.",
+            ["tcp", ..] =>
+                "has no counterpart, because only Traefik's own configuration knows the port of an entry point. "
+                    + "Remove it, and write in 'x-crux' a line such as: route tcp 1883 to tcp1883",
+            ["udp", ..] => "has no counterpart: a route leads to a port with plain HTTP. Publish the port instead.",
             _ => Unknown,
         };
 
@@ -29,11 +33,22 @@ internal static class TraefikRules
     public static bool IsLeftOut(string key) =>
         PartsOf(key)
             is ["http", "routers", _, "priority"]
-                or ["http", "services", _, "loadbalancer", "sticky" or "healthcheck" or "strategy", ..];
+                or ["http", "services", _, "loadbalancer", "healthcheck" or "strategy", ..];
 
     /// <summary>Whether a router with these entry points is open only for plain HTTP.</summary>
     public static bool IsPlain(string entryPoints) =>
         NamesIn(entryPoints).Length > 0 && !NamesIn(entryPoints).Intersect(SecureEntryPoints).Any();
+
+    /// <summary>Whether a route can do without this setting of a middleware. The other settings of buffering are limits.</summary>
+    public static bool IsHarmlessMiddleware(string[] setting, string value) =>
+        setting switch
+        {
+            ["redirectscheme", "scheme"] => value == "https",
+            ["redirectscheme", "permanent" or "port"] or ["compress" or "retry", ..] => true,
+            ["buffering", "memrequestbodybytes" or "memresponsebodybytes" or "retryexpression"] => true,
+            ["headers", "customrequestheaders", "x-forwarded-proto"] => true,
+            _ => false,
+        };
 
     private static string[] PartsOf(string key) => key.ToLowerInvariant().Split('.')[1..];
 
@@ -56,17 +71,6 @@ internal static class TraefikRules
             ["tls", var domains, "main" or "sans"] when domains.StartsWith("domains[", StringComparison.Ordinal) =>
                 null,
             _ => Unknown,
-        };
-
-    // Other headers tell browsers what to forbid, or remove what a client could forge. The other settings of buffering are limits.
-    private static bool IsHarmlessMiddleware(string[] setting, string value) =>
-        setting switch
-        {
-            ["redirectscheme", "scheme"] => value == "https",
-            ["redirectscheme", "permanent" or "port"] or ["compress" or "retry", ..] => true,
-            ["buffering", "memrequestbodybytes" or "memresponsebodybytes" or "retryexpression"] => true,
-            ["headers", "customrequestheaders", "x-forwarded-proto"] => true,
-            _ => false,
         };
 
     private static string? OfService(string[] setting, string value) =>

@@ -44,6 +44,7 @@ internal sealed class NodeOverview(
             : !_gateway.Listening.IngressPorts.SequenceEqual([self.HttpPort, self.HttpsPort]) ? "starting"
             : table.Draining ? "draining"
             : "serving";
+        self.TcpPorts.AddRange(_gateway.IsConnected ? _gateway.Listening.TcpPorts : []);
         addresses.Describe(table, name, overview);
         var certificates = StatesOf(table);
         var routes = table.Routes.Where(route => Matches(route.Service, request.Horde, request.Service)).ToList();
@@ -53,6 +54,7 @@ internal sealed class NodeOverview(
             .Select(own => own.Select(FindTrouble).FirstOrDefault(it => it is not null));
         var troubles = ListOwnTroubles(name, hosts.Exists(host => certificates.Of(host).Ordering))
             .Concat(hosts.Select(certificates.FindTrouble))
+            .Concat(routes.Select(route => RouteTroubles.Find(route, name, tables.PasswordProblem)))
             .Concat(undelivered);
         overview.Troubles.AddRange(troubles.OfType<IngressTrouble>().Take(MaxTroubles));
         if (request.OnlyTroubles)
@@ -104,6 +106,13 @@ internal sealed class NodeOverview(
                 Text = $"{name} can't keep its routes for a reboot: {disk}",
                 Advice = "Free some space there.",
             };
+        foreach (var problem in _gateway.IsConnected ? _gateway.Listening.TcpProblems : [])
+            yield return new()
+            {
+                Code = "ingress-tcp",
+                Text = $"A TCP route is not served on {name}. {problem}",
+                Advice = "Stop what has the port, or give the route another.",
+            };
         if (tables.KeyProblem is { } keys)
             yield return new()
             {
@@ -139,6 +148,9 @@ internal sealed class NodeOverview(
             Path = route.Path,
             Plain = route.Plain,
             Service = route.Service,
+            TcpPort = route.TcpPort,
+            Redirect = route.Options?.Redirect ?? "",
+            Options = { TableRoutes.NameOptions(route) },
             Serving = offered.Length,
             Instances =
             {

@@ -32,6 +32,10 @@ internal sealed class BackendChoice(Backend[] offered, Backend[] vanished, bool 
         return best is null || best.IsAvoided(nowMs) ? PickVanished(tried, nowMs) ?? best : best;
     }
 
+    /// <summary>The one that a client is to stay with; null if it is gone or failing.</summary>
+    public Backend? Find(Predicate<Backend> isOwn, long nowMs) =>
+        Array.Find(offered, isOwn) is { } own && !own.IsAvoided(nowMs) ? own : null;
+
     private Backend? PickVanished(List<Backend>? tried, long nowMs) =>
         vanished
             .Where(it => !it.IsGone && !it.IsAvoided(nowMs) && tried?.Contains(it) != true)

@@ -69,6 +69,7 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
         }
     }
 
-    private Task<ConnectionEnd> OpenAsync(RouteEntry entry, CancellationToken cancellationToken) =>
+    /// <summary>Opens a connection that belongs to no pool.</summary>
+    public Task<ConnectionEnd> OpenAsync(RouteEntry entry, CancellationToken cancellationToken) =>
         dialer.OpenAsync(_use.Caller, entry, ports, cancellationToken);
 }

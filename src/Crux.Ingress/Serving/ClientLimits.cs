@@ -47,8 +47,8 @@ internal sealed class ClientLimits
             _clients[key] = _clients[key] with { Open = _clients[key].Open - 1 };
     }
 
-    // One IPv6 client has a whole /64.
-    private static IPAddress KeyOf(IPAddress address) =>
+    /// <summary>One IPv6 client has a whole /64.</summary>
+    public static IPAddress KeyOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6
             ? new([.. address.GetAddressBytes()[..8], .. new byte[8]])
             : address;

@@ -1,4 +1,5 @@
 using System.Net;
+using Crux.Ingress.Policies;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Ingress.Serving;
@@ -11,17 +12,9 @@ internal sealed class ForwardedHeaders(IEnumerable<string> proxies)
         Host = "X-Forwarded-Host",
         Real = "X-Real-IP";
 
-    private readonly IPNetwork[] _proxies = [.. proxies.Select(range => IPNetwork.Parse(range))];
+    private readonly AddressRanges _proxies = new(proxies);
 
-    public bool IsProxy(IPAddress address)
-    {
-        foreach (var range in _proxies)
-        {
-            if (range.Contains(address))
-                return true;
-        }
-        return false;
-    }
+    public bool IsProxy(IPAddress address) => _proxies.Contains(address);
 
     /// <summary>Replaces what the request says of its origin.</summary>
     /// <param name="peer">The other end of its connection.</param>

@@ -1,6 +1,7 @@
 using System.Net;
 using Crux.Gateway;
 using Crux.Ingress.Forwarding;
+using Crux.Ingress.Policies;
 using Crux.Linux;
 using Microsoft.AspNetCore.Http;
 using Yarp.ReverseProxy.Forwarder;
@@ -20,7 +21,12 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         $"{WaitingRequests.Max} requests already wait for the service's answer.";
 
     /// <summary>If no instance answers, the response has its status and has not begun.</summary>
-    public async ValueTask<Outcome> SendAsync(HttpContext context, BackendSet backends, TimeSpan timeout)
+    public async ValueTask<Outcome> SendAsync(
+        HttpContext context,
+        BackendSet backends,
+        TimeSpan timeout,
+        Stickiness? sticky = null
+    )
     {
         var (request, response) = (context.Request, context.Response);
         var (outcome, status) = (new Outcome(null, 0, ""), StatusCodes.Status503ServiceUnavailable);
@@ -32,7 +38,10 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         timeout = RequestKinds.IsStream(request) ? RequestKinds.ForStream(timeout) : timeout;
         for (List<Backend>? tried = null; tried is not { Count: MaxAttempts }; (tried ??= []).Add(outcome.Instance!))
         {
-            if (backends.Choice.Pick(tried, Libc.BootMs, Random.Shared) is not { } backend)
+            var backend = sticky is null
+                ? backends.Choice.Pick(tried, Libc.BootMs, Random.Shared)
+                : sticky.Pick(backends.Choice, tried, Libc.BootMs);
+            if (backend is null)
                 break;
             if (!backends.Waiting.TryEnter())
             {

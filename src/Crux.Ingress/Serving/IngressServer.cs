@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Crux.Gateway;
 using Crux.Ingress.Addresses;
+using Crux.Ingress.Tcp;
 using Crux.Khan;
 using Crux.Linux;
 using Google.Protobuf;
@@ -63,6 +63,7 @@ internal sealed class IngressServer : HttpSide
     private readonly Counters _counters = new();
     private readonly RefusalLog _refusals;
     private readonly SiteDriver _sites;
+    private readonly TcpRouter _tcp;
     private readonly AddressSet _addresses;
     private readonly WebApplication _application;
     private readonly Task _running;
@@ -90,6 +91,7 @@ internal sealed class IngressServer : HttpSide
         _sites.Take(node.Facts);
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
         var handler = new RequestHandler(_sites, forwarder, _counters, log, this, retiring);
+        _tcp = new(log, _ending.Token);
         _addresses = new(node, this, launcherFolder);
         retiring.Register(_addresses.Retire);
         _application.Run(context =>
@@ -113,35 +115,28 @@ internal sealed class IngressServer : HttpSide
         return server;
     }
 
-    public override async Task ServeAsync(Socket socket, bool isTls)
-    {
-        var client = new ClientConnection(AddressOf(socket.RemoteEndPoint), AddressOf(socket.LocalEndPoint), isTls);
-        // A load balancer brings the connections of many clients.
-        var isLimited = !_sites.Current.Forwarded.IsProxy(client.Address);
-        if (isLimited && !_limits.TryEnter(client.Address, isTls, Libc.BootMs))
-        {
-            _refusals.Add(client.Text, StatusCodes.Status429TooManyRequests);
-            return;
-        }
-        try
+    public override Task ServeAsync(Socket socket, bool isTls) => AdmitAsync(socket, isTls, async ends =>
         {
             var listener =
                 isTls ? _tls
                 : await StartsHttp2Async(socket) ? _http2
                 : _http1;
+            var client = new ClientConnection(ends.Source.Address, ends.Destination.Address, isTls);
             var connection = new HandedConnection(_connections.Create(socket))
             {
                 ConnectionId = RefusalLog.IdOf(client),
             };
             connection.Features.Set(client);
             await (listener.TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask());
-        }
-        finally
+        });
+
+    public override Task ServeTcpAsync(Socket socket, int port) => AdmitAsync(socket, isTls: false, ends =>
         {
-            if (isLimited)
-                _limits.Leave(client.Address);
-        }
-    }
+            _addresses.NoteRequest();
+            return _sites.Current.TcpRoutes.TryGetValue(port, out var route)
+                ? _tcp.ServeAsync(socket, ends, route)
+                : Task.CompletedTask;
+        });
 
     public override ByteString TakeReport()
     {
@@ -159,11 +154,6 @@ internal sealed class IngressServer : HttpSide
         _ending.Dispose();
     }
 
-    private static IPAddress AddressOf(EndPoint? end) =>
-        ((IPEndPoint)end!).Address is { IsIPv4MappedToIPv6: true } mapped
-            ? mapped.MapToIPv4()
-            : ((IPEndPoint)end).Address;
-
     // Without TLS, only the first bytes tell HTTP/2 from HTTP/1.
     private static async Task<bool> StartsHttp2Async(Socket socket)
     {
@@ -171,6 +161,28 @@ internal sealed class IngressServer : HttpSide
         var first = new byte[4];
         await socket.ReceiveAsync(first, SocketFlags.Peek, limit.Token);
         return first.AsSpan().SequenceEqual("PRI "u8);
+    }
+
+    private async Task AdmitAsync(Socket socket, bool isTls, Func<ClientEnds, Task> serve)
+    {
+        var ends = await ClientEnds.ReadAsync(socket, _sites.Current.ProtocolProxies);
+        var client = ends.Source.Address;
+        // A load balancer brings the connections of many clients.
+        var isLimited = !_sites.Current.Forwarded.IsProxy(client);
+        if (isLimited && !_limits.TryEnter(client, isTls, Libc.BootMs))
+        {
+            _refusals.Add($"{client}", StatusCodes.Status429TooManyRequests);
+            return;
+        }
+        try
+        {
+            await serve(ends);
+        }
+        finally
+        {
+            if (isLimited)
+                _limits.Leave(client);
+        }
     }
 
     private void Configure(KestrelServerOptions kestrel)

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Net;
 using Crux.Gateway;
+using Crux.Ingress.Policies;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -60,11 +62,20 @@ internal sealed class RequestHandler(
             await AnswerAsync(context, StatusCodes.Status404NotFound);
         else if (!isSecure && !route.Route.Plain)
             await RedirectAsync(context, name, site.Table.Settings);
-        else if (
-            (outcome = await forwarder.SendAsync(context, route.Backends, site.Timeout)).AnsweredAt == 0
-            && !context.Response.HasStarted
-        )
-            await AnswerAsync(context, context.Response.StatusCode);
+        else
+        {
+            outcome = await (
+                route.Policy is { } policy
+                    ? policy.ServeAsync(
+                        new(context, name, read!.Value, AddressOf(client, connection), isSecure),
+                        forwarder,
+                        site.Timeout
+                    )
+                    : forwarder.SendAsync(context, route.Backends, site.Timeout)
+            );
+            if (outcome.AnsweredAt == 0 && !context.Response.HasStarted)
+                await AnswerAsync(context, context.Response.StatusCode);
+        }
 
         var status = context.Response.StatusCode;
         var time = Stopwatch
@@ -84,6 +95,9 @@ internal sealed class RequestHandler(
             )
         );
     }
+
+    private static IPAddress AddressOf(string client, ClientConnection connection) =>
+        client == connection.Text ? connection.Address : AddressRanges.Unmapped(IPAddress.Parse(client));
 
     // The answer to a challenge needs only the account's thumbprint, so every node can give it, whichever one is ordering.
     private static string? FindToken(Site site, string name, string path)
@@ -106,7 +120,7 @@ internal sealed class RequestHandler(
         // Any other client has come through something that maps the usual ports.
         var isDirect =
             context.Request.Headers.Host.ToString().EndsWith($":{settings.HttpPort}", StringComparison.Ordinal)
-            || settings is { HttpPort: 80, Proxies.Count: 0 };
+            || settings is { HttpPort: 80, Proxies.Count: 0, ProtocolProxies.Count: 0 };
         var port = isDirect && settings.HttpsPort != 443 ? $":{settings.HttpsPort}" : "";
         context.Response.Headers.Location =
             $"https://{name}{port}{context.Request.Path.ToUriComponent()}{context.Request.QueryString}";

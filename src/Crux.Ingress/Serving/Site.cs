@@ -1,3 +1,5 @@
+using Crux.Ingress.Policies;
+
 namespace Crux.Ingress.Serving;
 
 /// <summary>What a gateway has made of one table. Immutable.</summary>
@@ -9,6 +11,12 @@ internal sealed record Site(
 )
 {
     public TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(Table.Settings.TimeoutMs);
+
+    /// <summary>By port.</summary>
+    public required IReadOnlyDictionary<int, ServedRoute> TcpRoutes { get; init; }
+
+    /// <summary>The peers whose connections begin with a header of the PROXY protocol.</summary>
+    public AddressRanges ProtocolProxies { get; } = new(Table.Settings.ProtocolProxies);
 
     /// <summary>The host of a name's routes, if one of them has TLS; otherwise null.</summary>
     public string? FindSecureHost(string name) =>

@@ -1,4 +1,6 @@
 using Crux.Gateway;
+using Crux.Ingress.Policies;
+using Crux.Ingress.Tables;
 
 namespace Crux.Ingress.Serving;
 
@@ -7,6 +9,7 @@ namespace Crux.Ingress.Serving;
 internal sealed class SiteDriver(Dialer dialer, Counters counters)
 {
     private Dictionary<string, BackendSet> _sets = [];
+    private Dictionary<string, Guards> _guards = [];
     private IngressState? _state;
     private volatile Site? _site;
 
@@ -26,26 +29,43 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters)
     {
         var before = _sets;
         _sets = [];
-        var routes = table.Routes.Select(route => new ServedRoute(route, SetOf(route), counters.Of(route))).ToList();
+        var routes = table.Routes.Select(Serve).ToList();
+        _guards = routes
+            .Where(it => it.Guards is not null)
+            .ToDictionary(it => RouteCounter.NameOf(it.Route), it => it.Guards!);
+        var ofHttp = RoutePolicies.AddTo(routes.FindAll(it => it.Route.TcpPort == 0));
         var certificates = new ServedCertificates(table, _site?.Certificates);
         _site = new(
             table,
-            new(routes.Select(it => (it.Route.Host, it.Route.Path, it))),
+            new(ofHttp.Select(it => (it.Route.Host, it.Route.Path, it))),
             new(table.Settings.Proxies),
             certificates
-        );
+        )
+        {
+            TcpRoutes = routes.Where(it => it.Route.TcpPort > 0).ToDictionary(it => it.Route.TcpPort),
+        };
         counters.KeepOnly(routes.Select(route => route.Counter));
         foreach (var unused in before.Values)
             unused.Update(null);
 
-        BackendSet SetOf(TableRoute route)
+        ServedRoute Serve(TableRoute route) =>
+            new(route, SetOf(route.Service, TableRoutes.PortsOf(route)), counters.Of(route), GuardsOf(route));
+
+        Guards? GuardsOf(TableRoute route)
         {
-            var key = string.Join(' ', route.Ports.Prepend(route.Service));
+            if (route.Options?.Guards is not { } settings)
+                return null;
+            var asked = settings.Ask is { } ask ? SetOf(ask.Service, [ask.Port]) : null;
+            var known = _guards.GetValueOrDefault(RouteCounter.NameOf(route));
+            return settings.Equals(known?.Settings) ? known : new(settings, asked);
+        }
+
+        BackendSet SetOf(string service, IReadOnlyList<string> ports)
+        {
+            var key = string.Join(' ', ports.Prepend(service));
             if (_sets.TryGetValue(key, out var set))
                 return set;
-            set = _sets[key] = before.Remove(key, out var known)
-                ? known
-                : new(route.Service, [.. route.Ports], dialer, counters);
+            set = _sets[key] = before.Remove(key, out var known) ? known : new(service, [.. ports], dialer, counters);
             // Before any request can find it.
             set.Update(facts);
             return set;

@@ -1,6 +1,5 @@
 using Crux.Gateway;
 using Crux.Ingress.Certificates;
-using Crux.Ingress.Serving;
 using Crux.Node.Systems;
 using Crux.Picket.Proxy;
 using Crux.Placement.Dean;
@@ -21,7 +20,8 @@ internal sealed class TableDriver
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5),
-        KeyPeriod = TimeSpan.FromSeconds(2);
+        KeyPeriod = TimeSpan.FromSeconds(2),
+        PasswordPeriod = TimeSpan.FromMilliseconds(500);
 
     private readonly IGroupInfo _info;
     private readonly IngressLink _ingress;
@@ -65,6 +65,8 @@ internal sealed class TableDriver
 
     public string? KeyProblem => _term?.Keys.Problem;
 
+    public string? PasswordProblem => _term?.Passwords.Problem;
+
     /// <summary>Why the table is not on disk; null if it is.</summary>
     public string? DiskProblem { get; private set; }
 
@@ -94,7 +96,12 @@ internal sealed class TableDriver
             orders = new(time);
         var secrets = new SystemSecrets(_node, _manifests, IngressKeys.App);
         var mirror = new IntentMirror(_node, _info, () => Array.ForEach([table, keys], wakeup => wakeup.Set()));
-        var term = _term = new(mirror, new KeyRing(secrets, _table));
+        var term = _term = new(
+            mirror,
+            new KeyRing(secrets, _table),
+            new PasswordRing(_node, _manifests, _table),
+            new(time)
+        );
         var orderer = new OrderDriver(_node, _info, secrets, new Lego(Path.Combine(_folder, "lego")), () =>
             (mirror.Current, _table)
         );
@@ -103,6 +110,7 @@ internal sealed class TableDriver
             mirror.RunAsync,
             token => BuildAsync(term, table, orders, token),
             token => FetchKeysAsync(term, keys, table, token),
+            token => FetchPasswordsAsync(term, table, token),
             token => Addresses.RunAsync(mirror, token),
             token => _recorder.RunAsync(() => (mirror.Current, _table), token),
             token => orderer.RunAsync(orders, token)
@@ -119,6 +127,7 @@ internal sealed class TableDriver
                 || rules.Next(intent, _table, term.Keys.Keys, _node.Clock.Now()) is not { } next
             )
                 continue;
+            term.Passwords.Fill(next);
             // Group info has all of it, so serving need not wait for the disk.
             var hasChanged = !next.Equals(_table);
             if (hasChanged)
@@ -126,6 +135,7 @@ internal sealed class TableDriver
             if (hasChanged || DiskProblem is not null)
                 DiskProblem = _store.Write(next);
             built.Set();
+            term.Published.Set();
             await Task.Delay(Gap, _node.Clock.Time, cancellationToken);
         }
     }
@@ -145,6 +155,20 @@ internal sealed class TableDriver
         }
     }
 
+    private async Task FetchPasswordsAsync(Term term, Wakeup fetched, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            if (await term.Passwords.FetchAsync(_table, cancellationToken))
+                fetched.Set();
+            // The route is closed meanwhile, and the leader may only be a moment behind.
+            await term.Published.WaitAsync(
+                term.Passwords.Problem is null ? LookPeriod : PasswordPeriod,
+                cancellationToken
+            );
+        }
+    }
+
     private void Publish(IngressTable? table)
     {
         _table = table;
@@ -154,10 +178,11 @@ internal sealed class TableDriver
             {
                 HttpPort = table.Settings.HttpPort,
                 HttpsPort = table.Settings.HttpsPort,
-                Uses = { table.Routes.Select(route => route.Service).Distinct().Select(BackendSet.UseOf) },
+                Uses = { TableRoutes.UsesOf(table.Routes) },
+                TcpPorts = { table.Routes.Select(route => route.TcpPort).Where(port => port > 0) },
                 Table = table.ToByteString(),
             };
     }
 
-    private sealed record Term(IntentMirror Mirror, KeyRing Keys);
+    private sealed record Term(IntentMirror Mirror, KeyRing Keys, PasswordRing Passwords, Wakeup Published);
 }

@@ -81,6 +81,7 @@ internal sealed class TableRules(NodeId self)
             Acme = statement.Acme,
             Email = statement.Email,
             Proxies = { statement.Proxies },
+            ProtocolProxies = { statement.ProtocolProxies },
             Addresses = { statement.Addresses },
             TimeoutMs = (long)statement.Timeout.TotalMilliseconds,
         };

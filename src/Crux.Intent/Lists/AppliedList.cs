@@ -28,6 +28,14 @@ public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Liste
     public IReadOnlyList<ListedService> WithMounts { get; } =
     [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
 
+    /// <summary>The ports of its <c>route tcp</c> lines.</summary>
+    public IReadOnlyList<int> RoutedPorts { get; } =
+    [.. Services.SelectMany(it => it.Statement.Program.Routes).Select(it => it.TcpPort).Where(port => port > 0)];
+
+    /// <summary>Whether one of its routes keeps any client out.</summary>
+    public bool HasGuards { get; } =
+        Services.Any(it => it.Statement.Program.Routes.Any(route => route.Options.HasGuards));
+
     public bool HasNamedVolumes { get; } = Services.Any(it => it.Statement.Program.NamedVolumes.Count > 0);
 
     /// <summary>The names of its services that have a volume with two copies.</summary>

@@ -75,12 +75,14 @@ public sealed record ListedService
         _spec.FilesDigest = TemplatesDigest + NamesDigest;
         // After the digest: an image's configuration names their content, however they are compressed.
         _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
-        ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
+        // Only the ingress reads those of routes, so they are in no digest, and a change restarts nothing.
+        List<string> secrets = [.. mapper.Secrets, .. PasswordSecrets];
+        ReadsManifest = binder.Used.Count + secrets.Count > 0;
         SecretOwners =
         [
-            .. mapper.Secrets.Select(name => SecretName.Of(name, Name).Owner).Where(owner => owner != Name).Distinct(),
+            .. secrets.Select(name => SecretName.Of(name, Name).Owner).Where(owner => owner != Name).Distinct(),
         ];
-        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? FindSecretProblem();
+        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? FindSecretProblem(secrets);
 
         string HashWithSecrets()
         {
@@ -104,6 +106,10 @@ public sealed record ListedService
 
     /// <summary>The full names of the other services whose secrets it reads.</summary>
     public IReadOnlyList<string> SecretOwners { get; }
+
+    /// <summary>The names of the secrets in the <c>password</c> lines of its routes.</summary>
+    public IEnumerable<string> PasswordSecrets =>
+        _written.Program.Routes.Select(route => route.Options.PasswordSecret).Where(name => name.Length > 0);
 
     /// <summary>Why it can't run with these documents, with no full stop; null if it can.</summary>
     public string? Problem { get; private init; }
@@ -306,6 +312,13 @@ public sealed record ListedService
         };
     }
 
+    /// <summary>The reference of a secret, by what follows <c>secret.</c> in its name; empty if it is not set.</summary>
+    public string ReferenceOf(string secret)
+    {
+        var (owner, key) = SecretName.Of(secret, Name);
+        return ManifestOf(owner)?.Secrets.GetValueOrDefault(key) ?? "";
+    }
+
     /// <summary>What picket gets for one instance.</summary>
     public InstanceSpec SpecFor(string id, int index)
     {
@@ -334,21 +347,15 @@ public sealed record ListedService
             ? Sources.Manifest?.Manifest
             : Sources.Shared.Select(it => it.Manifest).FirstOrDefault(it => it!.App == owner);
 
-    private string ReferenceOf(string secret)
-    {
-        var (owner, key) = SecretName.Of(secret, Name);
-        return ManifestOf(owner)?.Secrets.GetValueOrDefault(key) ?? "";
-    }
-
-    private string? FindSecretProblem()
+    private string? FindSecretProblem(List<string> secrets)
     {
         if (SecretOwners.Count > MaxSecretOwners)
             return $"'{Name}' reads the secrets of more than {MaxSecretOwners} other services. Give it some of them as its own";
-        if (_spec.Secrets.FirstOrDefault(secret => secret.Reference.Length == 0) is not { } missing)
+        if (secrets.Find(secret => ReferenceOf(secret).Length == 0) is not { } missing)
             return null;
-        var (owner, key) = SecretName.Of(missing.Name, Name);
+        var (owner, key) = SecretName.Of(missing, Name);
         return owner != Name && ManifestOf(owner) is null
-            ? $"'{Name}' reads secret.{missing.Name} without permission. Run 'crux secret allow {owner} --service {Name}'"
-            : $"'{Name}' reads secret.{missing.Name}, which is not set. Run 'crux secret set {owner} {key}'";
+            ? $"'{Name}' reads secret.{missing} without permission. Run 'crux secret allow {owner} --service {Name}'"
+            : $"'{Name}' reads secret.{missing}, which is not set. Run 'crux secret set {owner} {key}'";
     }
 }

@@ -25,9 +25,15 @@ public sealed class RouteClaims
         if (own.Count == 0)
             return null;
         var claims = new RouteClaims();
-        foreach (var (service, route) in RoutesOf(intent.Services.Where(service => service.List != list.Name)))
+        var others = intent.Services.Where(service => service.List != list.Name).ToList();
+        foreach (var (service, route) in RoutesOf(others))
             claims.Add(service.Name, route);
-        return own.Select(it => FindMissingPort(it.Service, it.Route) ?? claims.Add(it.Service.Name, it.Route))
+        var services = others.Concat(list.Services).ToLookup(service => service.Name);
+        return own.Select(it =>
+                FindMissingPort(it.Service, it.Route)
+                ?? FindAskProblem(it.Route, services)
+                ?? claims.Add(it.Service.Name, it.Route)
+            )
             .FirstOrDefault(it => it is not null);
     }
 
@@ -72,8 +78,25 @@ public sealed class RouteClaims
 
     private static string? FindMissingPort(ListedService service, RouteLine route) =>
         service is { Statement.Program.Ports.Count: 0, Artifact.SelfRegistering: false }
+        && route.Options.Redirect.Length == 0
             ? $"The route {route.Text} of '{service.Name}' leads nowhere. Add a line 'port http = 80' with the program's port, and 'to http' to the route."
             : null;
+
+    // A mistyped name would close the route.
+    private static string? FindAskProblem(RouteLine route, ILookup<string, ListedService> services)
+    {
+        if (route.Options.Ask is not { } ask)
+            return null;
+        var rule = $"The route {route.Text} asks {Describe(ask.Service)}";
+        if (services[ask.Service].FirstOrDefault() is not { } asked)
+            return $"{rule}, which no list runs. Correct the name, or apply that service's list first.";
+        var ports = asked.Statement.Program.Ports;
+        if (ask.Port.Length > 0 && ports.All(port => port.Name != ask.Port))
+            return $"{rule}, which has no port '{ask.Port}'. Name one of its ports after 'to'.";
+        return ports.Count == 0 && !asked.Artifact.SelfRegistering
+            ? $"{rule}, which has no port. Give it a line such as 'port http = 80'."
+            : null;
+    }
 
     private static string Describe(string service) =>
         HordeNames.HordeOf(service) is { Length: > 0 } horde

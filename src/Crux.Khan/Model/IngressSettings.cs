@@ -19,6 +19,9 @@ public sealed record IngressSettings(NodeSet On)
     /// <summary>The load balancers whose <c>X-Forwarded-</c> headers are believed, as ranges such as <c>10.0.0.0/8</c>.</summary>
     public IReadOnlyList<string> Proxies { get; init; } = [];
 
+    /// <summary>The load balancers that begin each connection with a header of the PROXY protocol, in the same form.</summary>
+    public IReadOnlyList<string> ProtocolProxies { get; init; } = [];
+
     /// <summary>The IP addresses of which each is held by one ingress node at a time, in standard spelling.</summary>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 

@@ -88,7 +88,12 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
                 tokens.Report(open, "This block is not closed.", "Add a line with } after its last setting.");
                 break;
             }
-            if (!isChecked || (!tokens.ReadLine(Setting) && tokens.Next.Is("{")))
+            var isRoute = tokens.Next.Is("route");
+            if (isChecked && (tokens.ReadLine(Setting) || !tokens.Next.Is("{")))
+                continue;
+            if (isChecked && isRoute)
+                new RouteParser(tokens, _values).SkipBlock();
+            else
                 tokens.Take();
         }
         foreach (var use in _values.PortUses.Where(use => !_network.PortNames.Contains(use.Text)))

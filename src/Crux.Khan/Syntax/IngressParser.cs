@@ -1,4 +1,3 @@
-using System.Net;
 using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 
@@ -112,7 +111,7 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
             "address" => settings with { Addresses = [.. settings.Addresses, Address(settings)] },
             "acme" => settings with { Acme = Acme() },
             "email" => settings with { Email = Email() },
-            "proxy" => settings with { Proxies = [.. settings.Proxies, Proxy(settings)] },
+            "proxy" => WithProxy(settings),
             _ => settings with
             {
                 Timeout = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d"),
@@ -188,17 +187,14 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
             : throw new SyntaxException(token, $"{token.Quoted} is not an email address.", $"For example: {Line}");
     }
 
-    private string Proxy(IngressSettings settings)
+    private IngressSettings WithProxy(IngressSettings settings)
     {
-        const string Line = "proxy \"10.0.0.0/24\"";
-        var (token, text) = (tokens.Next, _values.PlainString("an address or a range in quotes", Line));
-        if (settings.Proxies.Count == MaxProxies)
+        var token = tokens.Next;
+        var range = _values.AddressRange("proxy \"10.0.0.0/24\"");
+        if (settings.Proxies.Count + settings.ProtocolProxies.Count == MaxProxies)
             throw new SyntaxException(token, $"The block has at most {MaxProxies} 'proxy' lines.", "Use wider ranges.");
-        var isV6 = text.Contains(':', StringComparison.Ordinal);
-        var range = text.Contains('/', StringComparison.Ordinal) ? text : $"{text}/{(isV6 ? 128 : 32)}";
-        // The parser also takes short forms such as "10.1", which mean something else than they seem to.
-        return (isV6 || text.Count(c => c == '.') == 3) && IPNetwork.TryParse(range, out var network)
-            ? network.ToString()
-            : throw new SyntaxException(token, $"{token.Quoted} is not an address or a range.", $"For example: {Line}");
+        if (tokens.TryTake("protocol"))
+            return settings with { ProtocolProxies = [.. settings.ProtocolProxies, range] };
+        return settings with { Proxies = [.. settings.Proxies, range] };
     }
 }

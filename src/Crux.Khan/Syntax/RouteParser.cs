@@ -7,7 +7,9 @@ namespace Crux.Khan.Syntax;
 internal sealed class RouteParser(TokenReader tokens, ValueParser values)
 {
     private const int MaxRoutes = 1_000,
-        MaxPathLength = 200;
+        MaxPathLength = 200,
+        FlockPort = 23123,
+        TunnelPort = 23124;
     private const string Example = "route \"shop.example/api\" to http";
     private const string Plain = "http://",
         Secure = "https://";
@@ -15,23 +17,49 @@ internal sealed class RouteParser(TokenReader tokens, ValueParser values)
     public ProgramSettings Read(ProgramSettings program)
     {
         var token = tokens.Next;
-        var text = values.PlainString("a host name in quotes", Example).Trim();
         if (program.IsJob)
             throw new SyntaxException(
                 token,
                 "A job has no route.",
                 "Remove the line, or start the statement with 'run'."
             );
-        var isPlain = text.StartsWith(Plain, StringComparison.OrdinalIgnoreCase);
-        text = text[
-            (
-                isPlain ? Plain.Length
-                : text.StartsWith(Secure, StringComparison.OrdinalIgnoreCase) ? Secure.Length
-                : 0
-            )..
-        ];
-        var slash = text.IndexOf('/', StringComparison.Ordinal) is >= 0 and var found ? found : text.Length;
-        var route = new RouteLine(Host(token, text[..slash]), Path(token, text[slash..]), isPlain, Port());
+        var route = tokens.TryTake("tcp") ? TcpRoute() : HttpRoute();
+        if (tokens.TryTakeBlockStart() is { } open)
+            route = new RouteOptionsParser(tokens, route).Read(open);
+        return Add(token, route, program);
+    }
+
+    /// <summary>Skips the block of a line that was refused, so that its lines give no further errors.</summary>
+    public void SkipBlock()
+    {
+        for (var depth = 0; !tokens.IsDone; )
+        {
+            var token = tokens.Take();
+            depth += token.Is("{") ? 1 : 0;
+            depth -= token.Is("}") ? 1 : 0;
+            if (depth == 0)
+                return;
+        }
+    }
+
+    /// <summary>Reports what only the whole block shows.</summary>
+    public void Check(ProgramSettings program)
+    {
+        foreach (
+            var port in program
+                .Routes.Select(route => route.Port)
+                .Distinct()
+                .Where(port => program.Network.OptionsOf(port) is { IsUdp: true })
+        )
+            tokens.Report(
+                values.PortUses.Last(use => use.Text == port),
+                "A route can't lead to a UDP port.",
+                "Name a TCP port."
+            );
+    }
+
+    private static ProgramSettings Add(Token token, RouteLine route, ProgramSettings program)
+    {
         if (program.Routes.Any(other => (other.Host, other.Path) == (route.Host, route.Path)))
             throw new SyntaxException(
                 token,
@@ -50,21 +78,16 @@ internal sealed class RouteParser(TokenReader tokens, ValueParser values)
             );
     }
 
-    /// <summary>Reports what only the whole block shows.</summary>
-    public void Check(ProgramSettings program)
+    private static string WithoutScheme(string text, out bool isPlain)
     {
-        foreach (
-            var port in program
-                .Routes.Select(route => route.Port)
-                .Distinct()
-                .Where(port => program.Network.OptionsOf(port) is { IsUdp: true })
-        )
-            tokens.Report(
-                values.PortUses.Last(use => use.Text == port),
-                "A route can't lead to a UDP port.",
-                "Name a TCP port."
-            );
+        isPlain = text.StartsWith(Plain, StringComparison.OrdinalIgnoreCase);
+        if (isPlain)
+            return text[Plain.Length..];
+        return text.StartsWith(Secure, StringComparison.OrdinalIgnoreCase) ? text[Secure.Length..] : text;
     }
+
+    private static int EndOfHost(string text) =>
+        text.IndexOf('/', StringComparison.Ordinal) is >= 0 and var slash ? slash : text.Length;
 
     private static string Host(Token token, string text)
     {
@@ -98,6 +121,55 @@ internal sealed class RouteParser(TokenReader tokens, ValueParser values)
             throw new SyntaxException(token, $"The path of {token.Quoted} can't be used.", advice);
         }
         return path;
+    }
+
+    private RouteLine HttpRoute()
+    {
+        var token = tokens.Next;
+        var text = WithoutScheme(values.PlainString("a host name in quotes", Example).Trim(), out var isPlain);
+        var slash = EndOfHost(text);
+        var route = new RouteLine(Host(token, text[..slash]), Path(token, text[slash..]), isPlain, "");
+        if (tokens.TryTake("redirect"))
+            return route with { Options = new() { Redirect = Redirect(route) } };
+        return route with { Port = Port() };
+    }
+
+    private RouteLine TcpRoute()
+    {
+        const string Line = "route tcp 1883 to mqtt";
+        var token = tokens.Next;
+        var number = values.Whole(1, ushort.MaxValue, "a port number", Line);
+        if (tokens.Horde.Length > 0)
+            throw new SyntaxException(
+                token,
+                "A horde's list can't open a port of the ingress nodes.",
+                "Publish the port on the service's own nodes, or run the service in a list of the flock."
+            );
+        if (number is FlockPort or TunnelPort)
+            throw new SyntaxException(token, $"Crux itself has port {number} on every node.", "Choose another.");
+        if (!tokens.Next.Is("to"))
+            throw tokens.Unexpected("'to' and the name of a port", Line, "to");
+        return RouteLine.OfTcp(number, Port());
+    }
+
+    private string Redirect(RouteLine route)
+    {
+        const string Line = "route \"www.shop.example\" redirect \"shop.example\"";
+        var token = tokens.Next;
+        var text = WithoutScheme(values.PlainString("a host name in quotes", Line).Trim(), out var isPlain);
+        var slash = EndOfHost(text);
+        var authority = text[..slash].Split(':', 2);
+        var port = authority is [_, var digits] ? $":{digits}" : "";
+        var isPortValid = port.Length == 0 || (port[1..].All(char.IsAsciiDigit) && ushort.TryParse(port[1..], out _));
+        if (!HostNames.TryNormalize(authority[0], out var host) || host[0] == '*' || !isPortValid)
+            throw new SyntaxException(token, $"{token.Quoted} is no place to redirect to.", $"For example: {Line}");
+        var hasPath = slash < text.Length;
+        var path = Path(token, text[slash..]);
+        var isBelowRoute = !hasPath || $"{path}/".StartsWith($"{route.Path}/", StringComparison.Ordinal);
+        if (host == route.Host && port.Length == 0 && isBelowRoute)
+            throw new SyntaxException(token, "This route would redirect to itself.", "Name another host or path.");
+        var escaped = string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
+        return $"{(isPlain ? Plain : Secure)}{host}{port}{(hasPath && path.Length == 0 ? "/" : escaped)}";
     }
 
     private string Port()

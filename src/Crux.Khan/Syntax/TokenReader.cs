@@ -33,6 +33,17 @@ public sealed class TokenReader(List<Token> all)
         return found;
     }
 
+    /// <summary>Takes a <c>{</c> on this line or a later one. Null if something else comes first.</summary>
+    public Token? TryTakeBlockStart()
+    {
+        var start = Position;
+        SkipLineEnds();
+        if (Next.Is("{"))
+            return Take();
+        Position = start;
+        return null;
+    }
+
     public void Expect(string text, string example)
     {
         if (!TryTake(text))

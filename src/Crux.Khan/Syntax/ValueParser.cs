@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 using Crux.Khan.Model;
 
@@ -104,6 +105,23 @@ public sealed class ValueParser(TokenReader tokens)
         return isOneWordWithUnit && SizeText.ParseBytes(text, isBinary: true) is <= MaxSizeBytes and var bytes
             ? bytes
             : null;
+    }
+
+    /// <summary>An IP address or a range in quotes, as a range in standard spelling.</summary>
+    public string AddressRange(string example)
+    {
+        var token = tokens.Next;
+        var text = PlainString("an address or a range in quotes", example).Trim();
+        var isV6 = text.Contains(':', StringComparison.Ordinal);
+        var range = text.Contains('/', StringComparison.Ordinal) ? text : $"{text}/{(isV6 ? 128 : 32)}";
+        // The parser also takes short forms such as "10.1", which mean something else than they seem to.
+        return (isV6 || text.Count(c => c == '.') == 3) && IPNetwork.TryParse(range, out var network)
+            ? network.ToString()
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not an address or a range.",
+                $"For example: {example}"
+            );
     }
 
     /// <summary>A string without variables.</summary>

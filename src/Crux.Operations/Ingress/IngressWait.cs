@@ -27,6 +27,56 @@ internal static class IngressWait
         CancellationToken cancellationToken
     )
     {
+        verdict = await ConfirmStatementAsync(client, list, verdict, limit, cancellationToken);
+        return verdict.IsDone ? await ConfirmTcpAsync(client, list, verdict, limit, cancellationToken) : verdict;
+    }
+
+    /// <summary>Waits until each ingress node has the ports of the list's TCP routes open.</summary>
+    private static async Task<WaitVerdict> ConfirmTcpAsync(
+        PlacementClient client,
+        KhanList list,
+        WaitVerdict verdict,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
+    {
+        var ports = list
+            .Services.SelectMany(it => it.Program.Routes)
+            .Select(it => it.TcpPort)
+            .Where(port => port > 0)
+            .ToList();
+        if (ports.Count == 0)
+            return verdict;
+        for (var sinceStart = Stopwatch.StartNew(); ; await Task.Delay(Period, cancellationToken))
+        {
+            var overview = await LookAsync(client, cancellationToken);
+            // The apply has warned if the flock has no ingress.
+            if (
+                overview.Nodes.FirstOrDefault(node => node.HttpPort > 0 && ports.Except(node.TcpPorts).Any())
+                is not { } late
+            )
+                return verdict;
+            var trouble = overview.Troubles.FirstOrDefault(it => it.Code == "ingress-tcp");
+            if (sinceStart.Elapsed <= (trouble is null ? limit : Tolerance))
+                continue;
+            var closed =
+                $"The ingress on {late.Name} has not opened port {ports.Except(late.TcpPorts).First()}. See 'crux ingress'.";
+            return verdict with
+            {
+                IsDone = false,
+                Problem = trouble is null ? closed : $"{trouble.Text} {trouble.Advice}",
+            };
+        }
+    }
+
+    private static async Task<WaitVerdict> ConfirmStatementAsync(
+        PlacementClient client,
+        KhanList list,
+        WaitVerdict verdict,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
+    {
         if (list.Ingress is not { } wanted)
             return verdict;
         var (sinceStart, sinceProblem) = (Stopwatch.StartNew(), new Stopwatch());

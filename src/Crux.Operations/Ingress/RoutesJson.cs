@@ -41,7 +41,10 @@ public sealed record RoutesJson(
             route.Requests,
             route.Errors,
             Within(route, 0.5),
-            Within(route, 0.99)
+            Within(route, 0.99),
+            route.TcpPort > 0 ? route.TcpPort : null,
+            route.Redirect.Length > 0 ? route.Redirect : null,
+            [.. route.Options]
         );
 
     // JSON has no infinity, so the last bucket shows its lower bound.
@@ -65,6 +68,9 @@ public sealed record RoutesJson(
         long Requests,
         long Errors,
         double? MedianMs,
-        double? P99Ms
+        double? P99Ms,
+        int? TcpPort,
+        string? Redirect,
+        List<string> Options
     );
 }

@@ -47,7 +47,7 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, Gat
     private int[] IngressPorts() =>
         gateway
             is { Ingress: { HttpPort: > 0 } ingress, Links: { IsConnected: true, Listening.IngressProblems.Count: 0 } }
-            ? [ingress.HttpPort, ingress.HttpsPort]
+            ? [ingress.HttpPort, ingress.HttpsPort, .. gateway.Links.Listening.TcpPorts]
             : [];
 
     // An instance chooses the port that it registers. It must not open another program's port that way.

@@ -92,7 +92,7 @@ internal sealed class LossEffects(Situation situation, IReadOnlyList<PlanNode> n
                 "every route",
                 "no other node serves routes. Widen 'ingress on', and give it an 'address'"
             );
-        else if (lost > 0 && Ingress is { Addresses.Count: 0, Proxies.Count: 0 })
+        else if (lost > 0 && Ingress is { Addresses.Count: 0, Proxies.Count: 0, ProtocolProxies.Count: 0 })
             yield return Of(
                 "ingress",
                 "every route",

@@ -206,7 +206,11 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     )
     {
         var ingress = service.Statement.Program.FixedPorts.Any() ? (TriedIngress ?? Intent.IngressList)?.Ingress : null;
-        if (ingress is null || IngressPorts.FindTaken(ingress, service.Statement.Program) is not { } port)
+        if (ingress is null)
+            return [];
+        var lists = Intent.Lists.Values.Where(list => list.Name != TriedList?.Name).Append(TriedList);
+        var ports = IngressPorts.Of(ingress, lists.OfType<AppliedList>());
+        if (IngressPorts.FindTaken(ports, service.Statement.Program) is not { } port)
             return [];
         var holders = instances.Where(it => it.Assignment.FixedPorts.Contains(port)).Select(it => it.Node).ToHashSet();
         return PlanNodes()

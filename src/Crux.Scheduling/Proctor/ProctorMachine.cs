@@ -213,11 +213,7 @@ public sealed class ProctorMachine
             End ??= new TermEnd(Epoch, 0);
         _holds.Observe(Intent, now);
         // A service with a port of the ingress may have other nodes now.
-        if (
-            touched is not null
-            && Intent.Lists != before.Lists
-            && Intent.IngressList?.Ingress != before.IngressList?.Ingress
-        )
+        if (touched is not null && Intent.Lists != before.Lists && IngressPorts.MayDiffer(before, Intent))
             touched.UnionWith(
                 Catalog.Effective.Where(it => it.Statement.Program.FixedPorts.Any()).Select(it => it.Name)
             );

@@ -187,6 +187,10 @@ internal sealed class ShareComposer(ulong epoch)
             duties.Listed.AddRange(_listed.All);
         if (Ingress.Chosen is { } ingress && (ingress.Contains(node.Id) || !Ingress.OnlyAdds))
             duties.Ingress = ingress.Contains(node.Id) ? IngressDuty.Serve : IngressDuty.None;
+        // A node of the last release that comes back can't read such a list, and would serve its old routes without their guards.
+        var isOld = node.Report.Level is > 0 and < Contracts.ProtocolVersion.Current;
+        if (isOld && situation.Intent.Lists.Values.Any(list => list.HasGuards))
+            duties.Ingress = IngressDuty.None;
         foreach (var service in services)
         {
             foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])

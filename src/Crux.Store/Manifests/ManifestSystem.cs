@@ -32,6 +32,13 @@ public sealed class ManifestSystem : INodeSystem
         set => Delivery.RunsApplication = value;
     }
 
+    /// <summary>Whether a node gets one secret, by application and reference, although that is not placed there. Called as <see cref="RunsApplication"/> is.</summary>
+    public Func<NodeId, string, string, bool> LendsSecret
+    {
+        get => Delivery.LendsSecret;
+        set => Delivery.LendsSecret = value;
+    }
+
     /// <summary>Which services read an application's secrets. Their permission is withdrawn only by force. Called on any node.</summary>
     public Func<string, CancellationToken, Task<IEnumerable<string>>> FindReaders
     {

@@ -20,6 +20,8 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
 
     public Func<NodeId, string, bool> RunsApplication { get; set; } = (_, _) => false;
 
+    public Func<NodeId, string, string, bool> LendsSecret { get; set; } = (_, _, _) => false;
+
     public async Task<IReadOnlyDictionary<string, string>> ReadAsync(
         Manifest manifest,
         IEnumerable<string> names,
@@ -71,7 +73,11 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
         {
             await DemandSharedAsync(asker, app, request.Reader, cancellationToken);
         }
-        else if (!RunsApplication(asker, app) && (await FindSignedAsync(app, cancellationToken))?.Allows(asker) != true)
+        else if (
+            !RunsApplication(asker, app)
+            && !IsLent(asker, request)
+            && (await FindSignedAsync(app, cancellationToken))?.Allows(asker) != true
+        )
         {
             var name = node.View.Current.Find(asker)?.Name ?? asker.ToString();
             throw new SecretException(
@@ -118,6 +124,9 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
                         $"{manifest.App} has no secret '{name}'. Run 'crux secret set {manifest.App} {name}'."
                     )
             );
+
+    private bool IsLent(NodeId asker, SecretRequest request) =>
+        request.References.Count > 0 && request.References.All(it => LendsSecret(asker, request.App, it));
 
     // The present manifest decides, because the asker may hold an earlier one that still has the permission.
     private async Task DemandSharedAsync(NodeId asker, string app, string reader, CancellationToken cancellationToken)

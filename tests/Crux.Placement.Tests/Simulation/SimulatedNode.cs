@@ -148,6 +148,9 @@ internal sealed class SimulatedNode(int number)
             (process.Status.Phase, process.Status.Pid) = (InstancePhase.Stopped, 0);
     }
 
+    /// <summary>As in <see cref="DeanReport.Level"/>.</summary>
+    public uint Level { get; set; } = Contracts.ProtocolVersion.Current;
+
     public void PowerOn() => IsPowered = true;
 
     public DeanReport Report(Instant now)
@@ -164,6 +167,7 @@ internal sealed class SimulatedNode(int number)
         inventory.DiskFreeBytes = (long)(FreeDiskPercent * (1L << 30));
         var report = Dean.Report(inventory).Clone();
         report.SentTicks = now.Ticks;
+        report.Level = Level;
         foreach (var instance in report.Instances)
             instance.Calls = _calls.GetValueOrDefault(instance.Status.Id)?.Clone();
         report.Views.AddRange(

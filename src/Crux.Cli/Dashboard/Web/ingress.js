@@ -29,9 +29,10 @@ export function ingressPage(visit) {
 
 function routeTable(routes) {
   return table(routes, {
-    Route: it => `${it.tls ? 'https' : 'http'}://${it.host}${it.path}`,
+    Route: it => it.tcpPort ? it.host : `${it.tls ? 'https' : 'http'}://${it.host}${it.path}`,
     Service: it => link('services', it.service),
-    Serving: it => it.serving ? h('span', { title: it.instances.join(', ') }, number(it.serving)) : badge('none', 'bad'),
+    Serving: it => it.redirect ? `redirects to ${it.redirect}` : it.serving ? h('span', { title: it.instances.join(', ') }, number(it.serving)) : badge('none', 'bad'),
+    Options: it => it.options?.join(', ') ?? '',
     Certificate: it => certificate(it.certificate),
     Requests: it => number(it.requests),
     '5xx': it => number(it.errors),

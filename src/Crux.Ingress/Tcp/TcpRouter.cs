@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using Crux.Gateway;
+using Crux.Ingress.Serving;
+using Crux.Linux;
+using Microsoft.AspNetCore.Http;
+
+namespace Crux.Ingress.Tcp;
+
+/// <summary>Joins the clients of TCP routes to instances. A stopping instance waits for these connections as for any other.</summary>
+/// <remarks>Thread-safe. Counters and the access log get each connection when it begins, with the status that HTTP would have.</remarks>
+internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
+{
+    private const int MaxAttempts = 4;
+
+    /// <summary>A client that has vanished is noticed after this time and the kernel's probes.</summary>
+    private const int KeepAliveSeconds = 60;
+
+    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>The caller resets a socket that is still open afterwards.</summary>
+    public async Task ServeAsync(Socket socket, ClientEnds client, ServedRoute route)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var status = route.Guards?.Judge(client.Source.Address).Status ?? StatusCodes.Status200OK;
+        var (backend, opened, problem) =
+            status == StatusCodes.Status200OK ? await OpenAsync(route.Backends) : (null, null, "");
+        if (status == StatusCodes.Status200OK && opened is null)
+            status = StatusCodes.Status503ServiceUnavailable;
+        var time = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        route.Counter.Count(status, time, problem);
+        log.Add(
+            new(
+                $"{client.Source.Address}",
+                "TCP",
+                route.Route.Host,
+                "",
+                status,
+                time,
+                route.Route.Service,
+                backend?.Name ?? ""
+            )
+        );
+        if (opened is null)
+            return;
+        using var target = opened;
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            if (route.Route.Options.ProxyVersion is > 0 and var version)
+                await target.GiveAsync(ProxyProtocol.Write(version, client.Source, client.Destination), stopping);
+            using var source = new SocketEnd(socket);
+            await source.JoinAsync(target, stopping);
+        }
+        finally
+        {
+            backend!.Leave();
+        }
+    }
+
+    // With a connection, the instance has been entered. Nothing has been sent yet, so any other may be tried.
+    private async Task<(Backend? Backend, ConnectionEnd? End, string Problem)> OpenAsync(BackendSet backends)
+    {
+        List<Backend>? tried = null;
+        var problem = "";
+        while (
+            tried is not { Count: MaxAttempts }
+            && backends.Choice.Pick(tried, Libc.BootMs, Random.Shared) is { } backend
+        )
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            limit.CancelAfter(ConnectLimit);
+            backend.Enter();
+            try
+            {
+                var end = await backends.OpenAsync(backend.Entry, limit.Token);
+                backend.Counter.Answer(isFirst: false, hasFailed: false);
+                return (backend, end, "");
+            }
+            catch (Exception failure) when (ConnectionEnd.IsBreak(failure))
+            {
+                backend.Leave();
+                backend.Avoid(Libc.BootMs);
+                (tried ??= []).Add(backend);
+                if (failure is InstanceGoneException)
+                    continue;
+                // A service's clients can use up its tunnels, and that says nothing about the instance.
+                if (failure is not ServiceBusyException)
+                    backend.Counter.Answer(isFirst: false, hasFailed: true);
+                problem =
+                    $"{backend.Name}: {(limit.IsCancellationRequested ? "It did not answer in time." : failure.Message)}";
+            }
+        }
+        return (null, null, problem);
+    }
+}
