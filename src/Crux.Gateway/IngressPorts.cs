@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Protocol;
+using Google.Protobuf.Collections;
 
 namespace Crux.Gateway;
 
@@ -56,7 +57,7 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
         return names;
     }
 
-    private async Task<Socket[]> OpenAsync(IPEndPoint address, ICollection<string> problems)
+    private async Task<Socket[]> OpenAsync(IPEndPoint address, RepeatedField<string> problems)
     {
         try
         {

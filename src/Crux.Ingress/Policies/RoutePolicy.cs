@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Crux.Ingress.Serving;
+using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -67,7 +68,7 @@ internal sealed class RoutePolicy(ServedRoute served, GuardMap? map, FrozenSet<s
             headers.Remove(name);
     }
 
-    private static void Set(IHeaderDictionary headers, IList<TableHeader> changes)
+    private static void Set(IHeaderDictionary headers, RepeatedField<TableHeader> changes)
     {
         for (var place = 0; place < changes.Count; place++)
         {
