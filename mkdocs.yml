@@ -21,6 +21,7 @@ nav:
       - guides/from-nomad.md
       - guides/from-kubernetes.md
       - guides/ingress.md
+      - guides/route-options.md
       - guides/shared-address.md
       - guides/deploy-from-ci.md
       - guides/instances.md
@@ -68,6 +69,7 @@ nav:
       - reference/command-details.md
       - reference/doctor.md
       - reference/khan.md
+      - reference/routes.md
       - reference/templates.md
       - reference/instances.md
       - reference/api.md
