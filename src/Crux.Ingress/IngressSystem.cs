@@ -1,4 +1,5 @@
 using Crux.Hordes.Scopes;
+using Crux.Ingress.Certificates;
 using Crux.Ingress.Operations;
 using Crux.Ingress.Tables;
 using Crux.Node.Systems;
@@ -72,11 +73,11 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
         scopes.Include(IngressScopes.AddTo);
 
-        // The leader gives the private keys only to the nodes that proctor has chosen.
+        // The leader gives the private keys and the DNS provider's secrets only to the nodes that proctor has chosen.
 
         var runs = manifests.RunsApplication;
         manifests.RunsApplication = (host, app) =>
-            app == IngressKeys.App
+            app == IngressKeys.App || (app == DnsChallenge.App && !runs(host, app))
                 ? proctor.FindDriver()?.Deans.Snapshot.IngressNodes?.Contains(host) == true
                 : runs(host, app);
         var lends = manifests.LendsSecret;

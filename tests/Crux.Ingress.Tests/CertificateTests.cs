@@ -59,6 +59,65 @@ public sealed class CertificateTests
         }
     }
 
+    [Theory]
+    [InlineData(10 * Minute)]
+    [InlineData(Day)]
+    [InlineData(90 * Day)]
+    public void No_certificate_expires_however_short_its_life_even_if_every_other_order_fails(long life)
+    {
+        var (record, issuedAt) = (OrderRules.For(null, "d"), Day);
+        for (var now = Day; now < Day + (40 * life); now += life / 600)
+        {
+            Assert.True(now < issuedAt + life, $"It expired after {(now - Day) / life} lives.");
+            if (now < issuedAt + (2 * life / 3) || OrderRules.NextTry(record, false, renewalLife: life) > now)
+                continue;
+            var problem = record.Failures == 0 ? "refused" : null;
+            record = OrderRules.End(OrderRules.Begin(record, "n1", isAstray: false, now), problem, now);
+            issuedAt = problem is null ? now : issuedAt;
+        }
+    }
+
+    [Fact]
+    public void A_DNS_provider_allows_wildcards_and_ends_the_pause_after_a_failed_HTTP_challenge()
+    {
+        var failed = new OrderRecord
+        {
+            Directory = "d",
+            Failures = 8,
+            TriedUnixMs = Day,
+        };
+        var needs = new CertificateNeeds(
+            new()
+            {
+                Settings = new() { Acme = "d", Dns = "rfc2136" },
+            },
+            new()
+        );
+
+        Assert.True(needs.IsDue("*.shop.example", Start));
+        Assert.Equal(Day + (12 * Hour), OrderRules.NextTry(OrderRules.For(failed, "d"), isOrdering: false));
+        Assert.Equal(0, OrderRules.NextTry(OrderRules.For(failed, "d", "rfc2136"), isOrdering: false));
+    }
+
+    [Fact]
+    public void A_certificate_for_the_name_itself_and_then_the_one_put_last_is_shown_however_long_the_others_last()
+    {
+        var wildcard = Given("*.shop.example", days: 300, putUnixMs: 3);
+        var earlier = Given("a.shop.example", days: 200, putUnixMs: 1);
+        var later = Given("a.shop.example", days: 10, putUnixMs: 2);
+
+        Assert.Same(earlier, new CertificateChoice([wildcard, earlier]).Find("a.shop.example", Start));
+        Assert.Same(later, new CertificateChoice([wildcard, earlier, later]).Find("a.shop.example", Start));
+        Assert.Same(wildcard, new CertificateChoice([wildcard, later]).Find("a.shop.example", Start.AddDays(11)));
+
+        static TableCertificate Given(string name, int days, long putUnixMs) =>
+            new()
+            {
+                Key = IngressKeys.Given + name,
+                Stored = new(Stored(name, days)) { PutUnixMs = putUnixMs },
+            };
+    }
+
     [Fact]
     public void Failures_back_off_to_twelve_hours_and_an_interrupted_order_is_taken_over_at_once()
     {

@@ -25,6 +25,22 @@ public sealed class IngressTests
 
         """;
 
+    [Theory]
+    [InlineData("rfc2136", true)]
+    [InlineData("acme-dns", true)]
+    [InlineData("exec", false)]
+    [InlineData("Route 53", false)]
+    [InlineData("", false)]
+    public void A_DNS_provider_is_a_code_of_lego_that_runs_no_program(string code, bool isRead)
+    {
+        string? read = null;
+        var problem = Record.Exception(() =>
+            read = KhanList.Read($"ingress on all {{\n  dns \"{code}\"\n}}\n").Ingress!.Dns
+        );
+
+        Assert.Equal((isRead ? code : null, isRead), (read, problem is null));
+    }
+
     [Fact]
     public void All_forms_are_read_and_host_names_get_one_spelling()
     {

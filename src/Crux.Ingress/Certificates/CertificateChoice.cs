@@ -12,11 +12,22 @@ internal sealed class CertificateChoice(IEnumerable<TableCertificate> certificat
     public static bool IsGiven(TableCertificate certificate) =>
         certificate.Key.StartsWith(IngressKeys.Given, StringComparison.Ordinal);
 
-    /// <summary>A valid one before any other, then an operator's, then the one that lasts longest. Null if none covers the name.</summary>
+    /// <summary>
+    /// A valid one before any other, then an operator's, then one that has the name itself before a wildcard, then the one that was put last.
+    /// Null if none covers the name.
+    /// </summary>
     public TableCertificate? Find(string name, DateTimeOffset now) =>
         _byName[name]
             .Concat(_byName[HostNames.WildcardOf(name) ?? ""])
-            .MaxBy(it => (IsValid(it.Stored, now), IsGiven(it), it.Stored.NotAfterUnixMs));
+            .MaxBy(it =>
+                (
+                    IsValid(it.Stored, now),
+                    IsGiven(it),
+                    it.Stored.Names.Contains(name),
+                    it.Stored.PutUnixMs,
+                    it.Stored.NotAfterUnixMs
+                )
+            );
 
     private static bool IsValid(StoredCertificate stored, DateTimeOffset now) =>
         now.ToUnixTimeMilliseconds() is var unixMs

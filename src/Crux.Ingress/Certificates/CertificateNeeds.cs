@@ -34,17 +34,38 @@ internal sealed class CertificateNeeds(IngressTable table, IngressRecords record
 
     public string Directory => table.Settings.Acme.Length > 0 ? table.Settings.Acme : DefaultDirectory;
 
+    /// <summary>The provider of the DNS challenge; empty if there is none.</summary>
+    public string Dns => table.Settings.Dns;
+
     /// <summary>The hosts of the routes with TLS.</summary>
     public IEnumerable<string> Hosts =>
         table.Routes.Where(route => !route.Plain).Select(route => route.Host).Distinct();
+
+    public static bool IsWildcard(string host) => host.StartsWith(HostNames.Wildcard, StringComparison.Ordinal);
 
     /// <summary>From then on it is renewed, and an operator is warned of one that Crux can't renew.</summary>
     public static long RenewalOf(StoredCertificate stored) =>
         stored.NotAfterUnixMs - ((stored.NotAfterUnixMs - stored.NotBeforeUnixMs) / 3);
 
-    /// <summary>Whether an authority could check the name. A wildcard needs a challenge through DNS, which Crux does not answer.</summary>
-    public bool CanOrder(string host) =>
-        IsPublic(host) && !host.StartsWith(HostNames.Wildcard, StringComparison.Ordinal);
+    /// <summary>Whether an authority could check the name. A wildcard needs the DNS challenge.</summary>
+    public bool CanOrder(string host) => IsPublic(host) && (Dns.Length > 0 || !IsWildcard(host));
+
+    /// <summary>The host's orders so far, as they count under these settings.</summary>
+    public OrderRecord OrdersOf(string host) => OrderRules.For(records.Orders.GetValueOrDefault(host), Directory, Dns);
+
+    /// <summary>The whole life of the host's certificate, if its age makes a renewal due; otherwise null.</summary>
+    public long? FindRenewalLife(string host, DateTimeOffset now) =>
+        records.Certificates.GetValueOrDefault(IngressKeys.Ordered + host) is { } stored
+        && stored.Directory == Directory
+        && now.ToUnixTimeMilliseconds() >= RenewalOf(stored)
+            ? stored.NotAfterUnixMs - stored.NotBeforeUnixMs
+            : null;
+
+    /// <summary>The operator's certificate that the host gets in place of an ordered one; null if there is none, or it has expired.</summary>
+    public StoredCertificate? FindGiven(string host, DateTimeOffset now) =>
+        _given.Find(host, now)?.Stored is { } stored && stored.NotAfterUnixMs > now.ToUnixTimeMilliseconds()
+            ? stored
+            : null;
 
     /// <summary>Whether the name's clients are unlikely to trust the flock's authority.</summary>
     public bool IsPublic(string host) =>
@@ -58,7 +79,7 @@ internal sealed class CertificateNeeds(IngressTable table, IngressRecords record
     public bool IsDue(string host, DateTimeOffset now)
     {
         var nowUnixMs = now.ToUnixTimeMilliseconds();
-        if (!CanOrder(host) || _given.Find(host, now)?.Stored.NotAfterUnixMs > nowUnixMs)
+        if (!CanOrder(host) || FindGiven(host, now) is not null)
             return false;
         return records.Certificates.GetValueOrDefault(IngressKeys.Ordered + host) is not { } stored
             || stored.Directory != Directory

@@ -51,9 +51,9 @@ internal sealed class CertificateWriter(IGroupInfo store, SystemSecrets secrets)
             cancellationToken
         );
 
-    public async Task<bool> TryCreateAccountAsync(IngressRecords records, CancellationToken cancellationToken)
+    public async Task<bool> TryPutAccountAsync(IngressRecords records, string pem, CancellationToken cancellationToken)
     {
-        var (key, thumbprint) = AccountKey.Create();
+        var (key, thumbprint) = AccountKey.Read(pem);
         var (reference, secret) = await secrets.SealAsync(key, cancellationToken);
         var account = new StoredAccount
         {
@@ -61,10 +61,11 @@ internal sealed class CertificateWriter(IGroupInfo store, SystemSecrets secrets)
             Reference = reference,
             Thumbprint = thumbprint,
         };
+        InfoWrite[] replaced = records.Account is { } old ? [secrets.Delete(old.Reference)] : [];
         return await TryCommitAsync(
             records,
             IngressKeys.Account,
-            [new(IngressKeys.Account, account.ToByteArray()), secret],
+            [new(IngressKeys.Account, account.ToByteArray()), secret, .. replaced],
             cancellationToken
         );
     }

@@ -16,11 +16,12 @@ internal sealed class OrderDriver(
     IGroupInfo info,
     SystemSecrets secrets,
     Lego lego,
+    DnsSettingsReader dnsSettings,
     Func<(IngressIntent? Intent, IngressTable? Table)> look
 )
 {
     /// <summary>So long a due name is known before it is ordered, so that all ingress nodes have its route and the account.</summary>
-    private static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SpreadTime = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2),
         ProbePeriod = TimeSpan.FromSeconds(10);
@@ -36,7 +37,7 @@ internal sealed class OrderDriver(
 
     /// <summary>Whether the node that a record names can still be ordering.</summary>
     public static bool IsOrdering(OrderRecord record, GroupSnapshot view, long nowUnixMs) =>
-        nowUnixMs - record.TriedUnixMs < OrderRules.OrderMs
+        nowUnixMs - record.TriedUnixMs < OrderRules.LimitOf(record)
         && NodeId.TryParse(record.Node, out var id)
         && view.Find(id) is not null;
 
@@ -76,46 +77,48 @@ internal sealed class OrderDriver(
         }
         var due = needs.Hosts.Where(host => needs.IsDue(host, Now)).ToList();
         if (due.Count > 0 && records.Unchanged(IngressKeys.Account).Revision == 0)
-            await _writer.TryCreateAccountAsync(records, cancellationToken);
+            await _writer.TryPutAccountAsync(records, AccountKey.Create(), cancellationToken);
         var now = node.Clock.Now();
         _lookAt = records.Account is null
             ? []
             : due.ToDictionary(host => host, host => _lookAt.GetValueOrDefault(host, now + SpreadTime));
-        var ready = _lookAt.Where(it =>
-            it.Value <= now && MayTry(OrderRules.For(records.Orders.GetValueOrDefault(it.Key), needs.Directory))
-        );
+        var ready = _lookAt.Where(it => it.Value <= now && MayTry(it.Key, needs, hasArrived: true));
         if (!Lego.IsInstalled || ready.OrderBy(it => it.Value).Select(it => it.Key).FirstOrDefault() is not { } next)
             return await TryCleanAsync(records, needs, cancellationToken);
         _lookAt[next] = now + ProbePeriod;
-        await TryAsync(next, records, needs.Directory, table.Settings.Email, cancellationToken);
+        await TryAsync(next, records, needs, table.Settings.Email, cancellationToken);
         return true;
     }
 
-    private long NextTry(OrderRecord record, bool hasArrived)
+    /// <param name="hasArrived">Whether the name leads to an ingress node now.</param>
+    private bool MayTry(string host, CertificateNeeds needs, bool hasArrived)
     {
+        var (record, now) = (needs.OrdersOf(host), Now.ToUnixTimeMilliseconds());
         // This node orders one at a time, so its own name is left from before a restart.
-        var isOrdering = record.Node != _self && IsOrdering(record, node.View.Current, Now.ToUnixTimeMilliseconds());
-        return OrderRules.NextTry(record, isOrdering, hasArrived);
+        var isOrdering = record.Node != _self && IsOrdering(record, node.View.Current, now);
+        return OrderRules.NextTry(record, isOrdering, record.Astray && hasArrived, needs.FindRenewalLife(host, Now))
+            <= now;
     }
-
-    private bool MayTry(OrderRecord record) =>
-        NextTry(record, hasArrived: record.Astray) <= Now.ToUnixTimeMilliseconds();
 
     private async Task TryAsync(
         string host,
         IngressRecords records,
-        string directory,
+        CertificateNeeds needs,
         string email,
         CancellationToken cancellationToken
     )
     {
-        var (record, account) = (OrderRules.For(records.Orders.GetValueOrDefault(host), directory), records.Account!);
-        var astray = await HostProbe.FindProblemAsync(host, account.Thumbprint, cancellationToken);
+        var (record, directory) = (needs.OrdersOf(host), needs.Directory);
+        var astray =
+            needs.Dns.Length > 0
+                ? null
+                : await HostProbe.FindProblemAsync(host, records.Account!.Thumbprint, cancellationToken);
         var now = Now.ToUnixTimeMilliseconds();
-        if (NextTry(record, hasArrived: record.Astray && astray is null) > now)
+        if (!MayTry(host, needs, hasArrived: astray is null))
             return;
         var isNew = records.Certificates.GetValueOrDefault(IngressKeys.Ordered + host)?.Directory != directory;
-        if (OrderRules.FindBar(records.Orders, host, isNew, astray is not null, now) is { } bar)
+        var isRenewal = needs.FindRenewalLife(host, Now) is not null;
+        if (!isRenewal && OrderRules.FindBar(records.Orders, host, isNew, astray is not null, now) is { } bar)
         {
             await _writer.TryWriteAsync(
                 records,
@@ -125,19 +128,15 @@ internal sealed class OrderDriver(
             );
             return;
         }
-        var accountKey = (await secrets.ReadAsync([account.Reference], cancellationToken))[account.Reference];
+        var order = new CertificateOrder(lego, _writer, secrets, records, node.Clock.Time);
+        await order.PrepareAsync(needs.Dns, dnsSettings, cancellationToken);
         record = OrderRules.Begin(record, _self, astray is not null, now);
         if (!await _writer.TryWriteAsync(records, host, record, cancellationToken))
             return;
         try
         {
-            var (chain, key) = await lego.OrderAsync(
-                directory,
-                email.Length > 0 ? email : $"hostmaster@{host}",
-                accountKey,
-                host,
-                cancellationToken
-            );
+            var contact = email.Length > 0 ? email : $"hostmaster@{host.TrimStart('*', '.')}";
+            var (chain, key) = await order.RunAsync(directory, contact, host, cancellationToken);
             var (stored, privateKey) = PemCertificate.Read(chain, key, Now);
             stored.Directory = directory;
             await StoreAsync(
@@ -149,7 +148,8 @@ internal sealed class OrderDriver(
             );
             _reporter.Issued(host);
         }
-        catch (Exception problem) when (problem is IOException or FormatException or UnauthorizedAccessException)
+        catch (Exception problem)
+            when (problem is IOException or FormatException or UnauthorizedAccessException or RpcException)
         {
             var reason = $"{astray} The order failed: {problem.Message.TrimEnd('.')}.".TrimStart();
             _reporter.OrderFailed(host, reason);

@@ -3,15 +3,22 @@ using Google.Protobuf.Collections;
 namespace Crux.Ingress.Certificates;
 
 /// <summary>Decides when a certificate may be ordered, so that no rate limit of an authority is reached. It does no IO.</summary>
-/// <remarks>Times are Unix milliseconds. Each limit is below that of Let's Encrypt.</remarks>
+/// <remarks>Times are Unix milliseconds. Each limit is below that of Let's Encrypt. None holds back a renewal that is due.</remarks>
 internal static class OrderRules
 {
     /// <summary>A node has so long for its order. Only if it leaves the flock may another begin earlier.</summary>
     public const long OrderMs = 4 * Minute;
 
+    /// <summary>The same with the DNS challenge, where a record may take long to reach all name servers.</summary>
+    public const long DnsOrderMs = 20 * Minute;
+
     private const long Minute = 60_000,
         Hour = 60 * Minute,
-        Week = 7 * 24 * Hour;
+        Day = 24 * Hour,
+        Week = 7 * Day;
+
+    /// <summary>A failed renewal is tried again at least so often within the certificate's life.</summary>
+    private const int MinTriesInLife = 48;
 
     /// <summary>For one host name.</summary>
     private const int MaxAttemptsPerHour = 4,
@@ -37,35 +44,57 @@ internal static class OrderRules
     ];
 
     /// <summary>The record as it counts for this directory. What another has refused says nothing about this one.</summary>
-    public static OrderRecord For(OrderRecord? record, string directory) =>
-        record is not null && record.Directory == directory
-            ? record
-            : new()
+    /// <param name="dns">The provider of the DNS challenge. With another, the last failure no longer counts either.</param>
+    public static OrderRecord For(OrderRecord? record, string directory, string dns = "")
+    {
+        if (record is null || record.Directory != directory)
+            return new()
             {
                 Version = IngressKeys.Version,
                 Directory = directory,
+                Dns = dns,
                 Asked = record?.Asked ?? false,
             };
+        return record.Dns == dns
+            ? record
+            : new(record)
+            {
+                Dns = dns,
+                Failures = 0,
+                Problem = "",
+            };
+    }
+
+    public static long LimitOf(OrderRecord record) => record.Dns.Length > 0 ? DnsOrderMs : OrderMs;
 
     /// <summary>The earliest time for a host's next order.</summary>
     /// <param name="isOrdering">Whether the node that the record names is still at it.</param>
     /// <param name="hasArrived">Whether a name that did not lead to an ingress node now does.</param>
-    public static long NextTry(OrderRecord record, bool isOrdering, bool hasArrived = false)
+    /// <param name="renewalLife">The whole life of the host's certificate, if its age makes a renewal due.</param>
+    public static long NextTry(OrderRecord record, bool isOrdering, bool hasArrived = false, long? renewalLife = null)
     {
         var wasInterrupted = record.Node.Length > 0 && !isOrdering && record.Failures == 1;
         var pause =
             record.Failures == 0 || wasInterrupted || hasArrived
                 ? 0
                 : Pauses[Math.Min(record.Failures, Pauses.Length) - 1];
-        var afterPause = pause == 0 && !isOrdering ? 0 : record.TriedUnixMs + Math.Max(pause, isOrdering ? OrderMs : 0);
-        var afterLimits = Math.Max(
-            FreeAt(record.AttemptsUnixMs, MaxAttemptsPerHour, Hour),
-            FreeAt(record.IssuedUnixMs, MaxIssuedPerWeek, Week)
-        );
+        if (renewalLife is { } life)
+            pause = Math.Min(pause, Math.Max(Minute, life / MinTriesInLife));
+        var afterPause =
+            pause == 0 && !isOrdering ? 0 : record.TriedUnixMs + Math.Max(pause, isOrdering ? LimitOf(record) : 0);
+        var afterAttempts = FreeAt(record.AttemptsUnixMs, MaxAttemptsPerHour, Hour);
+        var afterLimits = renewalLife switch
+        {
+            null => Math.Max(afterAttempts, FreeAt(record.IssuedUnixMs, MaxIssuedPerWeek, Week)),
+            // Only failures can reach this limit then, and the authority has one for those too.
+            >= Day => afterAttempts,
+            // A certificate may be due as soon as it is issued, which must not make a tight loop.
+            _ => FreeAt(record.AttemptsUnixMs, 1, Minute),
+        };
         return Math.Max(afterPause, afterLimits);
     }
 
-    /// <summary>Why the flock as a whole must not order for a host now; null if it may.</summary>
+    /// <summary>Why the flock as a whole must not order for a host now; null if it may. Don't ask for a renewal that is due.</summary>
     /// <param name="all">By host name.</param>
     /// <param name="isNew">Whether the host has no certificate from this directory.</param>
     public static string? FindBar(

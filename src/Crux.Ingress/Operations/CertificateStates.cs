@@ -37,9 +37,11 @@ internal sealed class CertificateStates(
             : new() { Names = { host }, Source = Flock };
         if (records is null || !_needs.IsDue(host, now))
             return state;
-        var order = OrderRules.For(records.Orders.GetValueOrDefault(host), _needs.Directory);
+        var order = _needs.OrdersOf(host);
         var isRunning = isOrdering(order);
-        var next = isRunning ? 0 : OrderRules.NextTry(order, isOrdering: false);
+        var next = isRunning
+            ? 0
+            : OrderRules.NextTry(order, isOrdering: false, renewalLife: _needs.FindRenewalLife(host, now));
         var waits = next > now.ToUnixTimeMilliseconds();
         state.Ordering = true;
         state.Problem =
@@ -77,8 +79,8 @@ internal sealed class CertificateStates(
         return served is null && _needs.IsPublic(host) && !_needs.CanOrder(host)
             ? Trouble(
                 "certificate-missing",
-                $"{host} has no certificate that browsers trust, and a wildcard is never ordered.",
-                "Run 'crux ingress cert put FILE'."
+                $"{host} has no certificate that browsers trust, because a wildcard needs the DNS challenge.",
+                "Add a 'dns' line to the 'ingress' statement, or run 'crux ingress cert put FILE'."
             )
             : null;
     }

@@ -1,4 +1,5 @@
 using Crux.Ingress.Certificates;
+using Crux.Ingress.Tables;
 using Crux.Khan;
 using Crux.Node.Systems;
 using Crux.Plumbing;
@@ -38,6 +39,7 @@ internal sealed class IngressDeskService(
     public override async Task<CertificateState> PutCertificate(CertificateFiles request, ServerCallContext context)
     {
         var (stored, privateKey) = Read(request);
+        stored.PutUnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var key = IngressKeys.Given + stored.Names[0];
         var present = await _writer.ReadAsync(context.CancellationToken, key);
         if (present.Certificates.GetValueOrDefault(key)?.Names.Except(stored.Names).FirstOrDefault() is { } lost)
@@ -63,7 +65,14 @@ internal sealed class IngressDeskService(
     public override async Task<CertificateState> RenewCertificate(HostRequest request, ServerCallContext context)
     {
         var host = NameOf(request);
-        var present = await _writer.ReadAsync(context.CancellationToken, IngressKeys.Orders + host);
+        var present = IngressRecords.Of((await info.ListAsync(IngressKeys.Prefix, context.CancellationToken)).Entries);
+        var now = node.Clock.Time.GetUtcNow();
+        var settings = new TableSettings { Acme = present.Orders.GetValueOrDefault(host)?.Directory ?? "" };
+        var needs = new CertificateNeeds(new() { Settings = settings }, present);
+        if (needs.FindGiven(host, now) is { } given)
+            throw CallFault.Refused(
+                $"{host} has a certificate that was put, so none is ordered. Put a new one, or run 'crux ingress cert rm {given.Names[0]}'."
+            );
         var record = present.Orders.GetValueOrDefault(host)
             ?? throw CallFault.Refused(
                 $"No certificate has been ordered for {host}. 'crux ingress' shows where each comes from."
@@ -76,7 +85,7 @@ internal sealed class IngressDeskService(
             Problem = "",
         };
         Demand(await _writer.TryWriteAsync(present, host, record, context.CancellationToken));
-        var next = OrderRules.NextTry(record, isOrdering: false);
+        var next = OrderRules.NextTry(record, isOrdering: false, renewalLife: needs.FindRenewalLife(host, now));
         return new()
         {
             Names = { host },

@@ -102,8 +102,13 @@ internal sealed class TableDriver
             new PasswordRing(_node, _manifests, _table),
             new(time)
         );
-        var orderer = new OrderDriver(_node, _info, secrets, new Lego(Path.Combine(_folder, "lego")), () =>
-            (mirror.Current, _table)
+        var orderer = new OrderDriver(
+            _node,
+            _info,
+            secrets,
+            new Lego(Path.Combine(_folder, "lego")),
+            new(_node, _info, _manifests),
+            () => (mirror.Current, _table)
         );
         return Loops.UntilFirstEndsAsync(
             cancellationToken,

@@ -79,6 +79,7 @@ internal sealed class TableRules(NodeId self)
             HttpPort = statement.HttpPort,
             HttpsPort = statement.HttpsPort,
             Acme = statement.Acme,
+            Dns = statement.Dns,
             Email = statement.Email,
             Proxies = { statement.Proxies },
             ProtocolProxies = { statement.ProtocolProxies },

@@ -16,6 +16,9 @@ public sealed record IngressSettings(NodeSet On)
     /// <summary>The contact of the ACME account; may be empty.</summary>
     public string Email { get; init; } = "";
 
+    /// <summary>The code of lego's provider for the DNS challenge; empty for the HTTP challenge.</summary>
+    public string Dns { get; init; } = "";
+
     /// <summary>The load balancers whose <c>X-Forwarded-</c> headers are believed, as ranges such as <c>10.0.0.0/8</c>.</summary>
     public IReadOnlyList<string> Proxies { get; init; } = [];
 

@@ -10,7 +10,7 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
         MaxTextLength = 200;
     private const string Example = "ingress on label(edge)";
 
-    private static readonly string[] Words = ["address", "port", "acme", "email", "proxy", "timeout"];
+    private static readonly string[] Words = ["address", "port", "acme", "dns", "email", "proxy", "timeout"];
 
     private readonly ValueParser _values = new(tokens);
     private Token? _first;
@@ -110,6 +110,7 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
             "https" => settings with { HttpsPort = Port() },
             "address" => settings with { Addresses = [.. settings.Addresses, Address(settings)] },
             "acme" => settings with { Acme = Acme() },
+            "dns" => settings with { Dns = Dns() },
             "email" => settings with { Email = Email() },
             "proxy" => WithProxy(settings),
             _ => settings with
@@ -166,6 +167,28 @@ internal sealed class IngressParser(TokenReader tokens, ExpressionParser express
                 token,
                 $"{token.Quoted} is not the https URL of an ACME directory.",
                 $"For example: {Line}"
+            );
+    }
+
+    // It becomes an argument of the ACME client.
+    private string Dns()
+    {
+        const string Line = "dns \"cloudflare\"";
+        var (token, text) = (tokens.Next, _values.PlainString("the code of a DNS provider in quotes", Line));
+        if (text is "exec" or "manual")
+            throw new SyntaxException(
+                token,
+                $"The provider {token.Quoted} needs a program or a person on the node.",
+                "For a DNS host that lego does not know, use \"rfc2136\", \"acme-dns\" or \"httpreq\"."
+            );
+        return
+            text.Length is > 0 and <= MaxTextLength
+            && text.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
+            ? text
+            : throw new SyntaxException(
+                token,
+                $"{token.Quoted} is not the code of a DNS provider.",
+                $"'lego dnshelp' lists them. For example: {Line}"
             );
     }
 

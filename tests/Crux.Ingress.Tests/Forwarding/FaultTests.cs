@@ -140,10 +140,11 @@ public sealed class FaultTests
         Assert.Equal(400, await site.CallAsync("GET / HTTP/1.1|No colon||"));
         Assert.Equal(414, await site.CallAsync($"GET /{longText} HTTP/1.1|Host: a||"));
         Assert.Equal(431, await site.CallAsync($"GET / HTTP/1.1|Host: a|X-A: {longText}||"));
+        Assert.Equal(400, await site.CallAsync("GET /?\u00c3\u00bc HTTP/1.1|Host: a||"));
         // The preface, empty settings, and data for the stream 0.
         using var client = await site.SendAsync("PRI * HTTP/2.0||SM||\0\0\0\u0004\0\0\0\0\0\0\0\0\0\0\0\0\0\0");
 
-        Assert.Equal([400, 414, 431, 400], await site.ReadLogAsync(4));
+        Assert.Equal([400, 414, 431, 400, 400], await site.ReadLogAsync(5));
     }
 
     [Fact]

@@ -51,6 +51,32 @@ public sealed class IngressTests
         await LoseMachinesAsync(site);
     }
 
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task A_stopped_gateway_is_replaced_even_without_its_daemon_and_a_dead_node_stays_listed()
+    {
+        await using var flock = await CreateAsync();
+        var site = await ServeAsync(flock);
+        var (client, node) = (site.Client, flock.Nodes[1]);
+        const string Serves =
+            $"{Curl} --max-time 2 --resolve shop.internal:443:10.77.0.2 https://shop.internal/ | grep -x one";
+        await client.UntilAsync(Serves);
+
+        var stopped = Assert.Single(flock.Pids($"{node.Program} gateway", node));
+        await client.RunAsync($"kill -STOP {stopped}");
+        await client.UntilAsync("crux ingress | grep -E '^node2 .* stalled'");
+        node.Process.Signal(LabSignal.Kill);
+        await client.UntilAsync(Serves);
+        Assert.DoesNotContain(stopped, flock.Pids($"{node.Program} gateway", node));
+
+        await flock.PowerOffAsync(node);
+        await client.UntilAsync("crux ingress | grep -E '^node2 +10.77.0.2 +80, 443 +lost'");
+        await client.UntilAsync("crux status 2>&1 | tr -s ' \n' ' ' | grep 'ingress node node2 is lost'");
+        await client.RunAsync("crux apply site.khan --wait");
+        await client.UntilAsync("crux node forget node2");
+        await client.UntilAsync("crux ingress >shown && ! grep node2 shown");
+    }
+
     private static Task<RunningFlock> CreateAsync()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "The story has a container with a private network.");

@@ -138,7 +138,7 @@ internal sealed class RouteStory(WebSite site)
         site.Flock.Write("flood.py", WebPrograms.Flood);
         Assert.Equal(
             "431\n",
-            await site.Client.RunAsync($"{Status} -H \"Big: $(head -c 40000 /dev/zero | tr '\\0' x)\" shop.internal")
+            await site.Client.RunAsync($"{Status} -H \"Big: $(head -c 70000 /dev/zero | tr '\\0' x)\" shop.internal")
         );
         var flood = site.Client.Start("python3 flood.py");
         await Eventually.HoldsAsync(

@@ -27,10 +27,13 @@ internal sealed class WebSite(RunningFlock flock)
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>The nodes have no route to anything but each other, so no public authority can be reached.</summary>
-    public async Task StartAsync()
+    public async Task StartAsync(string pebbleFlags = "")
     {
         flock.Nodes.ToList().ForEach(StartNode);
-        flock.Write("hosts", $"127.0.0.1 localhost\n10.77.0.1 {string.Join(' ', Hosts)}\n10.77.0.3 astray.example\n");
+        flock.Write(
+            "hosts",
+            $"127.0.0.1 localhost\n10.77.0.1 {string.Join(' ', Hosts)}\n10.77.0.3 astray.example ns.wild.example\n"
+        );
         flock.Write("server.py", WebPrograms.Server);
         flock.Write("load.py", WebPrograms.Load);
         flock.Write(
@@ -54,7 +57,7 @@ internal sealed class WebSite(RunningFlock flock)
         await Client.RunAsync($"cp /usr/bin/lego lego.real; {SelfSigned("pebble", "IP:10.77.0.3")}; {Mounts}");
         await Task.WhenAll(Shells.Take(2).Select(shell => shell.RunAsync(Mounts)));
         Client.Start(
-            "PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 exec pebble -config pebble.json >pebble.log 2>&1"
+            $"PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 exec pebble -config pebble.json {pebbleFlags} >pebble.log 2>&1"
         );
         await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
         await flock.CruxAsync("flock", "seal", "--expect", "3");
@@ -68,13 +71,14 @@ internal sealed class WebSite(RunningFlock flock)
         + $"-subj /CN={name} -addext 'subjectAltName={names}' -keyout {name}.key -out {name}.pem 2>/dev/null";
 
     /// <summary>The list "site", in which web1 runs on the first and the third node.</summary>
-    public void Write(string word, string more = "") =>
+    public void Write(string word, string more = "", string ingress = "") =>
         flock.Write(
             "site.khan",
             $$"""
             ingress on name != "node3" {
               acme "https://10.77.0.3:14000/dir"
               proxy "10.77.0.2"
+              {{ingress}}
             }
             run web1 on name != "node2" {
               exec "/usr/bin/python3" "server.py"
