@@ -50,30 +50,34 @@ public sealed class FaultTests
     [Fact]
     public async Task No_POST_fails_on_a_server_that_closes_idle_connections_just_as_a_request_arrives()
     {
-        // The worst case of the race: this server notices that its time is up only when the next request is there.
-        var keepAlive = TimeSpan.FromMilliseconds(400);
+        // The worst case of the race: this server's time is up whenever the next request is there.
         using var server = new ScriptedServer(async peer =>
         {
             await ScriptedServer.EchoAsync(peer, await peer.ReadHeadAsync());
-            while (true)
-            {
-                var expiry = Task.Delay(keepAlive);
-                var head = await peer.ReadHeadAsync()
-                    .WaitAsync(1.5 * keepAlive)
-                    .ContinueWith(it => it.IsCompletedSuccessfully ? it.Result : null, TaskScheduler.Default);
-                if (head is null || expiry.IsCompleted)
-                    return;
-                await ScriptedServer.EchoAsync(peer, head);
-            }
+            await peer.ReadHeadAsync();
         });
         await using var site = await TestSite.StartAsync(new() { ["web"] = server.Address.Port });
 
         foreach (var request in (string[])[Post("web.far"), Post("web.far"), Get("web.far")])
-        {
             Assert.Equal(200, await site.CallAsync(request));
-            await Task.Delay(1.1 * keepAlive, Cancel);
-        }
         Assert.Equal((3, 0), await site.CountAsync("webfar1", requests: 3));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400)]
+    [InlineData(2_000)]
+    [InlineData(75_000)]
+    public void A_POST_takes_no_connection_that_is_near_the_end_of_the_servers_keep_alive_time(int keepAliveMs)
+    {
+        var rules = new IdleRules();
+        Assert.False(rules.IsSafe(idleMs: 0, nowMs: 0));
+
+        rules.NoteKept(75_000);
+        rules.NoteClosed(keepAliveMs, nowMs: 0);
+
+        Assert.Equal(keepAliveMs > 0, rules.IsSafe(idleMs: 10, nowMs: 1));
+        Assert.False(rules.IsSafe(keepAliveMs / 2, nowMs: 1));
     }
 
     [Fact]
@@ -176,7 +180,7 @@ public sealed class FaultTests
         while (clients.Count < WaitingRequests.Max)
         {
             clients.AddRange(
-                await Task.WhenAll(Enumerable.Range(0, 128).Select(_ => site.SendAsync(Get($"hung.{place}"))))
+                await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => site.SendAsync(Get($"hung.{place}"))))
             );
             await TestSite.UntilAsync(() => hung.Accepted == clients.Count);
         }

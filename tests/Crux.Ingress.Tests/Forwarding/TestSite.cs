@@ -12,6 +12,8 @@ internal sealed class TestSite : IAsyncDisposable
     /// <summary>Only a test that fails waits so long.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(2);
+
     private readonly TestNode _far = new("b");
 
     public TestNode Ingress { get; } = new("a");
@@ -97,7 +99,7 @@ internal sealed class TestSite : IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(Limit);
         while (!holds())
-            await Task.Delay(TimeSpan.FromMilliseconds(20), limit.Token);
+            await Task.Delay(LookPeriod, limit.Token);
     }
 
     /// <summary>Sends a request on a new connection. Its lines end with a bar.</summary>
