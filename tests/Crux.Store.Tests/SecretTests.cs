@@ -133,6 +133,10 @@ public sealed class SecretTests
         foreach (var secret in secrets)
             versions.Add(await SetAsync("shop4", versions.Count + 1, secret));
         await RefusedAsync(versions[1], "db", "no list places it there");
+        var (lent, other) = (versions[2].Secrets["db"], versions[3].Secrets["db"]);
+        flock[leader].GetSystem<ManifestSystem>().LendsSecret = (_, _, reference) => reference == lent;
+        Assert.Equal($"{Password} 2", (await system.Delivery.ReadAsync("shop4", [lent], Cancel))[lent]);
+        await Assert.ThrowsAsync<SecretException>(() => system.Delivery.ReadAsync("shop4", [lent, other], Cancel));
         Assert.Throws<SecretException>(() =>
             flock[leader]
                 .GetSystem<ManifestSystem>()
