@@ -20,6 +20,7 @@ public sealed class LeaderLossTests
     });
 
     [Fact]
+    [Trait("Length", "Long")]
     public Task A_leader_whose_wire_is_cut_is_replaced_and_no_call_to_a_survivor_fails() =>
         PlayAsync((leader, _, stopping) => leader.Host.SetLinkAsync(up: false, stopping));
 

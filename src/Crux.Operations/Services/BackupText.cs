@@ -1,7 +1,6 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Launcher.Disks;
-using Crux.Operations.Backups;
 using Crux.Scheduling;
 using Grpc.Core;
 

@@ -1,5 +1,4 @@
 using Crux.Operations;
-using Crux.Operations.Backups;
 using Crux.Operations.Flock;
 using Crux.Operations.Services;
 using Crux.Scheduling;

@@ -37,6 +37,7 @@ public sealed class MonitoringTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task An_operator_sees_and_steers_a_running_flock()
     {
         await using var flock = await RunningFlock.CreateAsync(3);

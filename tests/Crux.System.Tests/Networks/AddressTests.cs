@@ -12,6 +12,7 @@ public sealed class AddressTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Names_and_addresses_work_across_nodes_and_no_call_fails_in_an_update_or_a_restart()
     {
         await using var site = await NetworkSite.StartAsync();

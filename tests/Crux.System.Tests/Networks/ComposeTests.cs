@@ -78,6 +78,7 @@ public sealed class ComposeTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_project_runs_unchanged_on_a_growing_flock_and_is_updated_under_load()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");

@@ -45,6 +45,7 @@ public sealed class GatewayTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Connections_outlive_both_daemons_an_update_of_the_gateway_and_a_rollout_but_not_a_revoked_rule()
     {
         await using var flock = await RunningFlock.CreateAsync(3);

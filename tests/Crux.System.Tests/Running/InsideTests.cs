@@ -30,6 +30,7 @@ public sealed class InsideTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Programs_and_containers_get_folders_modes_shared_secrets_and_terminals()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");

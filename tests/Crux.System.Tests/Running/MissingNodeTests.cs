@@ -17,6 +17,7 @@ public sealed class MissingNodeTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Nodes_that_boot_late_keep_their_instances_and_a_cut_off_node_is_named_until_it_is_forgotten()
     {
         await using var flock = await RunningFlock.CreateAsync(5);

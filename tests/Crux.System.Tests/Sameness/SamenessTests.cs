@@ -23,6 +23,7 @@ public sealed class SamenessTests
         Job = "job";
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_container_sees_the_same_as_under_Docker_except_for_the_deliberate_differences()
     {
         await using var engines = await TwoEngines.StartAsync("same", Consent);

@@ -1,9 +1,8 @@
 using Crux.Launcher.Disks;
-using Crux.Operations.Services;
 using Crux.Scheduling;
 using Crux.Scheduling.Replication;
 
-namespace Crux.Operations.Backups;
+namespace Crux.Operations.Services;
 
 /// <summary>Judges the restore of a folder with two copies, before anything is downloaded.</summary>
 public static class CopyRestores
