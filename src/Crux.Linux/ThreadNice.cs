@@ -8,6 +8,7 @@ public static partial class ThreadNice
     private const int Self = 0;
     private const int OneThread = 0;
     private const int OrdinaryPolicy = 0;
+    private const int FifoPolicy = 1;
     private const int ResetOnForkInPolicy = 0x4000_0000;
     private const ulong ResetOnFork = 1;
 
@@ -26,6 +27,11 @@ public static partial class ThreadNice
         && (GetPolicy(Self) & ~ResetOnForkInPolicy) == OrdinaryPolicy
         && GetNice(OneThread, Self) == from
         && Call(call, Self, new Attributes(Attributes.Bytes, OrdinaryPolicy, ResetOnFork, to), 0) == 0;
+
+    /// <summary>Gives it the lowest real-time priority, which its children don't inherit.</summary>
+    public static bool TryRunFirst() =>
+        SetAttributes is { } call
+        && Call(call, Self, new Attributes(Attributes.Bytes, FifoPolicy, ResetOnFork, Nice: 0, Priority: 1), 0) == 0;
 
     [LibraryImport("libc", EntryPoint = "sched_getscheduler")]
     private static partial int GetPolicy(int thread);

@@ -31,6 +31,7 @@ public static class Assignments
         && Equals(report.Moves, other.Moves)
         && report.Replicas.Equals(other.Replicas)
         && report.ReplicaProblems.Equals(other.ReplicaProblems)
+        && report.OrphanedCopies.Equals(other.OrphanedCopies)
         && report.Views.Equals(other.Views)
         && report.Followed.Equals(other.Followed)
         && report.Fetched.Equals(other.Fetched)

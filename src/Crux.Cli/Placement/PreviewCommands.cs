@@ -72,7 +72,7 @@ internal static class PreviewCommands
             terminal.Out.WriteLine(new Cell(CopyChangeJson.Of(change).Text).Text);
         var actions = Total("run") > 0 ? Actions.Append("run") : Actions;
         terminal.Out.WriteLine(
-            reply.Services.Count + settings.Count == 0
+            reply.Services.Count + settings.Count + reply.Copies.Count == 0
                 ? "Nothing would change."
                 : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}."
         );

@@ -111,6 +111,7 @@ internal sealed class Supervisor : IDisposable
             Volumes = { _site.Volumes.All },
             Incoming = { _site.Volumes.AllIncoming },
             Replicas = { Replicas.Views },
+            OrphanedCopies = { Replicas.Orphans },
             CanReplicate = Replicas.CanReplicate,
         };
 

@@ -27,6 +27,7 @@ internal sealed class ContentDriver : IDisposable
         _hasContent,
         _fillsDevice,
         _isTidy,
+        _isFlushDue,
         _isRemoved;
     private string _problem = "";
 
@@ -100,6 +101,16 @@ internal sealed class ContentDriver : IDisposable
 
     /// <summary>Has the file system enlarged if the device is larger.</summary>
     public void NoteGrowth() => Change(() => _fillsDevice = false);
+
+    /// <summary>Has all that the instances have written sent to both disks.</summary>
+    public void FlushSoon()
+    {
+        lock (_gate)
+        {
+            _isFlushDue = true;
+            Monitor.PulseAll(_gate);
+        }
+    }
 
     /// <inheritdoc cref="ReplicaContent.OutdateExport"/>
     public void OutdateExport() => _content.OutdateExport();
@@ -283,6 +294,8 @@ internal sealed class ContentDriver : IDisposable
                     return () => RunTask(task, token);
                 if (_hasContent && !_isTidy)
                     return Tidy;
+                if (_hasContent && _isFlushDue)
+                    return Flush;
             }
             return null;
         }
@@ -325,6 +338,13 @@ internal sealed class ContentDriver : IDisposable
             Read(() => _fillsDevice = false);
             throw;
         }
+    }
+
+    // In a process of its own, because the launcher could not exit while a thread waits for a frozen device.
+    private void Flush()
+    {
+        Read(() => _isFlushDue = false);
+        DiskTool.Run("sync", "--file-system", _paths.Root);
     }
 
     private void Tidy()

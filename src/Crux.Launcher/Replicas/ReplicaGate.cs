@@ -1,5 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
+using Crux.Linux;
 
 namespace Crux.Launcher.Replicas;
 
@@ -10,7 +11,11 @@ namespace Crux.Launcher.Replicas;
 /// </remarks>
 public sealed class ReplicaGate(VolumeStore volumes)
 {
+    /// <summary>For so long after its start, a program may still be setting up its folder.</summary>
+    private const int SetupMs = 120_000;
+
     private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _admittedAtMs = [];
     private readonly Dictionary<string, FolderAccess> _access = [];
     private readonly Dictionary<IFolderUser, string[]> _users = [];
     private readonly HashSet<string> _frozen = [];
@@ -59,8 +64,11 @@ public sealed class ReplicaGate(VolumeStore volumes)
         lock (_gate)
         {
             Demand(owners, replicated);
-            if (owners.Where(IsOpen).ToArray() is [_, ..] open)
-                _users[user] = open;
+            if (owners.Where(IsOpen).ToArray() is not [_, ..] open)
+                return;
+            _users[user] = open;
+            foreach (var owner in user is FolderProgram ? [] : open)
+                _admittedAtMs[owner] = Libc.BootMs;
         }
     }
 
@@ -107,7 +115,16 @@ public sealed class ReplicaGate(VolumeStore volumes)
                 _access[owner] = value;
             else
                 _access.Remove(owner);
+            if (access is null or FolderAccess.Closed)
+                _admittedAtMs.Remove(owner);
         }
+    }
+
+    /// <summary>Whether an instance has started on the folder a short time ago.</summary>
+    internal bool HasNewUser(string owner)
+    {
+        lock (_gate)
+            return _admittedAtMs.TryGetValue(owner, out var atMs) && Libc.BootMs < atMs + SetupMs;
     }
 
     /// <summary>Pauses the users of these folders, and lets all others go on.</summary>
@@ -130,6 +147,13 @@ public sealed class ReplicaGate(VolumeStore volumes)
                 }
             }
         }
+    }
+
+    /// <summary>Pauses the users of these folders until the next <see cref="Pause"/>, and lets none go on.</summary>
+    internal void PauseAlso(IEnumerable<string> owners)
+    {
+        lock (_gate)
+            Pause([.. _frozen, .. owners]);
     }
 
     /// <summary>Evicts a folder's users, and returns whether it had any.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
+using Crux.Linux;
 
 namespace Crux.Launcher.Replicas;
 
@@ -14,11 +15,13 @@ internal sealed class ReplicaTable
     private readonly KeyedLock _commands = new();
     private readonly Lock _observing = new(),
         _minors = new();
+    private readonly WakeDoubt _doubt = new();
     private readonly ReplicaSite _site;
     private readonly ReplicaStore _store;
     private readonly ReplicaSupport _support;
     private readonly Action _changed;
     private volatile List<ReplicaView> _views = [];
+    private volatile List<OrphanedCopy> _orphans = [];
     private volatile bool _isShuttingDown;
     private long _callerBootMs;
 
@@ -38,6 +41,8 @@ internal sealed class ReplicaTable
     }
 
     public IReadOnlyList<ReplicaView> Views => _views;
+
+    public IReadOnlyList<OrphanedCopy> Orphans => _orphans;
 
     public bool CanReplicate { get; private set; }
 
@@ -134,10 +139,16 @@ internal sealed class ReplicaTable
     {
         lock (_observing)
         {
+            // Before all else, because the instances have woken too.
+            if (_doubt.Look(Libc.BootMs, _views) is [_, ..] woken)
+                _site.Gate.PauseAlso(woken);
             var copies = _copies.Values.OrderBy(copy => copy.Owner, StringComparer.Ordinal).ToList();
             var devices = copies.Count > 0 ? DrbdDevice.ReadAll() : [];
             copies.ForEach(copy => copy.Observe(devices));
-            var stale = copies.Where(copy => copy.Status.MayBeStale).Select(copy => copy.Owner).ToList();
+            var stale = copies
+                .Where(copy => copy.Status.MayBeStale || _doubt.Covers(copy.View))
+                .Select(copy => copy.Owner)
+                .ToList();
             _site.Gate.Pause(stale);
             var views = copies.ConvertAll(copy => copy.View);
             if (!views.SequenceEqual(_views))
@@ -160,7 +171,15 @@ internal sealed class ReplicaTable
             Observe();
             copy.Try(copy.Tend);
         }
+        // Entrypoints write settings without fsync. ext4 would keep those in memory for 30 s, and a failover find zeros.
+        foreach (var copy in _copies.Values.Where(copy => _site.Gate.HasNewUser(copy.Owner)))
+            copy.Content.FlushSoon();
         Link.Maintain();
+        var orphans = Retired.ListOrphans();
+        if (orphans.SequenceEqual(_orphans))
+            return;
+        _orphans = orphans;
+        _changed();
     }
 
     /// <inheritdoc cref="ContentDriver.Replace"/>
@@ -200,7 +219,7 @@ internal sealed class ReplicaTable
                 throw new InstanceRefusedException($"The copy of {call.Owner} has no finished export.");
             case ReplicaCommand.Retire or ReplicaCommand.Leave when copy is not null:
                 if (copy.TryTakeDown())
-                    copy.Try(() => Remove(copy, leaves: call.Command == ReplicaCommand.Leave));
+                    copy.Try(() => Remove(copy, call));
                 break;
             default:
                 copy?.Run(call, GiveMinor);
@@ -226,13 +245,15 @@ internal sealed class ReplicaTable
         }
     }
 
-    private void Remove(Replica copy, bool leaves)
+    private void Remove(Replica copy, ReplicaCall call)
     {
         var paths = PathsOf(copy.Owner);
         using var held = _site.Instances.LockVolumes(copy.Owner);
         copy.Content.AbandonImport();
-        if (leaves)
+        if (call.Command == ReplicaCommand.Leave)
             _store.Leave(paths);
+        else if (call.IsOrphan)
+            Retired.AddOrphan(paths.Folder, paths.Owner);
         else
             _store.Retire(paths);
         _copies.TryRemove(copy.Owner, out _);

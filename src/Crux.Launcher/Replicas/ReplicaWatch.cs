@@ -25,11 +25,15 @@ internal sealed class ReplicaWatch(Action<string> log) : IDisposable
     public void Observe(ReplicaTable table, CancellationToken stopping)
     {
         using var registration = stopping.Register(Wake);
+        var isUrgent = false;
         while (!stopping.IsCancellationRequested)
         {
             var isFrozen = false;
             Try(() => isFrozen = table.Observe());
             var hasCopies = table.Views.Count > 0;
+            // When the machine wakes from a pause, this thread must run before the instances do.
+            if (hasCopies && !isUrgent)
+                isUrgent = ThreadNice.TryRunFirst();
             Try(() => Listen(hasCopies));
             // Without events, a freeze must still be seen at once.
             var periodMs = isFrozen || _events is null ? FrozenPeriodMs : PeriodMs;

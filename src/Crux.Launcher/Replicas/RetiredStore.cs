@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Launching;
 using Crux.Linux;
@@ -12,21 +13,23 @@ internal sealed class RetiredStore(string launcher)
     private static readonly TimeSpan Keep = TimeSpan.FromDays(1);
 
     private readonly Lock _deleting = new();
+    private readonly string _orphans = Path.Combine(LauncherSite.VolumesIn(launcher), ".orphans-v1");
 
     public string Root { get; } = RootIn(launcher);
 
     public static string RootIn(string launcher) => Path.Combine(LauncherSite.VolumesIn(launcher), ".retired-v1");
 
-    public void Add(string folder, string owner)
-    {
-        Directory.CreateDirectory(Root, Modes.Private);
-        var stamp = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        while (Directory.Exists(Path.Combine(Root, $"{owner}@{stamp}")))
-            stamp++;
-        Directory.Move(folder, Path.Combine(Root, $"{owner}@{stamp}"));
-        Libc.Flush(Root);
-        Libc.Flush(Path.GetDirectoryName(folder)!);
-    }
+    public void Add(string folder, string owner) => MoveInto(Root, folder, owner);
+
+    /// <summary>Sets a copy aside where nothing deletes it.</summary>
+    public void AddOrphan(string folder, string owner) => MoveInto(_orphans, folder, owner);
+
+    public List<OrphanedCopy> ListOrphans() =>
+        [
+            .. FoldersIn(_orphans)
+                .Order(StringComparer.Ordinal)
+                .Select(path => new OrphanedCopy { Owner = Path.GetFileName(path).Split('@')[0], Path = path }),
+        ];
 
     public void Expire()
     {
@@ -39,11 +42,25 @@ internal sealed class RetiredStore(string launcher)
 
     public void Remove(string owner) => Delete((name, _) => name == owner);
 
+    private static string[] FoldersIn(string root) => Directory.Exists(root) ? Directory.GetDirectories(root) : [];
+
+    private static void MoveInto(string root, string folder, string owner)
+    {
+        Directory.CreateDirectory(root, Modes.Private);
+        Libc.Flush(Path.GetDirectoryName(root)!);
+        var stamp = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        while (Directory.Exists(Path.Combine(root, $"{owner}@{stamp}")))
+            stamp++;
+        Directory.Move(folder, Path.Combine(root, $"{owner}@{stamp}"));
+        Libc.Flush(root);
+        Libc.Flush(Path.GetDirectoryName(folder)!);
+    }
+
     private long Delete(Func<string, long, bool> isDue)
     {
         lock (_deleting)
         {
-            var due = (Directory.Exists(Root) ? Directory.GetDirectories(Root) : [])
+            var due = FoldersIn(Root)
                 .Where(path =>
                     Path.GetFileName(path).Split('@') is [var owner, var number]
                     && long.TryParse(number, CultureInfo.InvariantCulture, out var stamp)

@@ -118,8 +118,6 @@ public static class VolumeSnapshots
             : null;
         if (refusal is not null)
             throw new Failure(ExitCode.Refused, $"Nothing was changed. {refusal}");
-        if (replicas is not null && recovery.IsLost)
-            session.Warn($"If a node returns with an old copy of {owner}, it keeps that for one day only.");
         var order = new RestoreOrder
         {
             Snapshot = snapshot.Id,

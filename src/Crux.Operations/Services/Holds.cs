@@ -126,7 +126,11 @@ public static class Holds
     {
         var preview = await client.Calls.PreviewAsync(new() { Release = true }, client.Options(cancellationToken));
         // A preview also lists the services that no node can take, and a release does nothing to them.
-        return new PreviewReply { Services = { preview.Services.Where(service => service.Steps.Count > 0) } };
+        return new PreviewReply
+        {
+            Services = { preview.Services.Where(service => service.Steps.Count > 0) },
+            Copies = { preview.Copies },
+        };
     }
 
     private static string NameOf(HoldCause cause) =>

@@ -17,7 +17,10 @@ public sealed class ReplicaAccess(PicketSystem picket)
     /// <summary>As the launcher has last reported them.</summary>
     public IReadOnlyList<ReplicaView> Copies => picket.Last.Replicas;
 
-    /// <summary>Gives a value now, and whenever <see cref="Copies"/> may have changed.</summary>
+    /// <inheritdoc cref="Copies"/>
+    public IReadOnlyList<OrphanedCopy> Orphans => picket.Last.OrphanedCopies;
+
+    /// <summary>Gives a value now, and whenever those may have changed.</summary>
     public IAsyncEnumerable<object> WatchAsync(CancellationToken cancellationToken) =>
         picket.Link.WatchAsync(cancellationToken);
 

@@ -31,6 +31,7 @@ public sealed class ReplicaDriver(NodeContext node, IGroupInfo info, ReplicaAcce
     public void AddTo(DeanReport report)
     {
         report.Replicas.AddRange(Copies.Select(copy => new ReplicaView(copy) { ApartSinceBootMs = 0 }));
+        report.OrphanedCopies.AddRange(access?.Orphans ?? []);
         foreach (var (owner, job) in _jobs)
         {
             if (job.Driver.Problem is { } problem)
@@ -59,11 +60,14 @@ public sealed class ReplicaDriver(NodeContext node, IGroupInfo info, ReplicaAcce
     private async Task FollowLauncherAsync(Action changed, CancellationToken cancellationToken)
     {
         IReadOnlyList<ReplicaView> known = [];
+        IReadOnlyList<OrphanedCopy> knownOrphans = [];
         await foreach (var _ in access!.WatchAsync(cancellationToken))
         {
             var copies = Copies;
-            if (copies.SequenceEqual(known))
+            var orphans = access.Orphans;
+            if (copies.SequenceEqual(known) && orphans.SequenceEqual(knownOrphans))
                 continue;
+            knownOrphans = orphans;
             foreach (var copy in copies.Except(known))
                 _jobs.GetValueOrDefault(copy.Owner)?.Driver.Review();
             known = copies;

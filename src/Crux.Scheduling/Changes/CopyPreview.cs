@@ -54,9 +54,9 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
                 new()
                 {
                     Volume = volume.Words,
-                    BeforeBytes = sizes[volume.Id].DefaultIfEmpty().Max(),
+                    BeforeBytes = SizeBefore(volume, sizes[volume.Id].DefaultIfEmpty().Max()),
                     AfterBytes = volume.SizeBytes,
-                    HasData = Intent.Volumes.GetValueOrDefault($"{volume.Id}") is { Created: true },
+                    HasData = HasData(volume),
                 };
         }
         if (gainsAny && FindNoMajority() is { } problem)
@@ -73,6 +73,32 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
             );
         reply.Objections.AddRange(refusals.Distinct().Select(text => new ListObjection { Text = text }));
     }
+
+    /// <summary>Adds the volumes that the list has given two copies, and whose stop for that is still to come.</summary>
+    public void AddPendingTo(PreviewReply reply)
+    {
+        var volumes = UnitsOf(list).SelectMany(unit => unit.Volumes).DistinctBy(it => it.Id);
+        reply.Copies.AddRange(
+            from volume in volumes
+            let stage = StageOf(volume)
+            where volume.SizeBytes > 0 && HasData(volume)
+            where stage is null or ReplicaStage.Removed or ReplicaStage.Importing
+            select new CopyChange
+            {
+                Volume = volume.Words,
+                AfterBytes = volume.SizeBytes,
+                HasData = true,
+            }
+        );
+    }
+
+    private ReplicaStage? StageOf(SizedVolume volume) => Intent.Replicas.GetValueOrDefault(volume.Id.Owner)?.Stage;
+
+    private bool HasData(SizedVolume volume) => Intent.Volumes.GetValueOrDefault($"{volume.Id}") is { Created: true };
+
+    // After a failed attempt it still has one copy, so another size is a new attempt.
+    private long SizeBefore(SizedVolume volume, long listed) =>
+        listed != volume.SizeBytes && StageOf(volume) == ReplicaStage.Removed ? 0 : listed;
 
     private static string RulesOf(Service service) => string.Join('\n', service.Where.Select(set => set.Text));
 

@@ -120,6 +120,8 @@ public sealed class PlanPreview
         );
         if (_list is not null)
             new CopyPreview(_situation, _list, table, _request.Store).AddTo(reply);
+        foreach (var list in _intent.Lists.Values.Where(it => _request.Release && it.WithReplicas.Count > 0))
+            new CopyPreview(_situation, list, table, store: null).AddPendingTo(reply);
         return reply;
     }
 

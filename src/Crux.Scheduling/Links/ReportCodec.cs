@@ -56,6 +56,7 @@ public sealed class ReportCodec
             Moves = rest.Moves,
             Replicas = { rest.Replicas },
             ReplicaProblems = { rest.ReplicaProblems },
+            OrphanedCopies = { rest.OrphanedCopies },
             DiskUsers = rest.DiskUsers,
             Level = rest.Level,
             StoreId = rest.StoreId,

@@ -32,6 +32,8 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
             return (set is { Restored: false } ? null : Adopt()) ?? Create(set) ?? set;
 
         var folder = new ReplicatedFolder(owner, set, situation.Intent, situation.Book);
+        if (folder.IsSuperseded)
+            return Supersede(folder);
         if (IsAbandoned(folder))
             return new PairStages(folder, situation, users, _size).Remove();
         if (set.Restored)
@@ -47,6 +49,16 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
         next.WantedPrimary = choice.Choose() is { } wanted ? BytesOf(wanted) : ByteString.Empty;
         Note = Note with { Delay = choice.Delay ?? Note.Delay, TakeoverProblem = choice.TakeoverProblem ?? "" };
         ReplaceSecondary(folder, next);
+        return next;
+    }
+
+    // A copy that is away may have writes that the snapshot lacks, and nobody has agreed to lose those.
+    private ReplicaSet Supersede(ReplicatedFolder folder)
+    {
+        ReplicaPlace[] places = [folder.Set.Primary, folder.Set.Secondary];
+        var away = places.Where(place => !folder.IsConnected(NodeOf(place.NodeId)));
+        var next = new PairStages(folder, situation, users, _size).Remove();
+        next.Orphans.AddRange(away.Select(place => place.Serial));
         return next;
     }
 
@@ -114,6 +126,7 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
             StageId = PairStages.NewId(situation),
             PlainNode = BytesOf(home),
             ChosenUnixMs = situation.NowUnixMs,
+            Orphans = { last?.Orphans ?? [] },
         };
     }
 
@@ -140,8 +153,6 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
     private bool IsAbandoned(ReplicatedFolder folder)
     {
         var set = folder.Set;
-        if (folder.IsSuperseded)
-            return true;
         if (set.Restored)
             return HasNoCopy(folder.Primary) && HasNoCopy(folder.Secondary) && !HasCopyElsewhere();
         // Nothing was written yet, so it can begin again with another node.

@@ -1,5 +1,6 @@
 using Crux.Contracts.Instances;
 using Crux.Intent;
+using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Pairs;
 using Crux.Scheduling.Replication;
@@ -84,6 +85,20 @@ internal static class ReplicaViews
                 yield return full;
         }
     }
+
+    /// <summary>Copies that have returned after a snapshot took their place.</summary>
+    public static IEnumerable<Trouble> FindOrphans(Situation situation) =>
+        from node in situation.Book.Nodes.Values
+        from orphan in node.Report.OrphanedCopies
+        select new Trouble
+        {
+            Kind = "copy-orphaned",
+            Subject = orphan.Owner,
+            Text =
+                $"{node.Inventory.Name} keeps a copy of {orphan.Owner} from before a restore. It may have newer data than the snapshot.",
+            Advice =
+                $"To read it there, run 'mount -o loop {orphan.Path}/data /mnt'. Delete {orphan.Path} when you no longer need it.",
+        };
 
     public static PairNote NoteOf(string owner, ProctorSnapshot snapshot) =>
         snapshot.Outcomes.GetValueOrDefault(owner[..owner.LastIndexOf('.')])?.CopyNotes.GetValueOrDefault(owner)

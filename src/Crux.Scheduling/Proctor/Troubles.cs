@@ -34,6 +34,7 @@ internal static class Troubles
         List<Trouble> others =
         [
             .. ReplicaViews.FindTroubles(snapshot, horde),
+            .. horde.Length > 0 ? [] : ReplicaViews.FindOrphans(situation),
             .. stale,
             .. deferred,
             .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot),

@@ -15,6 +15,17 @@ public sealed class CopyKeeper(NodeId self, string owner)
 
     public CopyStep Next(Instant now, CopyFacts facts)
     {
+        var step = Decide(now, facts);
+        if (step.Call is { Command: ReplicaCommand.Retire } call)
+            call.IsOrphan = facts.Set!.Orphans.Contains(facts.Copy!.Id.Serial);
+        return step;
+    }
+
+    /// <summary>Tells it that the store has taken its last swap.</summary>
+    public void Won(long revision) => _arbiter.Won(_swapped! with { Epoch = revision });
+
+    private CopyStep Decide(Instant now, CopyFacts facts)
+    {
         var status = facts.Copy is { } copy ? StatusOf(copy, facts.BootMs) : null;
         // What a later release has recorded is as good as unknown.
         var set = facts.Set is { Version: ReplicaSets.Version } known ? known : null;
@@ -34,9 +45,6 @@ public sealed class CopyKeeper(NodeId self, string owner)
                 return new() { Call = call, IsSettled = call is null && IsSettled(status, set, step) };
         }
     }
-
-    /// <summary>Tells it that the store has taken its last swap.</summary>
-    public void Won(long revision) => _arbiter.Won(_swapped! with { Epoch = revision });
 
     private static ReplicaStatus StatusOf(ReplicaView copy, long bootMs) =>
         new(IdOf(copy.Id), IdOf(copy.Peer))

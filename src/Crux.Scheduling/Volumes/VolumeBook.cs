@@ -301,6 +301,9 @@ public sealed class VolumeBook
                 $"group info to record the volume {id}",
             var binding when NodeOf(binding) != node || !IsConnected(node) =>
                 $"{binding.Node}, which has the volume {id}",
+            // The restore of a site may be bringing it back, so this advises no removal.
+            { Created: true } binding when !_paths.ContainsKey((id, node)) && _intent.StoreHold is not null =>
+                $"the volume {id}, which {binding.Node} does not report yet. See 'crux volume ls'",
             { Created: true } binding when !_paths.ContainsKey((id, node)) =>
                 $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
             _ => null,

@@ -187,6 +187,45 @@ public sealed class ReplicaRulesTests : IDisposable
     }
 
     [Fact]
+    public void Nothing_deletes_an_orphaned_copy()
+    {
+        var retired = new RetiredStore(_folder);
+        var copy = Directory.CreateDirectory(new ReplicaPaths(_folder, Owner).Folder).FullName;
+        File.WriteAllText(Path.Combine(copy, "data"), "orders");
+
+        retired.AddOrphan(copy, Owner);
+        retired.Prune();
+        retired.Remove(Owner);
+
+        var orphan = Assert.Single(retired.ListOrphans());
+        Assert.Equal((Owner, "orders"), (orphan.Owner, File.ReadAllText(Path.Combine(orphan.Path, "data"))));
+    }
+
+    [Fact]
+    public void A_primary_that_has_stood_still_is_paused_until_its_peer_has_had_to_answer()
+    {
+        var primary = new ReplicaView
+        {
+            Owner = Owner,
+            Primary = true,
+            Link = CopyLink.Connected,
+        };
+        var alone = new ReplicaView(primary) { Owner = "alone1.0", Permit = true };
+        var doubt = new WakeDoubt();
+        Assert.Empty(doubt.Look(50_000, []));
+        Assert.Empty(doubt.Look(52_900, [primary, alone]));
+        Assert.False(doubt.Covers(primary));
+
+        Assert.Equal([Owner], doubt.Look(60_000, [primary, alone]));
+        doubt.Look(62_600, [primary, alone]);
+        Assert.Equal((true, false), (doubt.Covers(primary), doubt.Covers(alone)));
+        Assert.False(doubt.Covers(new(primary) { Permit = true }));
+
+        doubt.Look(63_000, [primary, alone]);
+        Assert.False(doubt.Covers(primary));
+    }
+
+    [Fact]
     public void No_program_of_the_machine_reaches_a_copys_address()
     {
         Assert.SkipUnless(NetworkNamespace.MayBeCreated() && Nft.IsInstalled, "It needs root and nft.");

@@ -81,10 +81,14 @@ public sealed class ConversionTests
         Assert.Equal(pids, site.Flock.Pids("db1"));
         Assert.Contains("have no second copy yet: the last attempt has failed. The files do not fit.", site.Troubles);
 
+        var pending = Assert.Single(site.Flock.Preview(new() { Release = true }).Copies);
+        Assert.Equal((0, 1L << 30, true), (pending.BeforeBytes, pending.AfterBytes, pending.HasData));
+
         site.CopyOn(node).ImportProblem = "";
         site.Flock.Apply(FailoverTests.Database.Replace("1GiB", "2GiB"));
         site.Flock.Run(30);
         Assert.True(site.IsRedundant);
+        Assert.Empty(site.Flock.Preview(new() { Release = true }).Copies);
     }
 
     [Fact]
@@ -113,7 +117,7 @@ public sealed class ConversionTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_restored_after_the_loss_of_both_nodes_gets_new_copies()
+    public void A_snapshot_that_is_restored_after_the_loss_of_both_nodes_gets_new_copies_and_the_old_ones_are_kept()
     {
         var site = new MirroredFlock(FailoverTests.Database, nodes: 5).Settle();
         var lost = new[] { site.PrimaryOf(), site.SecondaryOf() };
@@ -130,6 +134,10 @@ public sealed class ConversionTests
         site.Settle();
         Assert.Equal(heir.Name, site.Flock.Where("db1"));
         Assert.DoesNotContain(site.SecondaryOf(), lost);
+
+        Array.ForEach(lost, node => node.PowerOn());
+        site.Flock.Run(30);
+        Assert.Equal(lost.ToHashSet(), site.Nodes.Where(node => site.CopyOn(node).HasOrphan).ToHashSet());
     }
 
     private static MirroredFlock Start()

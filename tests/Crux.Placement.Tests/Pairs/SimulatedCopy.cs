@@ -32,6 +32,8 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
     /// <summary>Null if the node has no plain folder.</summary>
     public BigInteger? Plain { get; set; }
 
+    public bool HasOrphan { get; private set; }
+
     public bool IsDiskBroken { get; set; }
 
     /// <summary>Why an import fails; empty if it doesn't.</summary>
@@ -106,6 +108,7 @@ internal sealed class SimulatedCopy(SimulatedNode node, string owner, SortedSet<
                 break;
             case ReplicaCommand.Retire or ReplicaCommand.Leave:
                 Plain = call.Command == ReplicaCommand.Leave ? _exported!.Value : Plain;
+                HasOrphan |= call.IsOrphan;
                 Drbd?.Connection?.End();
                 (_disk, Drbd, _exported) = (null, null, null);
                 break;

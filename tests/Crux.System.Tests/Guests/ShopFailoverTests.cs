@@ -34,7 +34,9 @@ public sealed class ShopFailoverTests
             var load = site.Start("client", "python3", $"{ShopImages.Sources}/load.py", $"http://{Address}", Host, "1");
             await WhenOrderedAsync(site, load);
 
-            foreach (var node in GuestSite.Nodes)
+            // The database's first, while what its entrypoint has written may still be in memory only.
+            var first = await FindDatabaseAsync(site);
+            foreach (var node in GuestSite.Nodes.OrderBy(it => it != first))
             {
                 var start = Order.Now;
                 await site.DoAsync("off", $"{node}");
@@ -71,6 +73,12 @@ public sealed class ShopFailoverTests
         var routed = text.Replace(Ports, $"{Ports}    x-crux: [route \"http://{Host}\"]\n", StringComparison.Ordinal);
         await File.WriteAllTextAsync(path, Redundancy + routed, Cancel);
         return path;
+    }
+
+    private static async Task<int> FindDatabaseAsync(GuestSite site)
+    {
+        var instances = await site.CruxAsync("ps", "shop-db");
+        return GuestSite.Nodes.Single(node => instances.Contains($" node{node} ", StringComparison.Ordinal));
     }
 
     private static Task<TimeSpan> WhenNoMachineMattersAsync(GuestSite site) =>

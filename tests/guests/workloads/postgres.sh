@@ -5,8 +5,9 @@ cd "$1"
 if [ ! -d cluster ]; then
     rm -rf new
     "$bin/initdb" --pgdata new --username shop --auth trust --no-sync --no-locale --wal-segsize 4
-    echo 'host all all all trust' >>new/pg_hba.conf
     mv new cluster
     sync -f cluster
+    # As the entrypoint of PostgreSQL's image does, without fsync.
+    echo 'host all all all trust' >>cluster/pg_hba.conf
 fi
 exec "$bin/postgres" -D cluster -h '*' -p "$2" -k ""
