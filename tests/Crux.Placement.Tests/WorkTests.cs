@@ -3,6 +3,7 @@ using Crux.Placement.Tests.Simulation;
 namespace Crux.Placement.Tests;
 
 /// <summary>Work follows the change. These count plans and bytes, and never time.</summary>
+[Trait("Length", "Long")]
 public sealed class WorkTests
 {
     private static readonly string Padding = new('a', 80);
@@ -33,7 +34,6 @@ public sealed class WorkTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Length", "Long")]
     public void A_change_of_all_services_has_one_check_of_fit_and_a_bounded_number_of_plans_for_each(bool withTable)
     {
         var flock = Started(20, ListOf(1_000, count: 2));

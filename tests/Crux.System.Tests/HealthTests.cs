@@ -7,6 +7,7 @@ using Grpc.Core;
 namespace Crux.System.Tests;
 
 /// <summary>The availability history over real processes: what <c>crux health</c> tells is what the registry told, and a restart forgets nothing.</summary>
+[Trait("Length", "Long")]
 public sealed class HealthTests
 {
     [Fact]
@@ -54,7 +55,6 @@ public sealed class HealthTests
     }
 
     [Fact]
-    [Trait("Length", "Long")]
     public async Task A_flock_that_was_switched_off_knows_what_was_before_and_that_nobody_kept_the_record_meanwhile()
     {
         var stopping = TestContext.Current.CancellationToken;

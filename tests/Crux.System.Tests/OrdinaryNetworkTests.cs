@@ -4,6 +4,7 @@ using static Crux.System.Tests.Consultation;
 namespace Crux.System.Tests;
 
 /// <summary>Machines with two interfaces, without a carrier, or behind a path that drops large packets.</summary>
+[Trait("Length", "Long")]
 public sealed class OrdinaryNetworkTests
 {
     // As in Vagrant: the same address and the default route on every machine's other interface.

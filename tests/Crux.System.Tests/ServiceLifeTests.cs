@@ -2,6 +2,7 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests;
 
+[Trait("Length", "Long")]
 public sealed class ServiceLifeTests
 {
     private const long SomeCalls = 100;

@@ -3,6 +3,7 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests;
 
+[Trait("Length", "Long")]
 public sealed class SwarmTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

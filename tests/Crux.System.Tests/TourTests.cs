@@ -4,6 +4,7 @@ using Crux.System.Tests.Lab;
 namespace Crux.System.Tests;
 
 /// <summary><c>fulcrum up</c>, as <c>./try</c> runs it.</summary>
+[Trait("Length", "Long")]
 public sealed class TourTests
 {
     private const int Interrupted = 130;
@@ -15,7 +16,6 @@ public sealed class TourTests
     [InlineData(5)]
     [InlineData(2)]
     [InlineData(1)]
-    [Trait("Length", "Long")]
     public async Task The_tour_holds_and_says_so_in_json(int nodes)
     {
         var stopping = TestContext.Current.CancellationToken;
@@ -42,7 +42,6 @@ public sealed class TourTests
     [InlineData("registers")]
     [InlineData("galumph2_4 starts")]
     [InlineData("is gone")]
-    [Trait("Length", "Long")]
     public Task Ctrl_c_ends_the_tour_at_the_other_steps_too(string moment) => Ctrl_c_at_any_point_ends_the_tour_at_once_and_leaves_nothing(moment);
 
     [Theory]

@@ -4,6 +4,7 @@ using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Tests.Flock;
 
+[Trait("Length", "Long")]
 public sealed class DepartureStories
 {
     [Theory]

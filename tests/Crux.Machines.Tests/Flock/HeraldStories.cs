@@ -6,6 +6,7 @@ using Crux.Machines.Flock.Membership;
 namespace Crux.Machines.Tests.Flock;
 
 /// <summary>One more machine comes to a small flock that has long had its keys.</summary>
+[Trait("Length", "Long")]
 public sealed class HeraldStories
 {
     private const int Members = 40, Late = 200;

@@ -4,6 +4,7 @@ using Crux.Machines.Flock.Gossip;
 namespace Crux.Machines.Tests.Flock;
 
 /// <summary>A newcomer to many asks many; who only says that there are many gets little out of it.</summary>
+[Trait("Length", "Long")]
 public sealed class HungerStories
 {
     /// <summary>More than are told everything: a newcomer among up to 64 is shown all without asking.</summary>

@@ -3,6 +3,7 @@ using Crux.Simulator.Anchors;
 namespace Crux.Simulator.Tests.Anchors;
 
 /// <summary>The anchors' models at sizes that take a second; the calibration at 2,000 nodes is <c>bench/run anchors</c>.</summary>
+[Trait("Length", "Long")]
 public sealed class AnchorTests
 {
     private static readonly AnchorOptions Hundred = new() { Seed = 1, Nodes = 100 };

@@ -5,6 +5,7 @@ using Crux.Simulator.Scenarios.Running;
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>What it costs that each node now and then hears nothing for a second.</summary>
+[Trait("Length", "Long")]
 public sealed class BurstTests
 {
     /// <summary>Datagrams a node and second, of all kinds, answers included.</summary>

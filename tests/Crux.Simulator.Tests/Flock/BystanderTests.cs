@@ -3,6 +3,7 @@ using Crux.Machines.Flock.Events;
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>What befalls some of a small flock does not make the others lose each other (ADR 0046).</summary>
+[Trait("Length", "Long")]
 public sealed class BystanderTests
 {
     private const ulong Seeds = 4;

@@ -1,5 +1,6 @@
 namespace Crux.Simulator.Tests.Flock;
 
+[Trait("Length", "Long")]
 public sealed class ColdStartTests
 {
     public static TheoryData<int, double> SizesAndLosses => new MatrixTheoryData<int, double>([1, 2, 3, 5, 16], [0, 0.05, 0.20]);

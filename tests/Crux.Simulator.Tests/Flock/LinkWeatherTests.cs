@@ -4,6 +4,7 @@ using Crux.Simulator.Network;
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>Each way of each link has outages of its own: of 1.6 s at most, and 2.4 s apart at least (ADR 0072).</summary>
+[Trait("Length", "Long")]
 public sealed class LinkWeatherTests
 {
     private const double Worst = 2.4;

@@ -4,6 +4,7 @@ using Crux.Machines.Flock.Events;
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>Members that hear well, and of whose own datagrams few arrive.</summary>
+[Trait("Length", "Long")]
 public sealed class MutenessTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

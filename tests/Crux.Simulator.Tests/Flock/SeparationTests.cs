@@ -1,6 +1,7 @@
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>The world's own invariants fail a history in which a node takes in one of another flock; these stories give it the chance.</summary>
+[Trait("Length", "Long")]
 public sealed class SeparationTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Crux.Simulator.Scenarios.Running;
 namespace Crux.Simulator.Tests.Flock;
 
 /// <summary>Nodes that get too little of a processor: each is late, none is dead.</summary>
+[Trait("Length", "Long")]
 public sealed class StarvationTests
 {
     private const int Nodes = 50;
@@ -20,7 +21,6 @@ public sealed class StarvationTests
     [InlineData(3, 0.3, 2.5, 0.3)]
     [InlineData(4, 0.3, 2.5, 0.3)]
     [InlineData(5, 0.1, 1.2, 0.9)]
-    [Trait("Length", "Long")]
     public void A_flock_that_stutters_for_half_a_minute_is_whole_soon_after(ulong seed, double shortest, double longest, double chance)
     {
         using var story = Scenario.Of(seed, Nodes, new() { Loss = 0.002 });
@@ -97,7 +97,6 @@ public sealed class StarvationTests
 
     /// <summary>Each asked again before it had read the answer, and told again what the others had not come to yet.</summary>
     [Fact]
-    [Trait("Length", "Long")]
     public void Slow_nodes_that_start_together_do_not_drown_each_other_in_repeats()
     {
         using var story = Scenario.Of(1, Nodes, new() { Processing = TimeSpan.FromMilliseconds(20) });

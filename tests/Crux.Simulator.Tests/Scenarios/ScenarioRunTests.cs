@@ -5,6 +5,7 @@ using Crux.Simulator.Scenarios.Running;
 
 namespace Crux.Simulator.Tests.Scenarios;
 
+[Trait("Length", "Long")]
 public sealed class ScenarioRunTests
 {
     /// <summary>What ships, on flocks small enough for every build.</summary>
@@ -49,7 +50,6 @@ public sealed class ScenarioRunTests
     [InlineData("sick-deaf-long", 24)]
     [InlineData("leader-pause", 60)]
     [InlineData("half-crash", 40)]
-    [Trait("Length", "Long")]
     public void The_longer_scenarios_hold_on_a_small_flock(string name, int nodes) => What_ships_holds_on_a_small_flock(name, nodes);
 
     [Theory]
@@ -71,7 +71,6 @@ public sealed class ScenarioRunTests
 
     /// <summary>One answered its eviction by a new life: its beats had ceased before they were few (579), some more had just come (33), or it asked those who were still to evict it (38).</summary>
     [Theory, InlineData(33), InlineData(38)]
-    [Trait("Length", "Long")]
     public void Ten_of_a_thousand_whose_trial_shows_them_deaf_stay_out(ulong seed) => A_node_whose_trial_shows_it_deaf_stays_out(1_000, 10, seed);
 
     [Theory, InlineData(30, 1, 579)]
@@ -106,7 +105,6 @@ public sealed class ScenarioRunTests
 
     /// <summary>Found by these seeds: a survey never ended, and one of the two showed all three hundred as alive.</summary>
     [Theory, InlineData(2), InlineData(3)]
-    [Trait("Length", "Long")]
     public void Two_that_are_cut_off_together_find_that_out(ulong seed) =>
         AssertHeld(new ScenarioRun(ScenarioLibrary.Read("small-island"), seed).Run(TestContext.Current.CancellationToken));
 
@@ -120,7 +118,6 @@ public sealed class ScenarioRunTests
 
     /// <summary>In so many blocks of one member each views are compared at once and more often; otherwise this takes over two seconds.</summary>
     [Fact]
-    [Trait("Length", "Long")]
     public void Hundreds_of_scattered_members_see_each_other_soon()
     {
         var result = new ScenarioRun(ScenarioLibrary.Read("cold-1k-scattered") with { Nodes = 600 }, 1).Run(TestContext.Current.CancellationToken);
@@ -135,7 +132,6 @@ public sealed class ScenarioRunTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
-    [Trait("Length", "Long")]
     public void A_crash_is_soon_known_to_those_who_lack_the_keys_that_prove_it(ulong seed)
     {
         var scenario = ScenarioLibrary.Read("crash-10k-loss30") with { Nodes = 1_200 };
@@ -159,7 +155,6 @@ public sealed class ScenarioRunTests
     /// seconds nothing else. It took 6.5 s.
     /// </summary>
     [Fact]
-    [Trait("Length", "Long")]
     public void Those_who_were_evicted_beyond_a_split_come_back_at_once()
     {
         var scenario = ScenarioReader.Read("split", """
@@ -249,7 +244,6 @@ public sealed class ScenarioRunTests
     }
 
     [Fact]
-    [Trait("Length", "Long")]
     public void One_seed_gives_one_history_whatever_runs_beside_it()
     {
         var scenario = ScenarioLibrary.Read("mishaps");

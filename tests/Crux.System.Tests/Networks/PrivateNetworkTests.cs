@@ -4,6 +4,7 @@ using Crux.System.Tests.Running;
 namespace Crux.System.Tests.Networks;
 
 /// <summary>One story on three nodes. The instances run on the first two; the third is a client, and can't make namespaces.</summary>
+[Trait("Length", "Long")]
 public sealed class PrivateNetworkTests
 {
     private const string Site = """

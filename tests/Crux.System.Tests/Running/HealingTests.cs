@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Crux.System.Tests.Running;
 
 /// <summary>Troubles that the flock mends or names by itself. The stories share one flock, and run side by side.</summary>
+[Trait("Length", "Long")]
 public sealed class HealingTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

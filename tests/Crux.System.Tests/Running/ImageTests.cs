@@ -2,6 +2,7 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests.Running;
 
+[Trait("Length", "Long")]
 public sealed class ImageTests
 {
     private const string Registry = "127.0.0.1:5000";

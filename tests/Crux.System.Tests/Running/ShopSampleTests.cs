@@ -2,6 +2,7 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests.Running;
 
+[Trait("Length", "Long")]
 public sealed class ShopSampleTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Crux.Machines.Flock.Detection;
 namespace Crux.Machines.Tests.Flock.Detection;
 
 /// <summary>Of three racks two don't hear each other, and the third hears both.</summary>
+[Trait("Length", "Long")]
 public sealed class EstrangementStories
 {
     private const int Rack = 10;

@@ -3,6 +3,7 @@ using Crux.Machines.Flock.Events;
 namespace Crux.Machines.Tests.Flock.Detection;
 
 /// <summary>An alarm must not outlive its reason, nor a dead member the patience of those who are well.</summary>
+[Trait("Length", "Long")]
 public sealed class LastingAlarmStories
 {
     /// <summary>

@@ -5,6 +5,7 @@ using Crux.Machines.Flock.Membership;
 namespace Crux.Machines.Tests.Flock.Detection;
 
 /// <summary>Who has seen a link fail asks for longer, and nobody else does (ADR 0072).</summary>
+[Trait("Length", "Long")]
 public sealed class WarinessStories
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(1.6);

@@ -2,6 +2,7 @@ using Crux.Machines.Flock.Authority;
 
 namespace Crux.Machines.Tests.Flock.Keys;
 
+[Trait("Length", "Long")]
 public sealed class LongAbsenceStories
 {
     /// <summary>It can't read the others, so it can't hear who leads; and it never met whoever signed their keys.</summary>

@@ -4,6 +4,7 @@ using Crux.Machines.Flock.Events;
 namespace Crux.Machines.Tests.Flock.Scan;
 
 /// <summary>A node that was evicted has to prove that it is well: to somebody.</summary>
+[Trait("Length", "Long")]
 public sealed class ProbationStories
 {
     /// <summary>Each proof that nobody answered began the next one, and counted as an answer: it asked sixty-four times a second for ever, and led nobody.</summary>
