@@ -20,6 +20,7 @@ public sealed class ReplicaGate(VolumeStore volumes)
     private readonly Dictionary<IFolderUser, string[]> _users = [];
     private readonly HashSet<string> _frozen = [];
     private readonly HashSet<IFolderUser> _paused = [];
+    private IReadOnlyList<string> _doubted = [];
 
     /// <summary>Those of which the node has a copy.</summary>
     public List<string> Owners
@@ -127,33 +128,25 @@ public sealed class ReplicaGate(VolumeStore volumes)
             return _admittedAtMs.TryGetValue(owner, out var atMs) && Libc.BootMs < atMs + SetupMs;
     }
 
-    /// <summary>Pauses the users of these folders, and lets all others go on.</summary>
+    /// <summary>Pauses the users of these folders and of the doubted ones, and lets all others go on.</summary>
     internal void Pause(IEnumerable<string> frozen)
     {
         lock (_gate)
         {
             _frozen.Clear();
             _frozen.UnionWith(frozen);
-            foreach (var (user, owners) in _users)
-            {
-                if (_frozen.Overlaps(owners))
-                {
-                    _paused.Add(user);
-                    user.SetPaused(true);
-                }
-                else if (_paused.Remove(user))
-                {
-                    user.SetPaused(false);
-                }
-            }
+            PauseUsers();
         }
     }
 
-    /// <summary>Pauses the users of these folders until the next <see cref="Pause"/>, and lets none go on.</summary>
-    internal void PauseAlso(IEnumerable<string> owners)
+    /// <summary>The same for the folders that may have lost their place while the machine stood still.</summary>
+    internal void Doubt(IReadOnlyList<string> owners)
     {
         lock (_gate)
-            Pause([.. _frozen, .. owners]);
+        {
+            _doubted = owners;
+            PauseUsers();
+        }
     }
 
     /// <summary>Evicts a folder's users, and returns whether it had any.</summary>
@@ -165,6 +158,22 @@ public sealed class ReplicaGate(VolumeStore volumes)
             foreach (var user in users.Where(only ?? (_ => true)))
                 user.Evict();
             return users.Count > 0;
+        }
+    }
+
+    private void PauseUsers()
+    {
+        foreach (var (user, owners) in _users)
+        {
+            if (_frozen.Overlaps(owners) || _doubted.Any(owners.Contains))
+            {
+                _paused.Add(user);
+                user.SetPaused(true);
+            }
+            else if (_paused.Remove(user))
+            {
+                user.SetPaused(false);
+            }
         }
     }
 

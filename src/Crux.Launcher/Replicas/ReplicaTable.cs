@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Launching;
-using Crux.Linux;
 
 namespace Crux.Launcher.Replicas;
 
@@ -15,7 +14,6 @@ internal sealed class ReplicaTable
     private readonly KeyedLock _commands = new();
     private readonly Lock _observing = new(),
         _minors = new();
-    private readonly WakeDoubt _doubt = new();
     private readonly ReplicaSite _site;
     private readonly ReplicaStore _store;
     private readonly ReplicaSupport _support;
@@ -48,6 +46,8 @@ internal sealed class ReplicaTable
 
     /// <summary>Whether <see cref="Tend"/> must not wait for its next turn.</summary>
     public bool HasUrgentWork => _copies.Values.Any(copy => copy.MustStandAlone);
+
+    public ReplicaGate Gate => _site.Gate;
 
     public ReplicaLink Link => _site.Link;
 
@@ -139,16 +139,10 @@ internal sealed class ReplicaTable
     {
         lock (_observing)
         {
-            // Before all else, because the instances have woken too.
-            if (_doubt.Look(Libc.BootMs, _views) is [_, ..] woken)
-                _site.Gate.PauseAlso(woken);
             var copies = _copies.Values.OrderBy(copy => copy.Owner, StringComparer.Ordinal).ToList();
             var devices = copies.Count > 0 ? DrbdDevice.ReadAll() : [];
             copies.ForEach(copy => copy.Observe(devices));
-            var stale = copies
-                .Where(copy => copy.Status.MayBeStale || _doubt.Covers(copy.View))
-                .Select(copy => copy.Owner)
-                .ToList();
+            var stale = copies.Where(copy => copy.Status.MayBeStale).Select(copy => copy.Owner).ToList();
             _site.Gate.Pause(stale);
             var views = copies.ConvertAll(copy => copy.View);
             if (!views.SequenceEqual(_views))

@@ -1,8 +1,9 @@
+using Crux.Launcher.Launching;
 using Crux.Linux;
 
 namespace Crux.Launcher.Replicas;
 
-/// <summary>The two loops that follow DRBD. One reads its states at each event, and never waits for a program. The other tends the copies.</summary>
+/// <summary>The loops that follow DRBD. One reads its states at each event, and never waits for a program. One tends the copies, and one watches the clock.</summary>
 internal sealed class ReplicaWatch(Action<string> log) : IDisposable
 {
     /// <summary>While a copy is frozen, its users are paused again and again, in case something has let them go on.</summary>
@@ -17,6 +18,7 @@ internal sealed class ReplicaWatch(Action<string> log) : IDisposable
     private readonly BootAlarm _observer = new(),
         _tender = new();
     private DrbdEvents? _events;
+    private Thread? _wakeWatch;
     private long _listenAtMs;
     private string _lastProblem = "";
 
@@ -25,15 +27,13 @@ internal sealed class ReplicaWatch(Action<string> log) : IDisposable
     public void Observe(ReplicaTable table, CancellationToken stopping)
     {
         using var registration = stopping.Register(Wake);
-        var isUrgent = false;
         while (!stopping.IsCancellationRequested)
         {
             var isFrozen = false;
             Try(() => isFrozen = table.Observe());
             var hasCopies = table.Views.Count > 0;
-            // When the machine wakes from a pause, this thread must run before the instances do.
-            if (hasCopies && !isUrgent)
-                isUrgent = ThreadNice.TryRunFirst();
+            if (hasCopies && _wakeWatch is null)
+                _wakeWatch = LauncherHost.Background(() => WatchForWaking(table, stopping));
             Try(() => Listen(hasCopies));
             // Without events, a freeze must still be seen at once.
             var periodMs = isFrozen || _events is null ? FrozenPeriodMs : PeriodMs;
@@ -64,6 +64,27 @@ internal sealed class ReplicaWatch(Action<string> log) : IDisposable
     {
         _observer.Dispose();
         _tender.Dispose();
+    }
+
+    // When the machine wakes from a pause, this must run before the instances do. So it shares no lock with work on the copies.
+    private void WatchForWaking(ReplicaTable table, CancellationToken stopping)
+    {
+        ThreadNice.TryRunFirst();
+        using var alarm = new BootAlarm();
+        var doubt = new WakeDoubt(Libc.BootMs);
+        for (IReadOnlyList<string> doubted = []; !stopping.IsCancellationRequested; alarm.Wait(doubt.NextLookMs))
+        {
+            var before = doubted;
+            doubted = doubt.Look(Libc.BootMs, table.Views);
+            if (before.Count + doubted.Count == 0)
+                continue;
+            // First the frozen ones, so that no instance runs between the two reasons.
+            if (doubted.Count < before.Count)
+                Try(() => table.Observe());
+            Try(() => table.Gate.Doubt(doubted));
+            if (before.Count == 0)
+                log($"The machine has stood still. Paused the users of {string.Join(", ", doubted)} for a moment.");
+        }
     }
 
     private void Listen(bool isWanted)

@@ -4,40 +4,31 @@ namespace Crux.Launcher.Replicas;
 
 /// <summary>Notices that the machine has stood still. DRBD then believes in a connection whose other end may have taken over.</summary>
 /// <remarks>It does no IO, and is not thread-safe.</remarks>
-internal sealed class WakeDoubt
+internal sealed class WakeDoubt(long startMs)
 {
+    private const int PeriodMs = 500;
+
     /// <summary>After a shorter gap between two looks, DRBD notices a lost peer before that may take over.</summary>
     private const int GapMs = 3_000;
 
     /// <summary>A connection that lasts so long after the gap has answered DRBD's ping.</summary>
     private const int ProofMs = 3_000;
 
-    private long _lookedAtMs,
+    private long _lookedAtMs = startMs,
         _untilMs;
-    private List<string> _owners = [];
 
-    /// <summary>Returns the folders whose instances must pause at once.</summary>
-    /// <param name="before">The copies at the last look.</param>
-    public List<string> Look(long nowMs, IReadOnlyList<ReplicaView> before)
+    /// <summary>Counted from the last look, so that a pause between that and the wait is seen at once too.</summary>
+    public long NextLookMs => _lookedAtMs + PeriodMs;
+
+    /// <summary>Returns the folders whose instances must be paused now.</summary>
+    public IReadOnlyList<string> Look(long nowMs, IReadOnlyList<ReplicaView> copies)
     {
-        var hasSlept = nowMs - _lookedAtMs >= GapMs;
+        if (nowMs - _lookedAtMs >= GapMs)
+            _untilMs = nowMs + ProofMs;
         _lookedAtMs = nowMs;
-        if (!hasSlept)
-            return [];
-        _untilMs = nowMs + ProofMs;
-        _owners = [];
-        foreach (var copy in before)
-        {
-            if (ReliesOnPeer(copy))
-                _owners.Add(copy.Owner);
-        }
-        return _owners;
+        // With a permit it is the only current copy, and no other takes over.
+        return nowMs < _untilMs
+            ? [.. copies.Where(copy => copy is { Primary: true, Permit: false }).Select(copy => copy.Owner)]
+            : [];
     }
-
-    /// <summary>Whether the copy's instances must stay paused, as of the last look.</summary>
-    public bool Covers(ReplicaView copy) => _lookedAtMs < _untilMs && ReliesOnPeer(copy) && _owners.Contains(copy.Owner);
-
-    // With a permit it is the only current copy, and no other takes over.
-    private static bool ReliesOnPeer(ReplicaView copy) =>
-        copy is { Primary: true, Permit: false, Link: CopyLink.Connected };
 }

@@ -204,25 +204,14 @@ public sealed class ReplicaRulesTests : IDisposable
     [Fact]
     public void A_primary_that_has_stood_still_is_paused_until_its_peer_has_had_to_answer()
     {
-        var primary = new ReplicaView
-        {
-            Owner = Owner,
-            Primary = true,
-            Link = CopyLink.Connected,
-        };
-        var alone = new ReplicaView(primary) { Owner = "alone1.0", Permit = true };
-        var doubt = new WakeDoubt();
-        Assert.Empty(doubt.Look(50_000, []));
-        Assert.Empty(doubt.Look(52_900, [primary, alone]));
-        Assert.False(doubt.Covers(primary));
+        var primary = new ReplicaView { Owner = Owner, Primary = true };
+        ReplicaView[] copies = [primary, new(primary) { Owner = "alone1.0", Permit = true }, new() { Owner = "b1.0" }];
+        var doubt = new WakeDoubt(startMs: 50_000);
 
-        Assert.Equal([Owner], doubt.Look(60_000, [primary, alone]));
-        doubt.Look(62_600, [primary, alone]);
-        Assert.Equal((true, false), (doubt.Covers(primary), doubt.Covers(alone)));
-        Assert.False(doubt.Covers(new(primary) { Permit = true }));
-
-        doubt.Look(63_000, [primary, alone]);
-        Assert.False(doubt.Covers(primary));
+        Assert.Empty(doubt.Look(52_900, copies));
+        Assert.Equal([Owner], doubt.Look(60_000, copies));
+        Assert.Equal([Owner], doubt.Look(62_600, copies));
+        Assert.Empty(doubt.Look(63_000, copies));
     }
 
     [Fact]
