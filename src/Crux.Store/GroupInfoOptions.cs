@@ -27,6 +27,9 @@ public sealed record GroupInfoOptions
     /// <summary>A Raft message is closed when it holds this much of entries or of a snapshot.</summary>
     internal int MessageBytes { get; init; } = 1 << 20;
 
+    /// <summary>In a flock with more nodes, only the leader connects to etcd, and the others call it through that.</summary>
+    internal int MaxEtcdClients { get; init; } = 100;
+
     /// <summary>A learner that comes no closer to catching up for this long is removed, and another node is tried.</summary>
     internal TimeSpan GiveUpAfter { get; init; } = TimeSpan.FromSeconds(60);
 

@@ -118,7 +118,15 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     /// <inheritdoc/>
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<InfoPeerService>();
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<InfoPeerService>();
+        if (_context.Options.Etcd is null)
+            return;
+        routes.MapGrpcService<EtcdRelay.Keys>();
+        routes.MapGrpcService<EtcdRelay.Leases>();
+        routes.MapGrpcService<EtcdRelay.Watches>();
+    }
 
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
@@ -131,7 +139,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             if (successor is null)
                 uuid = await WhenUuidIsNotAsync(0, stopping);
             using IInfoBackend backend = _context.Options.Etcd is { } etcd
-                ? new EtcdBackend(_context, uuid, etcd, _changed, stopping)
+                ? new EtcdBackend(_context, uuid, etcd, _options.MaxEtcdClients, _changed, stopping)
                 : new InfoSession(_context, uuid, successor, _options, reporter, _changed, stopping);
             _backend = backend;
             _changed.Raise();

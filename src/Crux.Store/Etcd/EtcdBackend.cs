@@ -11,7 +11,7 @@ using Grpc.Core;
 
 namespace Crux.Store.Etcd;
 
-/// <summary>Group info in an etcd cluster, which every node calls directly.</summary>
+/// <summary>Group info in an etcd cluster. <see cref="EtcdRoute"/> says how a node reaches it.</summary>
 /// <remarks>A node that has used a store never takes an empty or older one, because that would stop the flock's programs.</remarks>
 internal sealed class EtcdBackend : IInfoBackend
 {
@@ -28,7 +28,7 @@ internal sealed class EtcdBackend : IInfoBackend
     private readonly NodeContext _node;
     private readonly ChangeSignal _changed;
     private readonly CancellationTokenSource _ending;
-    private readonly EtcdConnection _etcd;
+    private readonly EtcdRoute _etcd;
     private readonly EtcdRequests _requests;
     private readonly InfoFiles _files;
     private readonly BirthStore _births;
@@ -41,6 +41,7 @@ internal sealed class EtcdBackend : IInfoBackend
         NodeContext node,
         Id128 uuid,
         EtcdOptions options,
+        int maxClients,
         ChangeSignal changed,
         CancellationToken stopping
     )
@@ -54,7 +55,8 @@ internal sealed class EtcdBackend : IInfoBackend
         );
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Ended = _ending.Token;
-        _etcd = new EtcdConnection(options);
+        Connection = new EtcdConnection(options);
+        _etcd = new EtcdRoute(Connection, node, maxClients);
         _requests = new EtcdRequests(_etcd, node.Clock);
         _files = new InfoFiles(node.FlockDirectory, uuid);
         _births = new BirthStore(_files.BirthPath);
@@ -63,6 +65,8 @@ internal sealed class EtcdBackend : IInfoBackend
     public Id128 Uuid { get; }
 
     public CancellationToken Ended { get; }
+
+    public EtcdConnection Connection { get; }
 
     public string? Absence => _layout is null ? _problem ?? InfoWarnings.NotFound : null;
 
@@ -132,13 +136,13 @@ internal sealed class EtcdBackend : IInfoBackend
             }
             catch (RpcException refusal) when (EtcdConnection.IsRefusal(refusal) && !isUncertain)
             {
-                throw new GroupInfoException(InfoFault.Refused, _etcd.Describe(refusal));
+                throw new GroupInfoException(InfoFault.Refused, Connection.Describe(refusal));
             }
             catch (RpcException failure)
             {
                 (isUncertain, problem) = (
                     isUncertain || (sent is not null && !EtcdConnection.IsUnsent(failure)),
-                    _etcd.Describe(failure)
+                    Connection.Describe(failure)
                 );
                 var pause = RetryPause + Stagger.BackoffOf(_node.View.Current, failures: 0);
                 await Task.Delay(pause, _node.Clock.Time, patience.Token)
@@ -203,14 +207,14 @@ internal sealed class EtcdBackend : IInfoBackend
         {
             throw new GroupInfoException(
                 InfoFault.Indeterminate,
-                $"The restore was not confirmed; run it again. {_etcd.Describe(problem)}"
+                $"The restore was not confirmed; run it again. {Connection.Describe(problem)}"
             );
         }
     }
 
     public void Dispose()
     {
-        _etcd.Dispose();
+        Connection.Dispose();
         _ending.Dispose();
     }
 
@@ -240,7 +244,7 @@ internal sealed class EtcdBackend : IInfoBackend
         }
         catch (RpcException problem)
         {
-            _problem = _etcd.Describe(problem);
+            _problem = Connection.Describe(problem);
         }
     }
 

@@ -19,14 +19,15 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
     /// <summary>A listing that is larger fails.</summary>
     private const int MaxReplyBytes = 4 * InfoLimits.MaxStoreBytes;
 
-    private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(4),
-        PingPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PingPeriod = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly string[] _endpoints = options.SplitEndpoints();
     private int _turn = Random.Shared.Next(1 << 16);
     private GrpcChannel? _channel;
     private bool _isDisposed;
+
+    public bool IsOpen => _channel is not null;
 
     /// <summary>Whether etcd has answered, and would give the same answer again.</summary>
     public static bool IsRefusal(RpcException problem) =>
@@ -52,38 +53,15 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
             : $"etcd at {options.Endpoints} did not answer: {reason.TrimEnd('.')}. Check that it runs, and the certificates in Crux:Etcd.";
     }
 
-    public Task<EtcdTxnReply> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken) =>
-        UseAsync(
-            channel =>
-                new KV.KVClient(channel)
-                    .TxnAsync(txn, NeedsLeader, DateTime.UtcNow + AttemptLimit, cancellationToken)
-                    .ResponseAsync,
-            cancellationToken
-        );
-
-    public Task<EtcdLeaseReply> GrantAsync(TimeSpan time, CancellationToken cancellationToken) =>
-        UseAsync(
-            channel =>
-                new Lease.LeaseClient(channel)
-                    .LeaseGrantAsync(
-                        new() { TtlSeconds = (long)time.TotalSeconds },
-                        NeedsLeader,
-                        DateTime.UtcNow + AttemptLimit,
-                        cancellationToken
-                    )
-                    .ResponseAsync,
-            cancellationToken
-        );
-
     /// <summary>One attempt. Every failure other than the caller's cancellation is an <see cref="RpcException"/>.</summary>
-    public async Task<T> UseAsync<T>(Func<GrpcChannel, Task<T>> call, CancellationToken cancellationToken)
+    public async Task<T> UseAsync<T>(Func<CallInvoker, Task<T>> call, CancellationToken cancellationToken)
     {
         GrpcChannel? channel = null;
         try
         {
             lock (_gate)
                 channel = _channel ??= Open(_endpoints[_turn = (_turn + 1) % _endpoints.Length]);
-            return await call(channel);
+            return await call(channel.CreateCallInvoker());
         }
         catch (Exception problem)
             when (problem is RpcException failure
@@ -112,7 +90,7 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
     }
 
     // A member says this before it proposes a request, while it is far behind in applying. A full database has the same status code.
-    private static bool IsBusy(RpcException problem) =>
+    public static bool IsBusy(RpcException problem) =>
         problem.Status is { StatusCode: StatusCode.ResourceExhausted, Detail: "etcdserver: too many requests" };
 
     private static X509Certificate2Collection ReadCertificates(string path)

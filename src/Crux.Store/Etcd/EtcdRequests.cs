@@ -6,7 +6,7 @@ using Grpc.Core;
 namespace Crux.Store.Etcd;
 
 /// <summary>Single attempts at reads and writes, as etcd transactions. Each returns null if the store has been replaced.</summary>
-internal sealed class EtcdRequests(EtcdConnection etcd, MonotonicClock clock)
+internal sealed class EtcdRequests(EtcdRoute etcd, MonotonicClock clock)
 {
     /// <summary>A write leaves a receipt, so that its retry takes no second effect. etcd deletes it after one to two times this long.</summary>
     private static readonly TimeSpan ReceiptTime = TimeSpan.FromMinutes(3);

@@ -4,12 +4,11 @@ using Crux.Node.Systems;
 using Crux.Services;
 using Crux.Store.Wire;
 using Grpc.Core;
-using Grpc.Net.Client;
 
 namespace Crux.Store.Etcd;
 
 /// <summary>One watch on a store in etcd. It reconnects where it left off, and ends when the store is replaced.</summary>
-internal sealed class EtcdWatcher(EtcdConnection etcd, EtcdLayout layout, string prefix, long after, NodeContext node)
+internal sealed class EtcdWatcher(EtcdRoute etcd, EtcdLayout layout, string prefix, long after, NodeContext node)
 {
     /// <summary>With this many batches unread, etcd's stream waits.</summary>
     private const int MaxQueued = 16;
@@ -65,13 +64,13 @@ internal sealed class EtcdWatcher(EtcdConnection etcd, EtcdLayout layout, string
         catch (RpcException problem) when (problem is not GroupInfoException)
         {
             return EtcdConnection.IsRefusal(problem)
-                ? throw new GroupInfoException(InfoFault.Refused, etcd.Describe(problem))
+                ? throw new GroupInfoException(InfoFault.Refused, etcd.Connection.Describe(problem))
                 : false;
         }
     }
 
     /// <summary>Follows one stream, and returns whether the store was replaced.</summary>
-    private async Task<bool> ListenAsync(GrpcChannel channel, CancellationToken cancellationToken)
+    private async Task<bool> ListenAsync(CallInvoker channel, CancellationToken cancellationToken)
     {
         if (await ReadRevisionAsync(cancellationToken) is not { } now)
             return true;

@@ -140,13 +140,9 @@ internal sealed class HollowNode : IDisposable
         var isWatcher = SiteLayout.NumberOf(Address) % NodesPerWatcher == 0;
         if (isWatcher)
             manifests.Mirror.Find("any1");
-        // Calls to etcd take no turns. With thousands on one core they miss their time limit, and the retries starve the rest.
-        var running = systems.Where(system =>
-            system is not GroupInfoSystem || isWatcher || Context.Options.Etcd is null
-        );
         await Loops.UntilFirstEndsAsync(
             off,
-            running.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync)
+            systems.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync)
         );
     }
 }

@@ -38,11 +38,11 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
         await Flock.Info(1).CommitAsync(new([], [new("compact/a", null)]), Cancel);
         using var etcd = Connect();
         // A compaction request has its revision in field 1, as this wrapper has.
-        var request = new Int64Value { Value = (await etcd.TxnAsync(new(), Cancel)).Header.Revision }.ToByteArray();
+        var request = new Int64Value { Value = (await AskAsync(etcd)).Header.Revision }.ToByteArray();
         var raw = Marshallers.Create(bytes => bytes, bytes => bytes);
         var compact = new Method<byte[], byte[]>(MethodType.Unary, "etcdserverpb.KV", "Compact", raw, raw);
         await etcd.UseAsync(
-            channel => channel.CreateCallInvoker().AsyncUnaryCall(compact, null, default, request).ResponseAsync,
+            channel => channel.AsyncUnaryCall(compact, null, default, request).ResponseAsync,
             Cancel
         );
 
@@ -91,7 +91,7 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
         using var doubting = Connect(authority: "other-ca.pem");
         Assert.Contains(
             "certificate chain",
-            doubting.Describe(await Assert.ThrowsAsync<RpcException>(() => doubting.TxnAsync(new(), Cancel))),
+            doubting.Describe(await Assert.ThrowsAsync<RpcException>(() => AskAsync(doubting))),
             StringComparison.Ordinal
         );
         Assert.Contains(
@@ -102,6 +102,9 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
             StringComparison.Ordinal
         );
     }
+
+    private static Task<EtcdTxnReply> AskAsync(EtcdConnection etcd) =>
+        etcd.UseAsync(calls => new KV.KVClient(calls).TxnAsync(new()).ResponseAsync, Cancel);
 
     private EtcdConnection Connect(string authority = "ca.pem")
     {

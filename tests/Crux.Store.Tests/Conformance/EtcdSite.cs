@@ -3,7 +3,7 @@ using Crux.Node.Systems;
 namespace Crux.Store.Tests.Conformance;
 
 /// <summary>The same flock with its group info in etcd.</summary>
-public sealed class EtcdSite : KeeperSite
+public class EtcdSite : KeeperSite
 {
     internal EtcdServer Etcd { get; } = new();
 
@@ -12,6 +12,7 @@ public sealed class EtcdSite : KeeperSite
     public override ValueTask DisposeAsync()
     {
         Etcd.Dispose();
+        GC.SuppressFinalize(this);
         return base.DisposeAsync();
     }
 }

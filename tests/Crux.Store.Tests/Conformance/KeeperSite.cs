@@ -16,6 +16,8 @@ public class KeeperSite : IAsyncLifetime
 
     protected virtual EtcdOptions? EtcdOptions => null;
 
+    protected virtual GroupInfoOptions Options => InfoFlock.Patient;
+
     public async ValueTask InitializeAsync()
     {
         await Flock.StartAsync(3);
@@ -32,6 +34,6 @@ public class KeeperSite : IAsyncLifetime
     {
         if (node.Facts.Name == "n1")
             Clock = node.Clock;
-        return new GroupInfoSystem(node, InfoFlock.Patient);
+        return new GroupInfoSystem(node, Options);
     }
 }
