@@ -34,6 +34,8 @@ nav:
       - guides/operating.md
       - guides/upgrading.md
       - guides/dashboard.md
+      - guides/alerts.md
+      - guides/logs.md
       - guides/monitoring.md
       - guides/teams.md
       - guides/peers.md
@@ -68,6 +70,7 @@ nav:
       - reference/commands.md
       - reference/command-details.md
       - reference/doctor.md
+      - reference/alerts.md
       - reference/khan.md
       - reference/routes.md
       - reference/templates.md

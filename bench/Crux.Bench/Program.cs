@@ -23,6 +23,7 @@ Bench[] benches =
 [
     Crux.Bench.Monitoring.DashboardBench.Bench,
     ColdStart.Bench,
+    Crux.Bench.Monitoring.AlertsBench.Bench,
     LeaderLoss.Bench,
     LeaderStorm.Bench,
     Switches.Bench,

@@ -69,7 +69,9 @@ public sealed class BackupSystem : INodeSystem, IDisposable
             var troubles = (await JobCalls.ToLeader(_node).GetStateAsync(new() { AtOnce = true }, call)).Troubles;
             List<Finding> findings =
             [
-                .. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, !it.IsHint, it.Text, it.Advice)),
+                .. troubles
+                    .Take(MaxFindings)
+                    .Select(it => new Finding(it.Code, !it.IsHint, it.Text, it.Advice) { Service = it.Service }),
             ];
             if (troubles.Count > MaxFindings)
                 findings.Add(new("backup-more", true, "Backups have further troubles.", "See 'crux backup status'."));

@@ -2,6 +2,7 @@ using Crux.Backups;
 using Crux.Hordes.Hosting;
 using Crux.Ingress;
 using Crux.Monitoring;
+using Crux.Monitoring.Alerts.Hosting;
 using Crux.Monitoring.Logging;
 using Crux.Node.Systems;
 using Crux.Overlay;
@@ -119,12 +120,23 @@ internal static class BuiltInSystems
                 earlier.Get<GroupInfoSystem>(),
                 earlier.Get<PicketSystem>(),
                 earlier.Get<PasticheSystem>(),
-                earlier.Get<DeanSystem>().Disk,
+                earlier.Get<DeanSystem>(),
                 earlier.Get<ProctorSystem>().View,
                 earlier.Get<HordeSystem>().Scopes,
+                monitor => AlertsOf(node, earlier, monitor),
                 daemonLevels,
                 log,
                 variable
             )
+        );
+
+    private static AlertSystem AlertsOf(NodeContext node, SystemList earlier, INodeSystem monitor) =>
+        new(
+            node,
+            earlier.Get<GroupInfoSystem>(),
+            earlier.Get<ManifestSystem>(),
+            earlier.Get<ProctorSystem>().View,
+            earlier.Get<HordeSystem>().Scopes,
+            [.. earlier, monitor]
         );
 }

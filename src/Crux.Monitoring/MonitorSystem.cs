@@ -1,7 +1,9 @@
 using Crux.Hordes.Scopes;
+using Crux.Monitoring.Alerts.Hosting;
 using Crux.Monitoring.Events;
 using Crux.Monitoring.History;
 using Crux.Monitoring.Logging;
+using Crux.Monitoring.Shipping;
 using Crux.Monitoring.Surveys;
 using Crux.Monitoring.Telemetry;
 using Crux.Monitoring.Usage;
@@ -20,9 +22,10 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Crux.Monitoring;
 
-/// <summary>Records a node's events, answers surveys, and exports telemetry. It comes after all other systems.</summary>
+/// <summary>Records a node's events, answers surveys, sends alerts, and exports telemetry. It comes after all other systems.</summary>
 public sealed class MonitorSystem : INodeSystem, IDisposable
 {
+    private readonly AlertSystem _alerts;
     private readonly NodeDisks _disks;
     private readonly EventDriver _events;
     private readonly HistoryDriver _history;
@@ -30,21 +33,25 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     private readonly OverviewSource _overviews;
     private readonly SurveyDriver _surveys;
     private readonly RecentLog _log;
+    private readonly ShippingDriver? _shipping;
     private readonly TelemetryDriver? _telemetry;
 
+    /// <param name="alertsOf">Gets this system, whose warnings count too.</param>
     public MonitorSystem(
         NodeContext node,
         GroupInfoSystem info,
         PicketSystem picket,
         PasticheSystem pastiche,
-        DiskWatch disk,
+        DeanSystem dean,
         PlacementView placement,
         ScopeTable scopes,
+        Func<INodeSystem, AlertSystem> alertsOf,
         LogLevelOverrides daemonLevels,
         RecentLog log,
         Func<string, string?> variable
     )
     {
+        _alerts = alertsOf(this);
         _events = new(node, picket);
         _levels = new(node.Clock);
         _overviews = new(node, placement);
@@ -53,16 +60,40 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
         _surveys = new(
             node,
             placement,
-            new NodeAnswers(node, disk, new UsageSampler(node, picket), _events, _history.Book, _levels, daemonLevels)
+            new NodeAnswers(
+                node,
+                dean.Disk,
+                new UsageSampler(node, picket),
+                _events,
+                _history.Book,
+                _levels,
+                daemonLevels
+            )
         );
         _disks = new(node, picket, _surveys);
         scopes.Include(MonitorScopes.AddTo);
-        if (TelemetryOptions.Read(node.Options.Metrics, variable) is { IsOn: true } options)
+        var options = TelemetryOptions.Read(node.Options.Metrics, variable);
+        if (options.PushesLogs)
+        {
+            _shipping = new(
+                Path.Combine(node.FlockDirectory, "shipped-logs"),
+                ShippingOptions.Read(variable),
+                [("crux.node", node.Facts.Name), ("crux.flock", node.Facts.FlockId), ("crux.rack", node.Facts.Rack)],
+                picket,
+                dean.Logs,
+                dean.ListOf,
+                node.Clock.Time
+            );
+        }
+        if (options.IsOn)
             _telemetry = new(node, info, picket, pastiche, placement, options, _overviews);
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<ServiceDescriptor> OperatorServices => [MonitorDesk.Descriptor];
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [MonitorDesk.Descriptor, .. _alerts.OperatorServices];
+
+    /// <inheritdoc/>
+    public IEnumerable<string> Warnings => _alerts.Warnings.Concat(_shipping?.Warning is { } warning ? [warning] : []);
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.LogLevels.Descriptor];
@@ -76,8 +107,13 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     }
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        _alerts.ExamineAsync(cancellationToken);
+
+    /// <inheritdoc/>
     public void AddServices(IServiceCollection services)
     {
+        _alerts.AddServices(services);
         services
             .AddSingleton(_levels)
             .AddSingleton(_overviews)
@@ -95,16 +131,23 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     {
         routes.MapGrpcService<MonitorDeskService>();
         routes.MapGrpcService<LogLevelsService>();
+        _alerts.MapOperatorServices(routes);
     }
 
     /// <inheritdoc/>
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<MonitorPeersService>();
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<MonitorPeersService>();
+        _alerts.MapPeerServices(routes);
+    }
 
     /// <inheritdoc/>
     public Task RunAsync(CancellationToken stopping) =>
         Task.WhenAll(
+            _alerts.RunAsync(stopping),
             _events.RunAsync(stopping),
             _history.RunAsync(stopping),
+            _shipping?.RunAsync(stopping) ?? Task.CompletedTask,
             _telemetry?.RunAsync(stopping) ?? Task.CompletedTask
         );
 
@@ -112,6 +155,7 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     public void Dispose()
     {
         _levels.Dispose();
+        _shipping?.Dispose();
         _telemetry?.Dispose();
     }
 }

@@ -47,7 +47,8 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
     private DiskUser[] MeasureOwn()
     {
         var cache = Path.Combine(flockDirectory, "pastiche");
-        var sizes = TreeSizes.Of([cache, flockDirectory], launcher.Folder);
+        var logs = Path.Combine(flockDirectory, "logs");
+        var sizes = TreeSizes.Of([cache, logs, flockDirectory], launcher.Folder);
         return
         [
             new()
@@ -55,6 +56,13 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
                 Kind = DiskUserKind.Cache,
                 Name = "the file cache",
                 Bytes = sizes.GetValueOrDefault(cache),
+            },
+            new()
+            {
+                Kind = DiskUserKind.State,
+                Name = "archived logs",
+                Bytes = sizes.GetValueOrDefault(logs),
+                LogBytes = sizes.GetValueOrDefault(logs),
             },
             new()
             {

@@ -81,6 +81,11 @@ public interface IPicket
         long? from = null
     );
 
+    /// <summary>Says that the caller has a copy of an instance's output before an offset. The launcher keeps the rest for it, up to 256 MiB.</summary>
+    /// <returns>The offset after all its output so far.</returns>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
+    Task<long> NoteArchivedAsync(string id, long offset, CancellationToken cancellationToken) => Task.FromResult(0L);
+
     /// <summary>The size of the disk that holds the instances. It costs one system call.</summary>
     DiskRoom ReadDisk();
 

@@ -48,6 +48,18 @@ internal sealed class LogReader(LauncherLink launcher, TimeProvider time)
         }
     }
 
+    /// <inheritdoc cref="IPicket.NoteArchivedAsync"/>
+    public async Task<long> NoteArchivedAsync(string id, long offset, CancellationToken cancellationToken)
+    {
+        var call = new LogCall
+        {
+            Id = id,
+            Offset = -1,
+            Archived = offset,
+        };
+        return (await launcher.AskAsync(new Request { Log = call }, cancellationToken)).Log.End;
+    }
+
     // A follower waits for a launcher that restarts.
     private async Task<LogChunk?> TryReadLogAsync(LogCall call, bool follow, CancellationToken cancellationToken)
     {

@@ -67,6 +67,10 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     /// <inheritdoc/>
     public IEnumerable<string> Warnings => _backend?.Warnings.Select(warning => warning.Text) ?? [];
 
+    /// <summary>The same warnings with their codes.</summary>
+    public IEnumerable<Finding> Findings =>
+        _backend?.Warnings.Select(warning => InfoFindings.Trouble(warning.Code, warning.Text)) ?? [];
+
     /// <summary>Null while the flock is unsealed.</summary>
     internal IInfoBackend? Backend => _backend;
 

@@ -23,7 +23,7 @@ public sealed class HistoryTests
         File.WriteAllBytes(directory.In("events"), [0x12, 0xff]);
         var store = Open();
         store.Add(new() { Kind = "leader", Text = "first" });
-        for (var i = 1; i <= 3_000; i++)
+        for (var i = 1; i <= 21_000; i++)
             store.Add(
                 new()
                 {
@@ -35,7 +35,20 @@ public sealed class HistoryTests
         store.Save();
 
         var kept = Open().List();
-        Assert.Equal((EventStore.MaxEvents, "first", "crash 3000"), (kept.Count, kept[0].Text, kept[^1].Text));
+        Assert.Equal((EventStore.MaxEvents, "first", "crash 21000"), (kept.Count, kept[0].Text, kept[^1].Text));
+    }
+
+    [Fact]
+    public void Events_last_for_30_days_and_the_last_thousand_for_longer()
+    {
+        const long HourMs = 3_600_000;
+        var store = new EventStore("unused", new(NullLoggerFactory.Instance));
+        for (var hour = 0; hour <= 40 * 24; hour++)
+            Array.ForEach(["a", "b", "c"], text => store.Add(new() { UnixMs = hour * HourMs, Text = text }));
+        Assert.Equal(10 * 24 * HourMs, store.List()[0].UnixMs);
+
+        store.Add(new() { UnixMs = 400 * 24 * HourMs });
+        Assert.Equal(EventStore.MinEvents, store.Count);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class TelemetryOptionsTests
     [InlineData("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=https://collector/v1/traces", false, true)]
     [InlineData("OTEL_METRICS_EXPORTER=otlp", true, false)]
     public void The_standard_variables_choose_the_signals(string variables, bool metrics, bool traces) =>
-        Assert.Equal(new(null, metrics, traces), Read(null, variables));
+        Assert.Equal(new(null, metrics, traces), Read(null, variables) with { PushesLogs = false });
 
     [Theory]
     [InlineData("9464", "", "an IP address and a port")]

@@ -23,6 +23,7 @@ public sealed class MonitoringTests : IDisposable
         );
 
         times.Add(2 * Edge, 500);
+        times.Remove(0);
         Assert.Equal(2, Directory.GetFiles(_folder).Length);
     }
 

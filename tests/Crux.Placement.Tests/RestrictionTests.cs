@@ -19,6 +19,7 @@ public sealed class RestrictionTests
               read-only
               drop-capabilities KILL
               processes 100
+              logs keep 14d size 2GiB
               restart on-failure attempts 2
               tmpfs "/run" mode 0700 owner "70:71" noexec read-only
               volume data at "/data" read-only
@@ -30,6 +31,7 @@ public sealed class RestrictionTests
         );
 
         var spec = Assert.Single(started);
+        Assert.True(spec is { Logs: { KeepMs: 14 * 86_400_000L, SizeBytes: 2L << 30 } });
         Assert.True(spec is { MaxProcesses: 100, StartAttempts: 2, Volumes: [{ ReadOnly: true }] });
         Assert.True(spec.Files is [{ Mode: 0b100_000_000, Owner: { User: 5, Group: 6 } }]);
         Assert.True(

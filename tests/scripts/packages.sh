@@ -75,6 +75,15 @@ find_minio() {
         export CRUX_TEST_MINIO=$own/bin/minio
 }
 
+# Sets CRUX_TEST_NTFY to an ntfy server, from conda-forge. Debian 12 has none.
+find_ntfy() {
+    local own=$PWD/artifacts/ntfy
+    [ ! -x "${CRUX_TEST_NTFY:-}" ] || return 0
+    unset CRUX_TEST_NTFY
+    { [ -x "$own/bin/ntfy" ] || timeout 120 micromamba create -qy -p "$own" -c conda-forge ntfy >/dev/null 2>&1; } &&
+        export CRUX_TEST_NTFY=$own/bin/ntfy
+}
+
 # Unpacks Debian packages into the folder $1, unless that exists. They are not installed, so the machine gets no service and no firewall rules.
 unpack_packages() {
     local folder=$1 package
@@ -135,6 +144,9 @@ find_peers() {
     fi
     if [ "$CRUX_TEST_LONG" = 1 ] && { chosen Crux.System.Tests || chosen Crux.Picket.Tests; } && ! find_guests; then
         say "Missing: the guests' kernel or tools, so the tests in guests are skipped. As root, 'tests/guests/site up 1' says why."
+    fi
+    if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.Monitoring.Tests && ! find_ntfy; then
+        say "Missing: ntfy, so the test of its alerts is skipped. Install micromamba, or name it in CRUX_TEST_NTFY."
     fi
     if chosen Crux.System.Tests && ! find_minio; then
         say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."

@@ -117,7 +117,7 @@ internal static class DashboardBench
         );
     }
 
-    private static async Task StartAsync(LabFlock flock, string[] flags, CancellationToken cancellationToken)
+    public static async Task StartAsync(LabFlock flock, string[] flags, CancellationToken cancellationToken)
     {
         foreach (var node in flock.Nodes)
             node.Start(flags);

@@ -58,17 +58,21 @@ internal static class StateRules
                 ? "It has no snapshot."
                 : $"Its newest snapshot is {Age(nowMs - part.Newest.UnixMs)} old.";
             var again = part.Subject == BackupKeys.Site ? "crux backup now" : $"crux volume snapshot {part.Subject}";
+            var service =
+                part.Subject == BackupKeys.Site ? "" : part.Subject[..Math.Max(0, part.Subject.LastIndexOf('.'))];
             if (part.State == PartStates.Failed)
                 yield return Trouble(
                     "backup-failed",
                     $"The backup of {name} failed. {part.Problem} {newest}",
-                    $"Try again with '{again}'."
+                    $"Try again with '{again}'.",
+                    service
                 );
             else if (part.State == PartStates.Late)
                 yield return Trouble(
                     "backup-late",
                     $"The backup of {name} is {Age(nowMs - part.DueUnixMs)} late. {newest}",
-                    $"Run '{again}'."
+                    $"Run '{again}'.",
+                    service
                 );
         }
     }
@@ -88,12 +92,13 @@ internal static class StateRules
             };
     }
 
-    public static BackupTrouble Trouble(string code, string text, string advice) =>
+    public static BackupTrouble Trouble(string code, string text, string advice, string service = "") =>
         new()
         {
             Code = code,
             Text = text,
             Advice = advice,
+            Service = service,
         };
 
     private static string NamesOf(List<PartState> parts) => Brief(parts.ConvertAll(part => part.Subject));

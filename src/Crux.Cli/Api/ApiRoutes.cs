@@ -78,6 +78,11 @@ internal static class ApiRoutes
         new("PUT", "/programs/{as}", "publish", RouteKind.Upload),
         new("POST", "/files", "files put", RouteKind.Upload),
         new("GET", "/events", "events"),
+        new("GET", "/check", "check"),
+        new("GET", "/alerts", "alert ls"),
+        new("POST", "/alerts/{name}/test", "alert test"),
+        new("POST", "/alerts/{name}/mute", "alert mute"),
+        new("DELETE", "/alerts/{name}", "alert rm"),
         new("GET", "/audit", "audit"),
     ];
 

@@ -18,7 +18,7 @@ internal static class StatusCommand
     {
         var command = new TaughtCommand("status", "Shows the state of this node and its flock, with any warnings.", Traits.OnlyReads)
         {
-            Examples = [("crux status", "start here when something is wrong"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no elected leader, or shut out")],
+            Examples = [("crux status", "start here when something is wrong"), ("crux status --json | jq .warnings", "exit code 1 means not started, no elected leader, or shut out; for a monitor, see 'crux check'")],
         };
         command.Reads(terminal, options, _ => default(NoRequest))
             .Answers(NodeCondition.GetAsync, StatusJson.Of, (screen, _, status) => Write(status, screen));

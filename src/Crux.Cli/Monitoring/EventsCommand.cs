@@ -21,6 +21,12 @@ internal static class EventsCommand
             SinceOption.Create(),
             LimitOption.Create("How many of the newest", 100)
         );
+        var until = SinceOption.CreateUntil();
+        var grep = new Option<string?>("--grep")
+        {
+            Description = "Only the events that have this text, in any case",
+            HelpName = "TEXT",
+        };
         var follow = new Option<bool>("--follow", "-f") { Description = "Go on with new events until Ctrl-C" };
         var command = new TaughtCommand(
             "events",
@@ -29,10 +35,11 @@ internal static class EventsCommand
         )
         {
             Arguments = { service },
-            Options = { on, since, limit, follow },
+            Options = { on, since, until, grep, limit, follow },
             Examples =
             [
                 ("crux events --since 1h", "nodes, leaders, rollouts, starts and crashes"),
+                ("crux events --since 7d --until 6d --grep evicted", "search one day"),
                 ("crux events web1 -f", "follow one service"),
             ],
         };
@@ -51,13 +58,17 @@ internal static class EventsCommand
             );
         return command;
 
-        SurveyScope Read(Values values) =>
-            new(
-                values.Get(service) ?? "",
-                values.GetNonEmpty(on),
-                LimitOption.Read(values, limit),
-                SinceOption.Read(values.Get(since))
-            );
+        SurveyScope Read(Values values)
+        {
+            var range = SinceOption.Read(values, since, until);
+            if (range.Until > 0 && values.Get(follow))
+                throw Values.Misuse("Give --until or --follow, but not both");
+            return new(values.Get(service) ?? "", values.GetNonEmpty(on), LimitOption.Read(values, limit), range.Since)
+            {
+                UntilUnixMs = range.Until,
+                Text = values.Get(grep) ?? "",
+            };
+        }
     }
 
     private static void Write(Terminal terminal, FlockEventJson it) =>

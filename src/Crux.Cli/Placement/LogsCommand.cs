@@ -40,8 +40,12 @@ internal static class LogsCommand
             DefaultValueFactory = _ => DefaultTail,
         };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NODE" };
-        var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
+        var all = new Option<bool>("--all", "-a")
+        {
+            Description = "Also the instances that were stopped or replaced. --since and --until imply it",
+        };
         var since = SinceOption.Create();
+        var until = SinceOption.CreateUntil();
         var grep = new Option<string?>("--grep")
         {
             Description = "Only the lines that match this regular expression",
@@ -55,13 +59,14 @@ internal static class LogsCommand
         )
         {
             Arguments = { name },
-            Options = { follow, tail, list.Option, node, all, since, grep, times, access },
+            Options = { follow, tail, list.Option, node, all, since, until, grep, times, access },
             Examples =
             [
                 ("crux logs web1 -f", "of all its instances"),
                 ("crux logs compose.yaml -f", "of a whole project"),
                 ("crux logs web1.0 --tail 1000", "of one"),
                 ("crux logs web1 --since 1h --grep '(?i)error'", "search"),
+                ("crux logs web1 --since 2027-01-30T22:00 --until 2027-01-30T23:00", "also of replaced instances"),
             ],
         };
         // Also without --follow, Ctrl-C or a reader that leaves is no failure.
@@ -87,7 +92,9 @@ internal static class LogsCommand
 
         LogRequest QueryOf(Values values)
         {
-            var sinceUnixMs = SinceOption.Read(values.Get(since));
+            var (sinceUnixMs, untilUnixMs) = SinceOption.Read(values, since, until);
+            if (untilUnixMs > 0 && (values.Get(follow) || values.Get(access)))
+                throw Values.Misuse("--until goes with neither --follow nor --access");
             var (named, isList) = list.Read(values, values.GetNonEmpty(name));
             if (named is null && !values.Get(access))
                 throw Values.Misuse("Name a service or a list; 'crux ps' lists them");
@@ -104,6 +111,7 @@ internal static class LogsCommand
                 Follow = values.Get(follow),
                 IncludeStopped = values.Get(all),
                 SinceUnixMs = sinceUnixMs,
+                UntilUnixMs = untilUnixMs,
                 Grep = values.Get(grep) ?? "",
             };
             if (index is not null)

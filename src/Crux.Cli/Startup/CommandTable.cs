@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Crux.Cli.Alerts;
 using Crux.Cli.Api;
 using Crux.Cli.Backups;
 using Crux.Cli.Begat;
@@ -88,6 +89,8 @@ internal static class CommandTable
         (
             "Monitor and troubleshoot",
             [
+                new("alert", AlertCommand.Create),
+                new("check", CheckCommand.Create),
                 new("doctor", DoctorCommand.Create),
                 new("events", EventsCommand.Create),
                 new("top", TopCommand.Create),

@@ -74,6 +74,9 @@ public sealed class SpecMapper(ManifestBinder binder)
             Retries = program.Retries,
             StartAttempts = program.StartAttempts,
             MaxProcesses = program.MaxProcesses,
+            Logs = program is { KeepLogs.Ticks: 0, LogBytes: 0 }
+                ? null
+                : new() { KeepMs = (long)program.KeepLogs.TotalMilliseconds, SizeBytes = program.LogBytes },
             StopSignal = program.StopSignal,
             EnvoyKeys = { program.EnvoyKeys },
             Beside = program.Beside is null

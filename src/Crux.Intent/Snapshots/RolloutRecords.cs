@@ -3,6 +3,9 @@ namespace Crux.Intent.Snapshots;
 /// <summary>What follows from a <see cref="RolloutRecord"/>, and the changes that an operator can make to one.</summary>
 public static class RolloutRecords
 {
+    /// <summary>The reason of a revert that no failure has caused.</summary>
+    public const string OperatorsReason = "an operator asked for it";
+
     /// <summary>Earlier reverts are forgotten.</summary>
     private const int MaxReverted = 8;
 
@@ -83,7 +86,7 @@ public static class RolloutRecords
                     return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to INSTANCE'.";
                 case "revert":
                     if (!record.IsBackwards)
-                        record.Revert(new RolloutFailure("an operator asked for it"));
+                        record.Revert(new RolloutFailure(OperatorsReason));
                     return null;
                 case "pause" or "resume" or "promote" when record.IsGuarded:
                     (record.Paused, record.Wave) = (

@@ -51,6 +51,12 @@ public sealed record ProgramSettings
     /// <summary>The limit on its processes and threads.</summary>
     public int MaxProcesses { get; init; }
 
+    /// <summary>How long each node keeps its output.</summary>
+    public TimeSpan KeepLogs { get; init; }
+
+    /// <summary>How much of its compressed output each node keeps.</summary>
+    public long LogBytes { get; init; }
+
     /// <summary>An instance that is unhealthy for this long is replaced.</summary>
     public TimeSpan RestartUnhealthyAfter { get; init; }
 

@@ -52,6 +52,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         "snapshot",
         "before",
         "rerun",
+        "logs",
         .. ContainerParser.Settings,
         .. HostParser.Settings,
     ];
@@ -164,6 +165,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "route" => new RouteParser(tokens, _values).Read(_program),
             _ when HostParser.Settings.Contains(setting) => _network.Host(word, setting, _program),
             "rerun" => Rerun(word),
+            "logs" => new LogsParser(tokens, _values).Read(_program),
             "snapshot" => new SnapshotParser(tokens, _values).ReadRule(_program),
             "before" => new SnapshotParser(tokens, _values).ReadCommand(_program),
             "drain" => _network.Drain(_program),

@@ -8,7 +8,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Launcher.Launching;
 
-/// <summary>The output of one instance: a named pipe, and the two newest segments of what came through it.</summary>
+/// <summary>The output of one instance: a named pipe, and the newest segments of what came through it.</summary>
 /// <remarks>
 /// Not thread-safe. The instance holds the pipe open for reading too, so it gets no SIGPIPE while the launcher is away, and the pipe keeps what it writes.
 /// Segment <c>log.N</c> holds the bytes from offset N times <see cref="SegmentBytes"/>.
@@ -22,12 +22,17 @@ internal sealed class OutputLog
 
     public const int PipeBytes = 1 << 20;
 
+    /// <summary>The two newest segments always stay. Those that the daemon has yet to archive stay too, up to this many in all.</summary>
+    private const int MaxSegments = 64;
+
     private const int SetPipeSize = 1031,
         SpliceNoWait = 2;
 
     private readonly string _folder;
     private readonly OutputTimes _times;
     private long _end;
+    private long _firstSegment;
+    private long _archived = long.MaxValue;
     private long _droppedBytes;
 
     public OutputLog(string folder)
@@ -43,6 +48,10 @@ internal sealed class OutputLog
             .DefaultIfEmpty(-1)
             .Max();
         _end = newest < 0 ? 0 : (newest * SegmentBytes) + new FileInfo(SegmentPath(newest)).Length;
+        _firstSegment = Math.Max(0, ((_end - 1) / SegmentBytes) - 1);
+        // An earlier launcher has held these for the daemon.
+        while (_firstSegment > 0 && File.Exists(SegmentPath(_firstSegment - 1)))
+            _archived = --_firstSegment * SegmentBytes;
     }
 
     /// <summary>The launcher's end of the pipe; null while it is closed.</summary>
@@ -50,7 +59,7 @@ internal sealed class OutputLog
 
     private string PipePath => Path.Combine(_folder, "output");
 
-    private long Start => Math.Max(0, ((_end - 1) / SegmentBytes) - 1) * SegmentBytes;
+    private long Start => _firstSegment * SegmentBytes;
 
     /// <summary>Opens the pipe, and creates it if needed.</summary>
     /// <param name="owner">The instance's uid, so that it can open <c>/dev/stdout</c>; null if it runs as this user.</param>
@@ -100,6 +109,11 @@ internal sealed class OutputLog
     /// <summary>The next chunk. It ends at a line end unless it holds none or reaches the end of the output.</summary>
     public LogChunk Read(LogCall call)
     {
+        if (call.HasArchived)
+        {
+            _archived = call.Archived;
+            RemoveOld();
+        }
         var offset = call.Offset < 0 ? FindTail(call.TailLines) : Math.Clamp(call.Offset, Start, _end);
         if (call is { Offset: < 0, SinceUnixMs: > 0 })
             offset = _times.Find(call.SinceUnixMs, offset, _end);
@@ -167,10 +181,21 @@ internal sealed class OutputLog
         using var file = Libc.Open(SegmentPath(segment), Libc.WriteOnly | Libc.Create);
         var written = write(file, offset);
         _end += written;
-        // Only after the write: a full disk must not cost the older output too. A launcher that was killed here has left one more.
-        for (var old = segment - 2; offset == 0 && written > 0 && File.Exists(SegmentPath(old)); old--)
-            File.Delete(SegmentPath(old));
+        // Only after the write: a full disk must not cost the older output too.
+        if (offset == 0 && written > 0)
+            RemoveOld();
         return written;
+    }
+
+    private void RemoveOld()
+    {
+        var newest = (_end - 1) / SegmentBytes;
+        var first = Math.Clamp(_archived / SegmentBytes, newest - MaxSegments + 1, newest - 1);
+        for (; _firstSegment < first; _firstSegment++)
+        {
+            _times.Remove(_firstSegment);
+            File.Delete(SegmentPath(_firstSegment));
+        }
     }
 
     private int Drop(SafeFileHandle pipe)

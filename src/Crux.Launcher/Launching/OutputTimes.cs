@@ -19,9 +19,7 @@ internal sealed class OutputTimes(string folder)
     /// <summary>Notes that the output from <paramref name="offset"/> on arrives now.</summary>
     public void Add(long offset, long unixMs)
     {
-        var (segment, inner) = Math.DivRem(offset, OutputLog.SegmentBytes);
-        if (inner == 0)
-            File.Delete(PathOf(segment - 2));
+        var segment = offset / OutputLog.SegmentBytes;
         using var file = Libc.Open(PathOf(segment), Libc.WriteOnly | Libc.Create);
         var count = RandomAccess.GetLength(file) / MarkBytes;
         if (count > 0 && (unixMs == _last.UnixMs || offset - _last.Offset < (count < MaxDenseMarks ? 1 : SparseBytes)))
@@ -29,6 +27,8 @@ internal sealed class OutputTimes(string folder)
         _last = new(offset, unixMs);
         RandomAccess.Write(file, MemoryMarshal.AsBytes([_last]), count * MarkBytes);
     }
+
+    public void Remove(long segment) => File.Delete(PathOf(segment));
 
     /// <summary>The offset of the first output at or after a time; <paramref name="end"/> if there is none.</summary>
     public long Find(long unixMs, long start, long end) =>

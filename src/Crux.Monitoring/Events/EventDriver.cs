@@ -8,7 +8,7 @@ namespace Crux.Monitoring.Events;
 /// <summary>Records what the node and picket report.</summary>
 internal sealed class EventDriver(NodeContext node, IPicket picket)
 {
-    /// <summary>A crash loses at most the events of this time.</summary>
+    /// <summary>A crash loses at most the events of this time, for each thousand that are kept: a save writes them all.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(15);
 
     private readonly EventStore _store = new(
@@ -117,7 +117,7 @@ internal sealed class EventDriver(NodeContext node, IPicket picket)
     {
         while (await _unsaved.Reader.WaitToReadAsync(stopping))
         {
-            await Task.Delay(SaveDelay, node.Clock.Time, stopping);
+            await Task.Delay(SaveDelay * Math.Max(1, _store.Count / EventStore.MinEvents), node.Clock.Time, stopping);
             _unsaved.Reader.TryRead(out _);
             _store.Save();
         }

@@ -8,7 +8,13 @@ namespace Crux.Monitoring.Events;
 internal sealed class EventStore(string path, MonitorReporter reporter)
 {
     /// <summary>Beyond this, the service or kind with the most events loses its oldest, so a crash loop does not erase the rest.</summary>
-    public const int MaxEvents = 1_000;
+    public const int MaxEvents = 20_000;
+
+    /// <summary>So many stay whatever their age.</summary>
+    public const int MinEvents = 1_000;
+
+    /// <summary>It covers the logs' default, and what <c>logs keep</c> mostly asks.</summary>
+    private static readonly TimeSpan Memory = TimeSpan.FromDays(30);
 
     private const int Version = 1,
         MaxTextLength = 1_000;
@@ -16,6 +22,15 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
     private readonly List<FlockEvent> _events = [];
     private readonly Dictionary<(string, string), int> _counts = [];
     private bool _hasWarned;
+
+    public int Count
+    {
+        get
+        {
+            lock (_events)
+                return _events.Count;
+        }
+    }
 
     public List<FlockEvent> List()
     {
@@ -30,13 +45,12 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
         {
             _events.Add(happened);
             _counts[SourceOf(happened)] = _counts.GetValueOrDefault(SourceOf(happened)) + 1;
+            while (_events.Count > MinEvents && happened.UnixMs - _events[0].UnixMs > Memory.TotalMilliseconds)
+                RemoveAt(0);
             if (_events.Count <= MaxEvents)
                 return;
             var most = _counts.Values.Max();
-            var oldest = _events.FindIndex(it => _counts[SourceOf(it)] == most);
-            if (--_counts[SourceOf(_events[oldest])] == 0)
-                _counts.Remove(SourceOf(_events[oldest]));
-            _events.RemoveAt(oldest);
+            RemoveAt(_events.FindIndex(it => _counts[SourceOf(it)] == most));
         }
     }
 
@@ -54,6 +68,13 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
         Try(() => DurableFile.Replace(path, new StoredEvents { Version = Version, Events = { List() } }.ToByteArray()));
 
     private static (string, string) SourceOf(FlockEvent happened) => (happened.Kind, happened.Service);
+
+    private void RemoveAt(int index)
+    {
+        if (--_counts[SourceOf(_events[index])] == 0)
+            _counts.Remove(SourceOf(_events[index]));
+        _events.RemoveAt(index);
+    }
 
     // A damaged file or a full disk costs history, and must not stop the node.
     private void Try(Action access)

@@ -10,6 +10,9 @@ internal static class EventTexts
 
     public static bool Matches(Question question, FlockEvent happened) =>
         happened.UnixMs >= question.SinceUnixMs
+        && (question.UntilUnixMs == 0 || happened.UnixMs <= question.UntilUnixMs)
+        && (happened.Trouble || !question.OnlyTrouble)
+        && (question.Text.Length == 0 || Mentions(happened, question.Text))
         && (
             question.Service.Length == 0
             || question.Service == happened.Service
@@ -99,4 +102,9 @@ internal static class EventTexts
                 Text = $"{name} {end}.",
             };
     }
+
+    private static bool Mentions(FlockEvent happened, string text) =>
+        new[] { happened.Text, happened.Kind, happened.Node, happened.Service }.Any(field =>
+            field.Contains(text, StringComparison.OrdinalIgnoreCase)
+        );
 }

@@ -6,6 +6,9 @@ namespace Crux.Monitoring.Telemetry;
 /// <summary>Which exporters are on. Deciding that loads no OpenTelemetry library; those read the other <c>OTEL_*</c> variables themselves.</summary>
 internal sealed record TelemetryOptions(IPEndPoint? Listen, bool PushesMetrics, bool PushesTraces)
 {
+    /// <summary>The instances' output. It needs no OpenTelemetry library, so it does not count for <see cref="IsOn"/>.</summary>
+    public bool PushesLogs { get; init; }
+
     public bool IsOn => Listen is not null || PushesMetrics || PushesTraces;
 
     /// <exception cref="NodeStartException">A setting is not valid.</exception>
@@ -44,7 +47,7 @@ internal sealed record TelemetryOptions(IPEndPoint? Listen, bool PushesMetrics, 
                 $"--metrics is '{listen}': write an IP address and a port, such as 127.0.0.1:9464, or 0.0.0.0:9464 for all addresses."
             );
         if (Value("OTEL_SDK_DISABLED") != "true")
-            return new(endpoint, Pushes("METRICS"), Pushes("TRACES"));
+            return new(endpoint, Pushes("METRICS"), Pushes("TRACES")) { PushesLogs = Pushes("LOGS") };
         return endpoint is null
             ? new(null, false, false)
             : throw new NodeStartException(

@@ -25,6 +25,7 @@ internal static class ChangingCalls
         HordeDesk.Descriptor,
         BackupDesk.Descriptor,
         Crux.Monitoring.MonitorDesk.Descriptor,
+        Crux.Monitoring.Alerts.AlertDesk.Descriptor,
         Crux.Ingress.IngressDesk.Descriptor,
         Crux.Overlay.Overlays.Descriptor,
     ]);

@@ -7,6 +7,12 @@ namespace Crux.Operations.Monitoring;
 /// <param name="Nodes">A set of nodes; null for all.</param>
 public sealed record SurveyScope(string Service, string? Nodes, int Limit, long SinceUnixMs = 0)
 {
+    /// <summary>The last time that counts; 0 for none.</summary>
+    public long UntilUnixMs { get; init; }
+
+    /// <summary>What an event must mention.</summary>
+    public string Text { get; init; } = "";
+
     public Question ToQuestion(Topic topic) =>
         new()
         {
@@ -14,5 +20,7 @@ public sealed record SurveyScope(string Service, string? Nodes, int Limit, long 
             Service = Service,
             Limit = Limit,
             SinceUnixMs = SinceUnixMs,
+            UntilUnixMs = UntilUnixMs,
+            Text = Text,
         };
 }

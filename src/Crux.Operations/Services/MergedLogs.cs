@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using Crux.Placement;
+using Crux.Placement.Logs;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;

@@ -63,6 +63,7 @@ internal static class StatusRules
                     ? (long)CheckTimes.StartWithin(settings).TotalMilliseconds
                     : 0,
             Stale = state.Stale,
+            Logs = spec.Logs,
             HasOwnFiles = state.HasOwnFiles,
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",

@@ -51,6 +51,9 @@ public sealed class DeanDriver(
     /// <summary>Whether the node's share has an instance that needs a lease.</summary>
     public bool HasExclusive => machine.Share?.Stored.Assignments.Any(it => it.Assignment.Exclusive) == true;
 
+    public string? ListOf(string id) =>
+        machine.Share?.Stored.Assignments.FirstOrDefault(it => it.Assignment.Id == id)?.Assignment.List;
+
     public Task RunAsync(CancellationToken cancellationToken)
     {
         // At once, because adopted processes are registering again.

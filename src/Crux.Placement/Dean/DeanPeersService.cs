@@ -1,11 +1,9 @@
-using Crux.Node.Systems;
-using Crux.Picket;
 using Grpc.Core;
 
 namespace Crux.Placement.Dean;
 
 /// <summary>Gives this node's logs to the node on which an operator asked for them.</summary>
-internal sealed class DeanPeersService(NodeContext node, IPicket picket) : DeanPeers.DeanPeersBase
+internal sealed class DeanPeersService(NodeLogs logs) : DeanPeers.DeanPeersBase
 {
     public override async Task ReadLogs(
         LogRequest request,
@@ -13,7 +11,7 @@ internal sealed class DeanPeersService(NodeContext node, IPicket picket) : DeanP
         ServerCallContext context
     )
     {
-        await foreach (var part in NodeLogs.ReadAsync(node, picket, request, context.CancellationToken))
+        await foreach (var part in logs.ReadAsync(request, context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 }

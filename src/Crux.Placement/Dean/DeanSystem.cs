@@ -7,6 +7,7 @@ using Crux.Picket;
 using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 using Crux.Placement.Commands;
+using Crux.Placement.Logs;
 using Crux.Placement.Replicas;
 using Crux.Placement.Volumes;
 using Crux.Plumbing;
@@ -36,15 +37,20 @@ public sealed class DeanSystem(
     private (List<WantedInstance> Instances, List<string> Warnings) _local = ([], []);
     private volatile DeanDriver? _driver;
     private volatile ProctorLink? _link;
+    private volatile ArchiveDriver? _archiver;
 
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [CommandDesk.Descriptor];
 
     public IEnumerable<string> Warnings =>
-        _local.Warnings.Concat(new[] { _driver?.DiskProblem, LowDisk }.OfType<string>()).Concat(_link?.Warnings ?? []);
+        _local
+            .Warnings.Concat(new[] { _driver?.DiskProblem, LowDisk, _archiver?.Problem }.OfType<string>())
+            .Concat(_link?.Warnings ?? []);
 
     public IngressLink Ingress { get; } = new();
 
     public DiskWatch Disk { get; } = new(node, picket);
+
+    public LogArchive Logs { get; } = new(Path.Combine(node.FlockDirectory, "logs"), picket);
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>
@@ -77,11 +83,15 @@ public sealed class DeanSystem(
         return system;
     }
 
+    /// <summary>The list of one of this node's instances; empty if it has none, or has stopped.</summary>
+    public string ListOf(string id) => _driver?.ListOf(id) ?? "";
+
     public void AddServices(IServiceCollection services) =>
         services
             .AddSingleton(this)
             .AddSingleton(info)
             .AddSingleton(picket)
+            .AddSingleton(new NodeLogs(node, picket, Logs))
             .AddSingleton(Moves)
             .AddSingleton(Replicas)
             .AddSingleton(new OneOffRunner(node, info, picket, pastiche, manifests, ProctorLink.LeaderOf))
@@ -128,7 +138,10 @@ public sealed class DeanSystem(
             _reporter
         );
         var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, info, picket, _reporter);
-        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync, Disk.RunAsync);
+        List<Func<CancellationToken, Task>> loops = [driver.RunAsync, link.RunAsync, Disk.RunAsync];
+        if (volumes is not null)
+            loops.Add((_archiver = new(Logs, picket, ListOf, node.Clock.Time)).RunAsync);
+        await Loops.UntilFirstEndsAsync(stopping, loops);
     }
 
     public void Dispose() => Moves.Dispose();

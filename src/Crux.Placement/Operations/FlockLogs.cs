@@ -2,17 +2,17 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Contracts;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Placement.Dean;
 using Crux.Plumbing;
 using Crux.Scheduling;
+using Google.Protobuf;
 
 namespace Crux.Placement.Operations;
 
 /// <summary>Collects the logs of one service or list from the nodes that run it, for one call of <c>crux logs</c>.</summary>
 internal sealed class FlockLogs(
     NodeContext node,
-    IPicket picket,
+    NodeLogs ownLogs,
     ProctorQueries queries,
     LogConnections connections,
     LogRequest request
@@ -24,6 +24,12 @@ internal sealed class FlockLogs(
     /// <summary>The nodes that are followed, each of which takes a connection. A warning names the instances on the others.</summary>
     private const int MaxFollowed = 256;
 
+    /// <summary>Nobody knows which nodes a service has run on, so all are asked for its past. In a larger flock the operator names one.</summary>
+    private const int MaxAskedForPast = 512;
+
+    /// <summary>Beyond this many instances, a follower forgets those that proctor has forgotten.</summary>
+    private const int MaxRemembered = 10_000;
+
     /// <summary>How often a reader that follows looks for instances on further nodes.</summary>
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
 
@@ -34,12 +40,17 @@ internal sealed class FlockLogs(
 
     private readonly ConcurrentDictionary<NodeId, LogPositions> _positions = [];
 
-    public IAsyncEnumerable<LogPart> ReadAsync(CancellationToken cancellationToken) =>
-        LogMerge.ReadAsync(
-            SourcesAsync(CancellationToken.None),
-            request.Follow ? LogMerge.All : MaxReadAtOnce,
-            cancellationToken
-        );
+    /// <summary>Thrown at the end. Within a source it would become a warning.</summary>
+    private Exception? _refusal;
+
+    public async IAsyncEnumerable<LogPart> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var atOnce = request.Follow ? LogMerge.All : MaxReadAtOnce;
+        await foreach (var part in LogMerge.ReadAsync(SourcesAsync(CancellationToken.None), atOnce, cancellationToken))
+            yield return part;
+        if (_refusal is not null)
+            throw _refusal;
+    }
 
     private static IAsyncEnumerable<LogPart> Warning(string text) =>
         new[] { new LogPart { Warning = text } }.ToAsyncEnumerable();
@@ -48,21 +59,23 @@ internal sealed class FlockLogs(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var state = await LookAsync(includeStopped: true, cancellationToken);
+        var state = await LookAsync(cancellationToken);
+        var asService = request.Clone();
         if (
             state is { Instances.Count: 0, Services.Count: 0 }
             && request is { IsList: false, HasIndex: false, Service: not "" }
         )
         {
             request.IsList = true;
-            state = await LookAsync(includeStopped: true, cancellationToken);
+            state = await LookAsync(cancellationToken);
         }
+        // A time asks about the past, whichever instances ran then.
+        request.IncludeStopped |= request.SinceUnixMs > 0 || request.UntilUnixMs > 0;
+        var asksForPast = request.IncludeStopped;
         if (state.Instances.Count == 0 && (state.Services.Count == 0 || !request.Follow))
         {
-            var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
-            var unknown =
-                $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
-            throw CallFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
+            yield return ReadPastOrRefuseAsync(asService, state, CancellationToken.None);
+            yield break;
         }
         // If nothing of a service runs, the operator wants to know what its stopped instances said.
         var ended = state
@@ -70,6 +83,8 @@ internal sealed class FlockLogs(
             .Where(own => own.All(instance => instance.State == InstanceStates.Stopped))
             .Select(own => own.Key)
             .ToHashSet();
+        if (request.UntilUnixMs > 0)
+            DemandCurrentNodes("Until then, leave out --until.");
         if (request.IsList)
             NameServices(state, ended);
         else
@@ -81,17 +96,88 @@ internal sealed class FlockLogs(
             .ToList();
         if (state.Unavailable.Length > 0)
             yield return Warning($"Only this node's instances are shown. {state.Unavailable}");
-        await foreach (
-            var source in request.Follow
-                ? FollowAsync(instances, cancellationToken)
-                : ListOnce(instances).ToAsyncEnumerable()
-        )
+        if (asksForPast && node.View.Current.Size > MaxAskedForPast && request.Node.Length == 0)
+            yield return Warning(
+                "In a flock of this size, only the nodes with a known instance are asked. Name any other with --node."
+            );
+        if (!request.Follow)
+        {
+            request.IncludeForgotten = asksForPast;
+            foreach (var source in ListOnce([.. instances, .. asksForPast ? ListMembers() : []], request))
+                yield return source;
+            yield break;
+        }
+        if (asksForPast)
+            yield return ReadForgottenAsync(request, CancellationToken.None);
+        await foreach (var source in FollowAsync(instances, state, cancellationToken))
             yield return source;
     }
 
-    private void NameServices(PlacementState state, HashSet<string> ended)
+    /// <summary>For a name of which no instance is known: it may be a service or a list that only the archives remember.</summary>
+    private async IAsyncEnumerable<LogPart> ReadPastOrRefuseAsync(
+        LogRequest asService,
+        PlacementState state,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        // An older node would silently send nothing.
+        // The caller's own entries could name the services of another horde.
+        request.Services.Clear();
+        asService.Services.Clear();
+        var hasOutput = false;
+        foreach (var asked in request.IsList == asService.IsList ? [request] : new[] { asService, request })
+        {
+            await foreach (
+                var part in hasOutput ? AsyncEnumerable.Empty<LogPart>() : ReadForgottenAsync(asked, cancellationToken)
+            )
+            {
+                hasOutput |= !part.Output.IsEmpty;
+                yield return part;
+            }
+        }
+        if (hasOutput)
+            yield break;
+        var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
+        var unknown =
+            $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
+        _refusal = CallFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
+    }
+
+    private IAsyncEnumerable<LogPart> ReadForgottenAsync(LogRequest like, CancellationToken cancellationToken)
+    {
+        var asked = new LogRequest(like)
+        {
+            Follow = false,
+            IncludeForgotten = true,
+            OnlyForgotten = true,
+        };
+        return LogMerge.ReadAsync(ListOnce(ListMembers(), asked).ToAsyncEnumerable(), MaxReadAtOnce, cancellationToken);
+    }
+
+    /// <summary>The members that may have an archive, each in the form of an instance on it.</summary>
+    private List<InstanceState> ListMembers()
+    {
+        var view = node.View.Current;
+        var asked =
+            request.Node.Length > 0
+                ? view.Members.Where(it => it.Name == request.Node || $"{it.Id}" == request.Node)
+                : view.Members.Where(_ => view.Size <= MaxAskedForPast);
+        return
+        [
+            // An older node has no archive, and would send its running instances again.
+            .. asked
+                .Where(it => !(ProtocolVersion.Of(it.Version) < ProtocolVersion.Current))
+                .Select(it => new InstanceState
+                {
+                    NodeId = ByteString.CopyFrom(it.Id.ToArray()),
+                    Node = it.Name,
+                    Status = new() { Index = int.MaxValue },
+                }),
+        ];
+    }
+
+    // An older node would silently send nothing, or too much.
+    private void DemandCurrentNodes(string advice)
+    {
         foreach (var member in node.View.Current.Members.Where(it => it.Status == MemberStatus.Alive))
         {
             var version = ProtocolVersion.Of(member.Version);
@@ -99,32 +185,39 @@ internal sealed class FlockLogs(
                 ProtocolVersion.FindRefusal($"The fulcrum on {member.Name}", version, ProtocolVersion.Current) is
                 { } old
             )
-                throw CallFault.Refused($"{old} Until then, name one service.");
+                throw CallFault.Refused($"{old} {advice}");
         }
+    }
+
+    private void NameServices(PlacementState state, HashSet<string> ended)
+    {
+        DemandCurrentNodes("Until then, name one service.");
         // The caller's own entries could name the services of another horde.
         request.Services.Clear();
         foreach (var name in state.Services.Select(it => it.Name).Concat(state.Instances.Select(it => it.Name)))
             request.Services[name] = ended.Contains(name);
     }
 
-    private IEnumerable<IAsyncEnumerable<LogPart>> ListOnce(List<InstanceState> instances)
+    private IEnumerable<IAsyncEnumerable<LogPart>> ListOnce(List<InstanceState> instances, LogRequest asked)
     {
         var onePerNode = instances.OrderBy(instance => instance.Status.Index).DistinctBy(instance => instance.NodeId);
         foreach (var batch in onePerNode.Chunk(MaxReadAtOnce))
         {
             _keys.Seek(batch);
             foreach (var instance in batch)
-                yield return ReadNodeAsync(instance, request, CancellationToken.None);
+                yield return ReadNodeAsync(instance, asked, CancellationToken.None);
         }
     }
 
     private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> FollowAsync(
         List<InstanceState> instances,
+        PlacementState first,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         var followed = new FollowedNodes(MaxFollowed);
         var isComplete = true;
+        var known = first.Instances.Select(instance => instance.Status.Id).ToHashSet();
         while (true)
         {
             var step = followed.Choose(instances, [.. _open.Keys], isComplete);
@@ -146,20 +239,36 @@ internal sealed class FlockLogs(
             }
 
             await Task.Delay(LookPeriod, node.Clock.Time, cancellationToken);
-            var state = await LookAsync(includeStopped: false, cancellationToken);
-            instances = [.. state.Instances.Where(instance => instance.State != InstanceStates.Unknown)];
+            var state = await LookAsync(cancellationToken);
+            // A short job may start and stop between two looks. With a position, its node sends it although it has stopped.
+            var missed = state
+                .Instances.Where(it => it.State == InstanceStates.Stopped && !known.Contains(it.Status.Id))
+                .Where(it => !_open.ContainsKey(FollowedNodes.NodeOf(it)))
+                .ToList();
+            foreach (var instance in missed)
+                _positions
+                    .GetOrAdd(FollowedNodes.NodeOf(instance), _ => new())
+                    .Note(new() { Id = instance.Status.Id, Next = 0 });
+            instances =
+            [
+                .. state.Instances.Where(it => it.State is not (InstanceStates.Unknown or InstanceStates.Stopped)),
+                .. missed,
+            ];
             isComplete = (state.Unavailable + state.Holding).Length == 0;
+            if (known.Count > MaxRemembered && isComplete)
+                known.Clear();
+            known.UnionWith(state.Instances.Select(instance => instance.Status.Id));
         }
     }
 
-    private async Task<PlacementState> LookAsync(bool includeStopped, CancellationToken cancellationToken)
+    private async Task<PlacementState> LookAsync(CancellationToken cancellationToken)
     {
         var wanted = new StateRequest
         {
             Service = request.IsList ? "" : request.Service,
             List = request.IsList ? request.Service : "",
             Node = request.Node,
-            IncludeStopped = includeStopped,
+            IncludeStopped = true,
         };
         if (request.HasIndex)
             wanted.Index = request.Index;
@@ -172,7 +281,7 @@ internal sealed class FlockLogs(
         CancellationToken cancellationToken
     ) =>
         FollowedNodes.NodeOf(instance) == node.Facts.Id
-            ? NodeLogs.ReadAsync(node, picket, asked, cancellationToken)
+            ? ownLogs.ReadAsync(asked, cancellationToken)
             : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, asked, cancellationToken);
 
     private async IAsyncEnumerable<LogPart> FollowNodeAsync(

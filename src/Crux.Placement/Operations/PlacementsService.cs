@@ -2,8 +2,8 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Placement.Commands;
+using Crux.Placement.Dean;
 using Crux.Placement.History;
 using Crux.Plumbing;
 using Crux.Scheduling;
@@ -18,7 +18,7 @@ namespace Crux.Placement.Operations;
 internal sealed class PlacementsService(
     NodeContext node,
     IGroupInfo info,
-    IPicket picket,
+    NodeLogs ownLogs,
     ManifestSystem manifests,
     ProctorQueries queries,
     IntentReader reader,
@@ -174,7 +174,7 @@ internal sealed class PlacementsService(
         if (request.Service.Length == 0)
             throw CallFault.Refused("Name a service; 'crux ps' lists them.");
         await foreach (
-            var part in new FlockLogs(node, picket, queries, logConnections, request).ReadAsync(
+            var part in new FlockLogs(node, ownLogs, queries, logConnections, request).ReadAsync(
                 context.CancellationToken
             )
         )

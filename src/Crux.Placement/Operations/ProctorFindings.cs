@@ -7,7 +7,7 @@ using Crux.Store;
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux doctor</c> says about proctor.</summary>
-internal static class ProctorFindings
+public static class ProctorFindings
 {
     /// <summary>Further troubles of services and disks are only counted.</summary>
     private const int MaxTroubles = 20;
@@ -18,7 +18,7 @@ internal static class ProctorFindings
     /// <summary>Proctor looks for work twice a second, and a step takes a fraction of that.</summary>
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(10);
 
-    public static async Task<IReadOnlyList<Finding>> ListAsync(
+    internal static async Task<IReadOnlyList<Finding>> ListAsync(
         NodeContext node,
         IGroupInfo info,
         ProctorQueries queries,
@@ -40,7 +40,22 @@ internal static class ProctorFindings
         return [.. Of(await queries.GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }
 
+    /// <summary>The findings about proctor itself, and then those about services and disks.</summary>
     public static IEnumerable<Finding> Of(PlacementState state, string leader)
+    {
+        var troubles = OfProctor(state, leader);
+        troubles.AddRange(
+            state.Troubles.Take(MaxTroubles).Select(it => new Finding(it.Kind, true, it.Text, it.Advice))
+        );
+        if (state.Troubles.Count + state.FurtherTroubles - MaxTroubles is > 0 and var more)
+            troubles.Add(
+                new("service-short", true, $"{more} more services or nodes are in trouble.", "See 'crux ps'.")
+            );
+        return troubles;
+    }
+
+    /// <summary>Only the findings about proctor itself.</summary>
+    public static List<Finding> OfProctor(PlacementState state, string leader)
     {
         var restart = $"See 'journalctl -u fulcrum' on {leader}. Restarting fulcrum there stops no instance.";
         List<Finding> troubles = [];
@@ -74,13 +89,6 @@ internal static class ProctorFindings
                 state.Holding.Length > 0
                     ? new("proctor-starting", true, state.Holding, "Services and disks are not checked until then.")
                     : new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", "")
-            );
-        troubles.AddRange(
-            state.Troubles.Take(MaxTroubles).Select(it => new Finding(it.Kind, true, it.Text, it.Advice))
-        );
-        if (state.Troubles.Count + state.FurtherTroubles - MaxTroubles is > 0 and var more)
-            troubles.Add(
-                new("service-short", true, $"{more} more services or nodes are in trouble.", "See 'crux ps'.")
             );
         return troubles;
     }

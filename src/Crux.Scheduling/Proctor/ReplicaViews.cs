@@ -145,6 +145,7 @@ internal static class ReplicaViews
         {
             Kind = kind,
             Subject = owner,
+            Service = owner[..owner.LastIndexOf('.')],
             Text = $"{text.TrimEnd('.')}.",
             Advice = "See 'crux volume ls'.",
         };

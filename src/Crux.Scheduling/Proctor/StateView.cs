@@ -47,7 +47,7 @@ public static class StateView
             IsOrdered = request.SummarizeAbove <= 0,
         };
         if (request.IncludeTroubles)
-            Troubles.AddTo(head, snapshot, request.Horde);
+            Troubles.AddTo(head, snapshot, request);
         if (request is { CheckHordes: true, Horde: "" } && SharedNetworks.Find(situation) is { } shared)
             head.Troubles.Insert(0, shared);
         var planned = outcomes.Where(outcome => outcome.Plan is not null);

@@ -10,14 +10,15 @@ using Crux.Scheduling.Services;
 
 namespace Crux.Scheduling.Proctor;
 
-/// <summary>Finds what <c>crux status</c>, <c>crux doctor</c> and the dashboard say of services and disks.</summary>
+/// <summary>Finds what <c>crux status</c>, <c>crux doctor</c>, the dashboard and alerts say of services and disks.</summary>
 internal static class Troubles
 {
-    private const int MaxListed = 200;
+    private const int MaxListed = 200,
+        MaxForAlerts = 2_000;
 
-    public static void AddTo(PlacementState state, ProctorSnapshot snapshot, string horde)
+    public static void AddTo(PlacementState state, ProctorSnapshot snapshot, StateRequest request)
     {
-        var situation = snapshot.Situation;
+        var (situation, horde) = (snapshot.Situation, request.Horde);
         // Until the nodes have reported, every service would seem short.
         if (situation.Restraint == Restraint.Starting)
             return;
@@ -31,9 +32,13 @@ internal static class Troubles
         var deferred = snapshot
             .Outcomes.Values.Where(it => it.OverdueEnvoy.Length > 0 && ServiceNames.IsIn(horde, it.Name))
             .Select(OfEnvoy);
+        var reverted = snapshot
+            .Outcomes.Values.Where(it => WasReverted(it) && !HasOldManifest(it) && ServiceNames.IsIn(horde, it.Name))
+            .Select(OfRevert);
         List<Trouble> others =
         [
             .. ReplicaViews.FindTroubles(snapshot, horde),
+            .. reverted,
             .. stale,
             .. deferred,
             .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot),
@@ -42,9 +47,11 @@ internal static class Troubles
         var troubles = nodes
             .Select(OfDisk)
             .Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, situation)));
-        state.Troubles.AddRange(troubles.Concat(others).Take(MaxListed));
+        state.Troubles.AddRange(troubles.Concat(others).Take(request.ForAlerts ? MaxForAlerts : MaxListed));
         state.FurtherTroubles = nodes.Count + services.Count + others.Count - state.Troubles.Count;
-        if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
+        if (request.ForAlerts)
+            TroubleCauses.AddTo(state, snapshot);
+        else if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
             state.Troubles.Insert(
                 0,
                 new()
@@ -74,11 +81,28 @@ internal static class Troubles
     private static bool HasOldManifest(ServiceOutcome outcome) =>
         outcome.Versions?.Record?.OldManifestCause is not null;
 
+    // It lasts until the next request for the service. A revert that an operator has asked for is no trouble.
+    private static bool WasReverted(ServiceOutcome outcome) =>
+        outcome.Versions?.Record
+            is { Overruled: true, IsBackwards: true, Current.Reason: not RolloutRecords.OperatorsReason };
+
+    private static Trouble OfRevert(ServiceOutcome outcome) =>
+        new()
+        {
+            Kind = "update-reverted",
+            Subject = outcome.Name,
+            Service = outcome.Name,
+            Text =
+                $"The last update of {outcome.Name} was reverted: {outcome.Versions!.Record!.Current.Reason.TrimEnd('.')}.",
+            Advice = $"See 'crux update status {outcome.Name}'.",
+        };
+
     private static Trouble OfManifest(ServiceOutcome outcome) =>
         new()
         {
             Kind = "manifest-stale",
             Subject = outcome.Name,
+            Service = outcome.Name,
             Text =
                 $"{outcome.Name} still runs with its earlier manifest and secrets, because the change was "
                 + $"{outcome.Versions!.Record!.OldManifestCause}.",
@@ -90,6 +114,7 @@ internal static class Troubles
         {
             Kind = "envoy-defers",
             Subject = outcome.Name,
+            Service = outcome.Name,
             Text =
                 $"For over {EnvoyDialogue.WarnAfter.TotalMinutes} minutes, every change of {outcome.Name} has waited for "
                 + $"{outcome.OverdueEnvoy.TrimEnd('.')}.",
@@ -160,6 +185,8 @@ internal static class Troubles
             {
                 Kind = "job-failed",
                 Subject = name,
+                Service = name,
+                Changing = outcome.Plan.Unplaced == 0 && IsBlocked(outcome),
                 Text = text,
                 Advice = $"See 'crux jobs {name}'.",
             };
@@ -171,17 +198,32 @@ internal static class Troubles
         {
             Kind = "service-short",
             Subject = name,
+            Service = name,
+            Down = outcome.ServingIndexes == 0,
+            Changing = !HasFailure(outcome, situation),
             Text =
                 $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
             Advice = $"See 'crux why {name}'.",
         };
     }
 
+    private static bool HasFailure(ServiceOutcome outcome, Situation situation) =>
+        outcome.Plan!.Unplaced > 0
+        || situation.Health[outcome.Name].Crashing.Count > 0
+        || situation
+            .Book.InstancesOf(outcome.Name)
+            .Any(it =>
+                InstanceStates.IsTroubled(it.State)
+                || it is { State: InstanceStates.Starting, Report.Status.Restarts: > 0 }
+                || (it.State == InstanceStates.Exited && outcome.IsServer)
+            );
+
     private static Trouble OfKernel(PlacedInstance instance, Situation situation) =>
         new()
         {
             Kind = "kernel-limit",
             Subject = instance.Assignment.Service,
+            Service = instance.Assignment.Service,
             Text =
                 $"{LabelOf(instance, situation)} {KernelText.Phrase(instance.KernelHarm!.Value)} in the last ten minutes.",
             Advice = KernelText.Advice(instance.KernelHarm.Value),

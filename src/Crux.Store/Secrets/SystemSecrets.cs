@@ -14,6 +14,9 @@ public sealed class SystemSecrets(NodeContext node, ManifestSystem manifests, st
     /// <summary>The most secrets that one call reads. A leader of the last release serves no more.</summary>
     public const int MaxPerRead = 320;
 
+    /// <summary>The nodes that have the keys of all secrets on their disks.</summary>
+    public static IEnumerable<NodeId> HoldersIn(GroupSnapshot view) => KeyHolderDriver.HoldersIn(view);
+
     /// <summary>Encrypts a text and gives its key to the voters. The caller commits the write together with what holds the reference.</summary>
     /// <exception cref="SecretException">The leader or most voters are away.</exception>
     public async Task<(string Reference, InfoWrite Write)> SealAsync(string text, CancellationToken cancellationToken)

@@ -35,6 +35,17 @@ internal static class HollowPort
         builder.Services.AddScoped(services =>
             NodeAt(services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!).Picket
         );
+        builder.Services.AddScoped(services =>
+        {
+            var node = NodeAt(
+                services.GetRequiredService<IHttpContextAccessor>().HttpContext!.Connection.LocalIpAddress!
+            );
+            return new NodeLogs(
+                node.Context,
+                node.Picket,
+                new(Path.Combine(node.Context.FlockDirectory, "logs"), node.Picket)
+            );
+        });
         var app = builder.Build();
         app.UseRouting();
         app.MapGrpcService<DeanPeersService>();

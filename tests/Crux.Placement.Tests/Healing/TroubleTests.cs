@@ -71,14 +71,17 @@ public sealed class TroubleTests
     }
 
     [Fact]
-    public void A_reverted_build_with_the_same_manifest_is_no_trouble()
+    public void A_build_that_was_reverted_is_named_until_the_next_update()
     {
         _flock.SetManifest("pw=old");
         _flock.Apply("run web1 { env PW = \"${manifest.pw}\" }");
         _flock.RunUntil("done");
         _flock.Update(2, "crash");
         _flock.RunUntil("reverted");
+        Assert.StartsWith("update-reverted: The last update of web1 was reverted: ", Assert.Single(Troubles));
 
+        _flock.Update(3);
+        _flock.RunUntil("done");
         Assert.Empty(Troubles);
     }
 

@@ -1,3 +1,4 @@
+import { alertsPage } from './alerts.js';
 import { chosenHorde, signIn } from './api.js';
 import { callsPage } from './calls.js';
 import { isAsking } from './dialog.js';
@@ -23,6 +24,7 @@ const sections = [
   { path: 'events', title: 'Events', page: eventsPage, icon: 'M1 8h3l2-5 4 10 2-5h3' },
   { path: 'ingress', title: 'Ingress', page: ingressPage, icon: 'M9 2h5v12H9M1 8h9M7 5l3 3-3 3' },
   { path: 'volumes', title: 'Volumes', page: volumesPage, icon: 'M2 4c0-3 12-3 12 0v8c0 3-12 3-12 0zM2 4c0 3 12 3 12 0' },
+  { path: 'alerts', title: 'Alerts', page: alertsPage, icon: 'M2 12h12l-2-3V6a4 4 0 0 0-8 0v3zM6.5 14.5h3' },
 ];
 
 const shell = new Visit(redraw);

@@ -1,10 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.RegularExpressions;
 using Crux.Picket;
 using Grpc.Core;
 
-namespace Crux.Placement;
+namespace Crux.Placement.Logs;
 
 /// <summary>Searches an instance's output on its own node, so that only the matching lines travel.</summary>
 public static class LogSearch
@@ -34,15 +33,15 @@ public static class LogSearch
         }
     }
 
-    /// <summary>The last <paramref name="tailLines"/> matches among the earlier lines, and then every new match.</summary>
+    /// <summary>The last lines that the query wants among the earlier ones, and then every new one that it wants.</summary>
     public static async IAsyncEnumerable<OutputChunk> FilterAsync(
         IAsyncEnumerable<OutputChunk> chunks,
-        string pattern,
-        int tailLines,
+        LogQuery query,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var (regex, found) = (Compile(pattern), new Queue<(byte[] Line, long UnixMs)>());
+        var filter = new LineFilter(query, query.Pattern.Length > 0 ? Compile(query.Pattern) : null);
+        var (found, tailLines) = (new Queue<(byte[] Line, long UnixMs)>(), query.TailLines);
         await foreach (var chunk in chunks.WithCancellation(cancellationToken))
         {
             if (chunk.Warning.Length > 0)
@@ -52,21 +51,13 @@ public static class LogSearch
                     LineUnixMs = [],
                     Next = null,
                 };
-            var rest = chunk.Data;
-            for (var number = 0; !rest.IsEmpty; number++)
-            {
-                var line = rest.Span.IndexOf((byte)'\n') is >= 0 and var end ? rest[..end] : rest;
-                rest = rest[Math.Min(rest.Length, line.Length + 1)..];
-                if (regex.IsMatch(Encoding.UTF8.GetString(line.Span).TrimEnd('\r')))
-                    found.Enqueue(([.. line.Span, (byte)'\n'], chunk.LineUnixMs.ElementAtOrDefault(number)));
-                if (found.Count > tailLines)
-                    found.TryDequeue(out _);
-            }
-            if (!chunk.IsCaughtUp)
+            filter.Collect(chunk, found, tailLines);
+            // Without a limit nothing is held back, so that a week of output needs no memory.
+            if (!chunk.IsCaughtUp && tailLines < int.MaxValue)
                 continue;
             while (found.Count > 0)
                 yield return TakeChunk(found);
-            yield return new(default, [], IsCaughtUp: true) { Next = chunk.Next };
+            yield return new(default, [], chunk.IsCaughtUp) { Next = chunk.Next };
             tailLines = int.MaxValue;
         }
     }
