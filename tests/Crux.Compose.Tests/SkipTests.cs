@@ -91,6 +91,6 @@ public sealed class SkipTests
         Without($"{project}    {line}\n", "tool").Has(expected);
     }
 
-    private static Translation Without(string project, params string[] skipped) =>
+    internal static Translation Without(string project, params string[] skipped) =>
         new MemoryFiles(project).TranslateWithout(skipped);
 }

@@ -10,6 +10,9 @@ internal sealed record LabelRoute(Node At, string Address, int? Port)
     /// <summary>The lines of its block.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
+    /// <summary>Whether its address is such as <c>tcp 1883</c>.</summary>
+    public bool IsTcp { get; init; }
+
     /// <summary>Null unless it redirects.</summary>
     public string? Redirect { get; init; }
 

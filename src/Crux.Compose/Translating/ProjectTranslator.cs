@@ -105,7 +105,7 @@ internal sealed class ProjectTranslator(
         Each(ProcessTranslator.Translate);
         Each(networks.Translate);
         Each(PortTranslator.Translate);
-        Each(new RouteTranslator(_statements).Translate);
+        Each(new RouteTranslator(_statements, project.LeftOut.Values).Translate);
         Each(EnvironmentTranslator.Translate);
         Each(storage.Translate);
         _log.Try("", () => _volumes.AddRange(storage.Declarations));

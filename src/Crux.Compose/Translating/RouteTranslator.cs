@@ -5,9 +5,13 @@ using Crux.Khan.Syntax;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
-internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> statements)
+/// <param name="leftOut">The services that are skipped, or whose profiles are off.</param>
+internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> statements, IEnumerable<Node> leftOut)
 {
-    private TraefikDefinitions Definitions => field ??= new(statements);
+    private bool _hasCheckedProxies;
+
+    private TraefikDefinitions Definitions =>
+        field ??= new(statements, [.. leftOut.Where(TraefikProxy.Is).Select(service => new TraefikProxy(service))]);
 
     /// <summary>Adds the routes of one label, which can name any number of hosts and paths.</summary>
     public static void AddRoutes(List<LabelRoute> routes, IEnumerable<LabelRoute> more)
@@ -54,11 +58,11 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
     }
 
     /// <summary>Those of the service and of its <c>deploy</c>.</summary>
-    public static OrderedDictionary<string, Node> LabelsOf(Statement statement)
+    public static OrderedDictionary<string, Node> LabelsOf(Node service)
     {
         var labels = new OrderedDictionary<string, Node>(StringComparer.OrdinalIgnoreCase);
         foreach (
-            var (key, value) in new[] { statement.Service, statement.Service["deploy"] }.SelectMany(map =>
+            var (key, value) in new[] { service, service["deploy"] }.SelectMany(map =>
                 map?.TakeAll("labels")?.Fields ?? []
             )
         )
@@ -78,7 +82,7 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
     {
         foreach (var map in new[] { statement.Service, statement.Service["deploy"] })
             _ = map?["labels"]?.AsMap("labels");
-        var labels = LabelsOf(statement);
+        var labels = LabelsOf(statement.Service);
         var routes = TraefikLabels
             .Read(statement, labels, Definitions)
             .Concat(CaddyLabels.Read(statement, labels))
@@ -87,6 +91,8 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
         var redirected = routes.Select(route => $"http://{route.Address}").ToHashSet();
         routes.RemoveAll(route => redirected.Contains(route.Address));
         DemandNoOverlap(routes);
+        if (routes.Count > 0 && !_hasCheckedProxies)
+            CheckProxies(statement);
         foreach (var route in routes.DistinctBy(route => route.Address))
             Add(statement, route);
         if (
@@ -162,7 +168,27 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
             "ingress",
             "Routes are served once a list of the flock has a statement such as: ingress on all"
         );
-        var line = $"route {KhanText.Quote(route.Address)} {target}";
+        var line = $"route {(route.IsTcp ? route.Address : KhanText.Quote(route.Address))} {target}";
         statement.AddBlock(at, route.Options.Count == 0 ? [line] : [$"{line} {{", .. route.Options, "}"]);
+    }
+
+    // Traefik may guard all routers at once, in a file that is not read here.
+    private void CheckProxies(Statement first)
+    {
+        _hasCheckedProxies = true;
+        foreach (var proxy in Definitions.Proxies)
+        {
+            foreach (var (key, value) in proxy.Labels.Where(label => TraefikLabels.Has(label.Key)))
+            {
+                if (TraefikRules.FindGuard(key) is { } name && !Definitions.IsUsed(name))
+                    first.Refuse(value, "Traefik label", $"{key} {TraefikRules.Unused}");
+            }
+            if (proxy.ConfigurationFile is { } file)
+                first.Todo(
+                    file,
+                    "Traefik entry point",
+                    "Traefik's own files are not read. If they put middleware on an entry point, give each of its routers the same in labels."
+                );
+        }
     }
 }

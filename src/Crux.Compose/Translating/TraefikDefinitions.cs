@@ -11,10 +11,14 @@ internal sealed class TraefikDefinitions
     private readonly HashSet<string> _used = new(StringComparer.OrdinalIgnoreCase),
         _disputed = new(StringComparer.OrdinalIgnoreCase);
 
-    public TraefikDefinitions(IReadOnlyDictionary<string, Statement> statements)
+    public TraefikDefinitions(IReadOnlyDictionary<string, Statement> statements, IReadOnlyList<TraefikProxy> proxies)
     {
         Statements = statements;
-        foreach (var labels in statements.Values.Select(RouteTranslator.LabelsOf))
+        Proxies = proxies;
+        foreach (var list in proxies.SelectMany(proxy => proxy.MiddlewareLists))
+            _used.UnionWith(ItemsOf(list.Text).Select(NameOf));
+        var others = statements.Values.Select(statement => RouteTranslator.LabelsOf(statement.Service));
+        foreach (var labels in others.Concat(proxies.Select(proxy => proxy.Labels)))
         {
             if (labels.GetValueOrDefault("traefik.enable")?.Text?.ToLowerInvariant() is "false")
                 continue;
@@ -26,6 +30,8 @@ internal sealed class TraefikDefinitions
     /// <summary>By their names in the Compose file.</summary>
     public IReadOnlyDictionary<string, Statement> Statements { get; }
 
+    public IReadOnlyList<TraefikProxy> Proxies { get; }
+
     /// <summary>The items of a label that is a list.</summary>
     public static string[] ItemsOf(string? list) =>
         (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
@@ -33,7 +39,7 @@ internal sealed class TraefikDefinitions
     /// <summary>One of another provider, such as login@file, is not the one of that name in the labels.</summary>
     public static string NameOf(string item) => item.Split('@') is [var own, "docker" or "swarm"] ? own : item;
 
-    /// <summary>Whether a router or a chain names it.</summary>
+    /// <summary>Whether a router, a chain or an entry point names it.</summary>
     public bool IsUsed(string name) => _used.Contains(name);
 
     /// <summary>Its settings, by keys such as <c>basicauth.users</c>. Null if no service defines it, or two do so differently.</summary>

@@ -43,6 +43,10 @@ internal static class TraefikLabels
                         Router(new(statement, definitions, secrets), labels, groups, ports, router, value)
                     )
                 );
+            else if (key.ToLowerInvariant().Split('.') is [_, "tcp", "routers", var tcp, "rule"])
+                statement.Try(() =>
+                    RouteTranslator.AddRoutes(routes, TraefikTcp.RoutesOf(tcp, value, labels, ports, definitions))
+                );
         }
         if (
             routes.Find(route =>
@@ -56,7 +60,8 @@ internal static class TraefikLabels
             statement.Todo(
                 guarded.At,
                 "Traefik rule",
-                "A route's guards cover whole segments of a path, while PathPrefix(`/admin`) also covers /admin2. If the service has such paths, give each a router."
+                "A route's guards cover whole segments of a path, while PathPrefix(`/admin`) also covers /admin2. "
+                    + "If the service has such paths, give each a router."
             );
         return routes;
     }
@@ -83,12 +88,13 @@ internal static class TraefikLabels
         Node rule
     )
     {
-        middlewares.TakeAll(Setting("middlewares"));
         var tlsPrefix = $"{Routers}{name}.tls";
         var hasTls =
             groups[GroupOf(tlsPrefix)].Any(key => key.StartsWith(tlsPrefix, StringComparison.OrdinalIgnoreCase))
             && Setting("tls")?.Text != "false";
         var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
+        middlewares.TakeEntryPoints(TraefikDefinitions.ItemsOf(Setting("entrypoints")?.Text), isPlain);
+        middlewares.TakeAll(Setting("middlewares"));
         // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
         if (isPlain && middlewares.RedirectsScheme)
             return [];

@@ -25,6 +25,13 @@ internal sealed class TraefikMiddlewares(
     /// <summary>Whether it sends clients to HTTPS, as a route does by itself.</summary>
     public bool RedirectsScheme { get; private set; }
 
+    /// <summary>Takes those of the router's entry points, which come before its own.</summary>
+    public void TakeEntryPoints(string[] names, bool isPlain)
+    {
+        foreach (var list in definitions.Proxies.SelectMany(proxy => proxy.MiddlewaresBefore(names, isPlain)))
+            TakeAll(list);
+    }
+
     /// <summary>Takes the middlewares that a label names.</summary>
     public void TakeAll(Node? list)
     {
