@@ -12,6 +12,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
 {
     private readonly SortedDictionary<HealthSubject, HealthSeries> _series = [];
     private readonly SortedSet<NodeId> _outOfSight = [];
+    private readonly MissingPlaces _missing = new();
     private (ulong Edition, ulong Sequence)? _former;
     // What an earlier run of this node kept, while this run has to ask first whether others know what came after.
     private HealthBook? _earlier;
@@ -47,6 +48,14 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     /// <summary>Takes what the steward took in, and puts what it is worth recording into <paramref name="records"/>.</summary>
     public void Hear(long atUnixMs, RegistryNews news, List<HealthRecord> records)
     {
+        var isFurther = news.Departure is null && IsFurther(news.Entry);
+        Note(atUnixMs, news, records);
+        if (isFurther)
+            Replace(atUnixMs, news.Entry, records);
+    }
+
+    private void Note(long atUnixMs, RegistryNews news, List<HealthRecord> records)
+    {
         var entry = news.Entry;
         if (Placeholder.Is(entry.InstanceId))
             return;
@@ -70,14 +79,23 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     public void Reconcile(long atUnixMs, RegistryState registry, List<HealthRecord> records)
     {
         var there = registry.Entries.Select(entry => (entry.Key, entry.Instance)).ToHashSet();
+        var further = new List<ServiceEntry>();
         foreach (var entry in registry.Entries.Where(entry => !(registry.Unheard.Contains(entry.Node) && IsGone(entry))))
-            Hear(atUnixMs, new RegistryNews(0, entry, Departure: null, ""), records);
+        {
+            // One that has taken over from another process at its own place replaces nothing elsewhere.
+            var ids = _series.GetValueOrDefault(new HealthSubject(entry.Instance, entry.Node))?.PointIds ?? [];
+            if (IsFurther(entry) && ids.All(id => there.Contains((new EntryKey(entry.Node, id), entry.Instance))))
+                further.Add(entry);
+            Note(atUnixMs, new RegistryNews(0, entry, Departure: null, ""), records);
+        }
         foreach (var series in _series.Values.Where(series => !registry.Unheard.Contains(series.Subject.Node)))
         {
             var reason = registry.View.Find(series.Subject.Node) is null ? GoneEntry.LeftView : Missed;
             foreach (var id in series.PointIds.Where(id => !there.Contains((new EntryKey(series.Subject.Node, id), series.Subject.Instance)) && !IsAwaited(series.Subject, id)).ToList())
                 Record(atUnixMs, series.Subject, series.NodeName, id, HealthRecordKind.Gone, HealthState.Down, reason, records);
         }
+        foreach (var entry in further)
+            Replace(atUnixMs, entry, records);
     }
 
     /// <summary>This node leads from now on: the records that follow are of a new edition, since nobody else's can be.</summary>
@@ -93,6 +111,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
             return;
         (_earlier, _isRemembered, _former) = (Export(), false, null);
         _series.Clear();
+        _missing.Clear();
         (_changes, SinceUnixMs) = (0, long.MaxValue);
     }
 
@@ -188,6 +207,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
         var own = Export();
         _awaited.Clear();
         _series.Clear();
+        _missing.Clear();
         _outOfSight.Clear();
         _changes = 0;
         (Edition, Sequence, SinceUnixMs, _former) = (book.Edition, book.Sequence, book.SinceUnixMs, null);
@@ -237,6 +257,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
                 continue;
             _changes -= series.ChangeCount;
             _series.Remove(series.Subject);
+            _missing.Remove(series.Subject);
         }
         if (SinceUnixMs < before)
             SinceUnixMs = before;
@@ -258,6 +279,26 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
 
     private bool IsGone(ServiceEntry entry) =>
         _series.TryGetValue(new HealthSubject(entry.Instance, entry.Node), out var series) && !series.PointIds.Contains(entry.InstanceId);
+
+    // A new process, which does not just fill its own place again.
+    private bool IsFurther(ServiceEntry entry)
+    {
+        var subject = new HealthSubject(entry.Instance, entry.Node);
+        return !Placeholder.Is(entry.InstanceId)
+            && !_missing.Contains(subject)
+            && _series.GetValueOrDefault(subject)?.PointIds.Contains(entry.InstanceId) != true;
+    }
+
+    // Otherwise each node on which a service has crashed would count as down for as long as the record lasts.
+    private void Replace(long at, ServiceEntry successor, List<HealthRecord> records)
+    {
+        if (_missing.FindOldest(successor.Instance.Api) is not { } subject)
+            return;
+        var reason = $"replaced on {successor.NodeName}";
+        var record = new HealthRecord(Sequence + 1, at, subject, _series[subject].NodeName, "", HealthRecordKind.Gone, HealthState.Left, reason);
+        Apply(record);
+        records.Add(record);
+    }
 
     private bool IsAwaited(HealthSubject subject, string id) => _awaited.TryGetValue(subject, out var ids) && ids.Contains(id);
 
@@ -289,6 +330,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
             _series.Add(record.Subject, series = new HealthSeries(record.Subject, record.NodeName));
         }
         _changes += series.Take(record, ChangesEach);
+        _missing.Note(series);
         _mayMakeRoom |= !series.HasPoints;
     }
 
@@ -301,6 +343,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
         {
             _changes -= series.ChangeCount;
             _series.Remove(series.Subject);
+            _missing.Remove(series.Subject);
         }
         _mayMakeRoom = gone.Count > most;
     }
@@ -311,6 +354,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
         series.Load(history, options.MaxChangesEach);
         _changes += series.ChangeCount;
         _series.Add(history.Subject, series);
+        _missing.Note(series);
     }
 
     // Who is only in the earlier book is gone by now where that was the leader's before: this book knows everybody who is there. But a leader that has just

@@ -54,6 +54,49 @@ public sealed class HealthminderMachineTests
     }
 
     [Fact]
+    public void A_service_that_crashes_and_moves_over_three_nodes_is_missed_only_until_it_is_replaced()
+    {
+        Up(0, 2);
+        Gone(2 * Hour, 2, DepartureKind.Failed, "exit code 3");
+        Up(4 * Hour, 3);
+        Gone(6 * Hour, 3, DepartureKind.Lost, "its node has left the flock");
+        Up(9 * Hour, 4, "galumph2_4");
+
+        var line = Assert.Single(Report(HealthLevel.Service, 0, 100 * Hour, 10));
+        Assert.Equal((95 * Hour, 5 * Hour, 1, 1, "/========="), (line.Tally.UpMs, line.Tally.DownMs, line.Up, line.Expected, line.Timeline));
+        Assert.Equal(["replaced on node3", "replaced on node4", ""], Report(HealthLevel.Place, 0, 100 * Hour, 1).Select(place => place.Reason));
+        var follower = New();
+        Assert.All(_records, record => Assert.True(follower.Take(record)));
+        Same(_machine, follower);
+    }
+
+    [Fact]
+    public void A_process_that_returns_to_its_own_place_or_is_of_another_service_replaces_nobody()
+    {
+        Up(0, 2);
+        Up(0, 3);
+        Gone(Hour, 2, DepartureKind.Failed, "exit code 3");
+        Gone(2 * Hour, 3, DepartureKind.Failed, "exit code 3");
+        Up(3 * Hour, 3);
+        Up(3 * Hour, 4, "other3_1");
+
+        var line = Report(HealthLevel.Service, 0, 4 * Hour, 1)[0];
+        Assert.Equal((1, 2), (line.Up, line.Expected));
+    }
+
+    [Fact]
+    public void A_new_leader_finds_the_replacement_of_what_ran_on_the_old_one()
+    {
+        Up(0, 2);
+        var view = Group.Of(Group.Node(1), Group.Node(3));
+
+        _machine.Reconcile(Hour, new RegistryState([Entry(3)], new HashSet<NodeId>(), view), _records);
+
+        var line = Assert.Single(Report(HealthLevel.Service, 0, 2 * Hour, 2));
+        Assert.Equal((1, 1, "=="), (line.Up, line.Expected, line.Timeline));
+    }
+
+    [Fact]
     public void Who_left_on_purpose_is_not_missed()
     {
         Up(0, 2);

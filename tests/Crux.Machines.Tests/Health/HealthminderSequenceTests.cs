@@ -37,7 +37,11 @@ public sealed class HealthminderSequenceTests
         Assert.NotEmpty(told);
         Assert.Equal(told, net.News.Select(Line));
         // It records each of them but those that leave the state as it was: a moved address, other words.
-        Assert.Equal(records.Select(Line), Steering(net.News).Select(news => $"{news.Entry.Node.Low} {news.Entry.Instance.Api} {news.Entry.InstanceId} {(news.Departure is null ? "there" : "gone")}"));
+        Assert.Equal(records.Where(record => record.InstanceId != "").Select(Line), Steering(net.News).Select(news => $"{news.Entry.Node.Low} {news.Entry.Instance.Api} {news.Entry.InstanceId} {(news.Departure is null ? "there" : "gone")}"));
+        // Its only other records say that a process which has just come replaces one of its service.
+        Assert.All(records.Zip(records.Skip(1)).Where(pair => pair.Second.InstanceId == ""), pair => Assert.Equal(
+            (HealthRecordKind.There, pair.First.Subject.Instance.Api, HealthState.Left, $"replaced on {pair.First.NodeName}"),
+            (pair.First.Kind, pair.Second.Subject.Instance.Api, pair.Second.State, pair.Second.Reason)));
     }
 
     private static IEnumerable<string> Lines(UpdatePush push) =>
