@@ -22,10 +22,16 @@ internal sealed class MonitorDeskService(
     public override Task<Overview> GetOverview(StateRequest request, ServerCallContext context) =>
         overviews.GetAsync(request, context.CancellationToken);
 
-    public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) =>
-        request.Question?.SetLevel is null
-            ? surveys.StartAsync(request, context.CancellationToken)
-            : throw new RpcException(new Status(StatusCode.InvalidArgument, "Survey changes nothing. Call SetLevel."));
+    public override async Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context)
+    {
+        if (request.Question?.SetLevel is not null)
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "Survey changes nothing. Call SetLevel."));
+        var gap = lost.FindGap(request);
+        var reply = await surveys.StartAsync(request, context.CancellationToken);
+        if (gap is not null)
+            reply.Warnings.Add(gap);
+        return reply;
+    }
 
     public override Task<SurveyReply> SetLevel(SurveyRequest request, ServerCallContext context) =>
         surveys.StartAsync(request, context.CancellationToken);

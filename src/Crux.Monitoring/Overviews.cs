@@ -15,6 +15,7 @@ public static class Overviews
         {
             SummarizeAbove = MaxInstances,
             KeepUnsettled = false,
+            IncludeAbsent = request.Service.Length == 0,
             TallyNodes = request.Service.Length == 0,
             IncludeTroubles = request.Service.Length + request.Node.Length == 0,
         };

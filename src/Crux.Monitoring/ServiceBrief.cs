@@ -13,8 +13,9 @@ internal static class ServiceBrief
     private const int MaxTextLength = 160;
 
     /// <summary>A copy, because the state shares its jobs and rollouts with proctor's snapshot.</summary>
-    public static ServiceState Of(ServiceState service) =>
-        new()
+    public static ServiceState Of(ServiceState service)
+    {
+        var brief = new ServiceState
         {
             Name = service.Name,
             List = service.List,
@@ -22,9 +23,14 @@ internal static class ServiceBrief
             Wanted = service.Wanted,
             Unplaced = service.Unplaced,
             Ready = service.Ready,
+            Crashing = service.Crashing,
             Rollout = service.Rollout is { } rollout ? Of(rollout) : null,
             Job = service.Job is { } job ? Of(job) : null,
         };
+        if (service.HasServing)
+            brief.Serving = service.Serving;
+        return brief;
+    }
 
     private static RolloutState Of(RolloutState rollout)
     {
@@ -38,6 +44,7 @@ internal static class ServiceBrief
                 FailedNode = "",
             },
             State = rollout.State,
+            StateId = rollout.StateId,
             Instances = rollout.Instances,
             Rungs = { rollout.Rungs },
             UnknownNodes =

@@ -34,6 +34,12 @@ internal static class ViewRoutes
                 Service,
                 Node
             ),
+            Of(
+                "drain",
+                "How far the drain of a node is.",
+                DrainView.ReadAsync,
+                new Option<string?>("--node") { Description = "Name it in the query: ?node=n2", Required = true }
+            ),
             Of("status", "The state of the node that is asked.", FlockViews.ReadStatusAsync),
             Of("hordes", "The hordes that a request can name.", FlockViews.ListHordesAsync),
             Of("doctor", "What is wrong with the flock.", FlockViews.ExamineAsync),
@@ -45,7 +51,17 @@ internal static class ViewRoutes
             Of("losses", "Which single node's loss takes what down.", FlockViews.SurveyLossesAsync),
             Of("ingress", "The routes and the ingress nodes.", FlockViews.ReadIngressAsync),
             Of("usage", "CPU and memory now.", FlockViews.ReadUsageAsync, Service, Node, Limit),
-            Of("events", "The newest events.", FlockViews.ListEventsAsync, Service, Node, Limit),
+            Of(
+                "events",
+                "The newest events.",
+                FlockViews.ListEventsAsync,
+                Service,
+                Node,
+                Limit,
+                new Option<string?>("--text") { Description = "Only those that have this text" },
+                new Option<bool>("--problems") { Description = "Only problems" },
+                new Option<long?>("--until") { Description = "Only up to this time, in milliseconds since 1970" }
+            ),
             Of("calls", "Who calls whom.", FlockViews.ListCallsAsync, Service, Node, Limit),
             Of(
                 "lists",
@@ -86,7 +102,12 @@ internal static class ViewRoutes
                 Find<string>("--node") ?? "",
                 Find<string>("--list") ?? "",
                 Find<int?>("--limit")
-            );
+            )
+            {
+                Text = Find<string>("--text") ?? "",
+                OnlyProblems = Find<bool>("--problems"),
+                UntilUnixMs = Find<long?>("--until") ?? 0,
+            };
 
             TValue? Find<TValue>(string option) =>
                 Array.Find(options, it => it.Name == option) is Option<TValue> found ? values.Get(found) : default;

@@ -16,6 +16,7 @@ namespace Crux.Cli.Json;
 /// <summary>Every answer that the page gets. Bytes are hexadecimal, and enums are names in camelCase.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AccessView))]
+[JsonSerializable(typeof(DrainView))]
 [JsonSerializable(typeof(HistoryView))]
 [JsonSerializable(typeof(VolumesJson))]
 [JsonSerializable(typeof(Operations.Lists.LossesJson))]

@@ -28,6 +28,11 @@ internal static class ExecCommand
         var stdin = new Option<bool>("--stdin", "-i") { Description = "Pass standard input to the command" };
         var tty = new Option<bool>("--tty", "-t") { Description = "Give the command a terminal" };
         var node = new Option<string?>("--node") { Description = "Only an instance on this node", HelpName = "NODE" };
+        var id = new Option<string?>("--id")
+        {
+            Description = "Only the instance with this id from 'crux ps --json', such as the old one beside a canary",
+            HelpName = "ID",
+        };
         var user = new Option<string?>("--user", "-u")
         {
             Description = "In a container: run it as this user, by name or by number",
@@ -51,7 +56,7 @@ internal static class ExecCommand
         )
         {
             Arguments = { name, arguments },
-            Options = { stdin, tty, user, fresh, entrypoint, node },
+            Options = { stdin, tty, user, fresh, entrypoint, node, id },
             Examples =
             [
                 ("crux exec web1.0 -- ls -l", "in its folder, as its user"),
@@ -69,6 +74,8 @@ internal static class ExecCommand
         {
             if (values.Has(entrypoint) && !values.Get(fresh))
                 throw Values.Misuse("--entrypoint needs --fresh. In a running instance, a command has none");
+            if (values.Has(id) && values.Get(fresh))
+                throw Values.Misuse("--id names a running instance, and --fresh starts a new one");
             string[] program = values.Get(entrypoint) is { Length: > 0 } own ? [own] : [];
             string[] words = [.. program, .. values.Get(arguments) ?? []];
             if (words.Length == 0)
@@ -76,6 +83,7 @@ internal static class ExecCommand
             return new(values.GetNonEmpty(name)!, words)
             {
                 Node = values.Get(node) ?? "",
+                Id = values.GetNonEmpty(id) ?? "",
                 HasInput = values.Get(stdin),
                 HasTerminal = values.Get(tty),
                 User = values.GetNonEmpty(user) ?? "",

@@ -60,7 +60,7 @@ internal static class PreviewCommands
             {
                 var place =
                     step.Action == "move"
-                        ? $"from {step.From} to {step.To}"
+                        ? $"from {step.From} to {(step.To.Length > 0 ? step.To : "another node, with its volume")}"
                         : $"on {(step.To.Length > 0 ? step.To : step.From)}";
                 terminal.Out.WriteLine($"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}").Text);
             }

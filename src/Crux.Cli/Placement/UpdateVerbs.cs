@@ -83,21 +83,32 @@ internal static class UpdateVerbs
             ChangeCommands.ServiceArgument(),
             new WaitOptions(action == "revert" ? "the earlier version is back" : "the update is done", mayForce: true)
         );
+        var ifState = new Option<string?>("--if-state")
+        {
+            Description =
+                $"Only if it is still the {(action == "promote" ? "wave" : "update")} that had this stateId in 'crux update status --json'",
+            HelpName = "ID",
+        };
         var command = new TaughtCommand(action, description, Traits.ChangesNamed)
         {
             Arguments = { name },
+            Options = { ifState },
             Examples = [($"crux update {action} web1", purpose)],
         };
         if (action != "pause")
             waiting.AddTo(command);
-        var binding = command.Reads(terminal, options, values => new ServiceRequest(
-            values.GetNonEmpty(name)!,
-            action == "pause" ? WaitChoice.None : waiting.Read(values)
-        ));
-        AddFulcrumForm(binding, action);
-        binding.AnswersChange(
-            (session, request, stop) => Rollouts.ControlAsync(session, new(request.Name, action, request.Wait), stop)
+        var binding = command.Reads(terminal, options, values =>
+            values.Has(ifState) && values.Get(name) == FulcrumUpdate.Name
+                ? throw Values.Misuse("An update of fulcrum has no stateId for --if-state")
+                : new RolloutControlRequest(
+                    values.GetNonEmpty(name)!,
+                    action,
+                    action == "pause" ? WaitChoice.None : waiting.Read(values),
+                    values.GetNonEmpty(ifState) ?? ""
+                )
         );
+        AddFulcrumForm(binding, action);
+        binding.AnswersChange(Rollouts.ControlAsync);
         return command;
     }
 
@@ -130,7 +141,7 @@ internal static class UpdateVerbs
 
     private static bool IsFulcrum(ServiceRequest request) => request.Name == FulcrumUpdate.Name;
 
-    private static void AddFulcrumForm(Binding<ServiceRequest> binding, string action)
+    private static void AddFulcrumForm(Binding<RolloutControlRequest> binding, string action)
     {
         if (action == "pause")
             binding.Answers(
@@ -140,7 +151,7 @@ internal static class UpdateVerbs
                     screen.Out.WriteLine(
                         "Paused; a node that is restarting finishes. Continue with 'crux update resume fulcrum'."
                     ),
-                when: IsFulcrum
+                when: request => request.Service == FulcrumUpdate.Name
             );
         else if (action is "resume" or "revert")
             binding.Answers(
@@ -150,7 +161,7 @@ internal static class UpdateVerbs
                         : FulcrumUpdate.RevertAsync(session, request.Wait, stop),
                 FulcrumUpdateJson.Of,
                 (screen, request, status) => OverlayTables.WriteAfterWait(screen, request.Wait, status),
-                when: IsFulcrum
+                when: request => request.Service == FulcrumUpdate.Name
             );
     }
 

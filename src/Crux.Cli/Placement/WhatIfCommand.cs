@@ -4,6 +4,8 @@ using Crux.Cli.Text;
 using Crux.Operations;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
+using Crux.Scheduling;
+using Crux.Scheduling.Changes;
 
 namespace Crux.Cli.Placement;
 
@@ -57,13 +59,24 @@ internal static class WhatIfCommand
     private static TaughtCommand CreateDrain(Terminal terminal, GlobalOptions options)
     {
         var node = new Argument<string>("NODE") { Description = "Its name" };
-        var command = new TaughtCommand("drain", "Shows what a drain would move and switch over.", Traits.OnlyReads)
+        var moves = new Option<bool>("--move-volumes") { Description = "Suppose that the drain moves its volumes" };
+        var command = new TaughtCommand(
+            "drain",
+            "Shows what a drain would move, stop, switch over and leave running.",
+            Traits.OnlyReads
+        )
         {
             Arguments = { node },
+            Options = { moves },
             Examples = [("crux whatif drain n2", "exit code 1 if an instance would have to stay")],
         };
         command
-            .Reads(terminal, options, values => new LossRequest("node", values.GetNonEmpty(node)!, Drains: true))
+            .Reads(terminal, options, values => new LossRequest(
+                "node",
+                values.GetNonEmpty(node)!,
+                Drains: true,
+                values.Get(moves)
+            ))
             .Answers(ListPlans.PlanLossAsync, PlanJson.Of, WritePlan);
         return command;
     }
@@ -76,11 +89,26 @@ internal static class WhatIfCommand
             terminal.Out.WriteLine(
                 new Cell($"{string.Join(", ", it.Volumes)} would {verb} from {it.From} to {it.To}.").Text
             );
+        WriteStaying(terminal, plan.Preview);
         if (plan.Preview.Down.Count == 0)
             return;
         var table = new TextTable("STAYS DOWN", "BECAUSE");
         foreach (var part in plan.Preview.Down)
             table.Add(new Cell(part.Name, Tone.Bad), part.Reason);
+        terminal.Out.WriteLine();
+        table.Write(terminal);
+    }
+
+    private static void WriteStaying(Terminal terminal, PreviewReply preview)
+    {
+        if (preview.Staying.Count == 0)
+            return;
+        var table = new TextTable("KEEPS RUNNING", "BECAUSE");
+        foreach (var it in preview.Staying)
+            table.Add(
+                new Cell($"{it.Service}.{it.Index}", Tone.Warn),
+                it.Cause == StayCauses.Volume ? $"{it.Reason}; see --move-volumes" : it.Reason
+            );
         terminal.Out.WriteLine();
         table.Write(terminal);
     }

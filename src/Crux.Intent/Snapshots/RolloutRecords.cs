@@ -25,6 +25,10 @@ public static class RolloutRecords
         public bool ChangesManifests =>
             record is { Target: { } target, Previous: { } previous } && HasOtherManifests(previous, target);
 
+        /// <summary>Stands for the rollout, its wave and its phase, as in "7.2.paused".</summary>
+        public string StateId =>
+            $"{record.Current.Number}.{record.Wave + 1}.{(record.Paused ? "paused" : record.Current.Phase.ToString().ToLowerInvariant())}";
+
         /// <summary>What should run.</summary>
         public Release? Effective => record.IsBackwards ? record.Previous : record.Target;
 
@@ -80,6 +84,8 @@ public static class RolloutRecords
         /// <summary>Carries out a <see cref="ControlRequest"/>, or returns why it can't be.</summary>
         public string? Control(ControlRequest request)
         {
+            if (FindChange(record, request) is { } change)
+                return $"{change} since you looked, so nothing was changed. See 'crux update status {request.Service}'.";
             switch (request.Action)
             {
                 case "revert" when record.Previous is null:
@@ -98,6 +104,20 @@ public static class RolloutRecords
                     return $"{request.Service} has no update to {request.Action}. See 'crux update status {request.Service}'.";
             }
         }
+    }
+
+    // Only a promotion concerns one wave. A pause or a revert must not fail because the rollout has moved on.
+    private static string? FindChange(RolloutRecord record, ControlRequest request)
+    {
+        if (request.IfState.Length == 0 || request.IfState == record.StateId)
+            return null;
+        if (!request.IfState.StartsWith($"{record.Current.Number}.", StringComparison.Ordinal))
+            return $"Another update of {request.Service}, to {record.Current.To}, has begun";
+        if (request.Action != "promote" || !record.IsGuarded)
+            return null;
+        return request.IfState.StartsWith($"{record.Current.Number}.{record.Wave + 1}.", StringComparison.Ordinal)
+            ? $"The update of {request.Service} has been {(record.Paused ? "paused" : "resumed")}"
+            : $"The update of {request.Service} has gone on to wave {record.Wave + 1}";
     }
 
     private static bool HasOtherManifests(Release running, Release newest) =>

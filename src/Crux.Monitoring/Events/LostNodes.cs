@@ -11,6 +11,9 @@ internal sealed class LostNodes(NodeContext node)
     /// <summary>Older departures are forgotten.</summary>
     private const int MaxDepartures = 1_024;
 
+    /// <summary>A warning only counts further nodes.</summary>
+    private const int MaxNamed = 5;
+
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     private readonly ConcurrentQueue<(MemberLeft Left, Instant At)> _departures = [];
@@ -20,6 +23,20 @@ internal sealed class LostNodes(NodeContext node)
         _departures.Enqueue((left, node.Clock.Now()));
         if (_departures.Count > MaxDepartures)
             _departures.TryDequeue(out _);
+    }
+
+    /// <summary>Says what a survey of the whole flock's past lacks, since it asks only members; null if nothing.</summary>
+    public string? FindGap(SurveyRequest request)
+    {
+        var isOfPast = request.Question is { Topic: Topic.Events or Topic.Calls or Topic.History, Horde: "" };
+        if (!isOfPast || request.Nodes.Count > 0)
+            return null;
+        var names = List().Select(it => it.Name).ToList();
+        if (names.Count == 0)
+            return null;
+        var more = names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "";
+        var loss = names.Count == 1 ? "is lost, so what it" : "are lost, so what they";
+        return $"{string.Join(", ", names.Take(MaxNamed))}{more} {loss} recorded is missing. See 'crux doctor'.";
     }
 
     public IEnumerable<LostNode> List()

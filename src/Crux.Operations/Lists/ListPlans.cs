@@ -63,10 +63,14 @@ public static class ListPlans
             LostKey = loss.Attribute,
             LostValue = loss.Value,
             Drains = loss.Drains,
+            MovesVolumes = loss.MovesVolumes,
         };
         var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
         reply.Admission = null;
-        return Judge(session, reply, new(), planId: null);
+        if (!loss.Drains)
+            return Judge(session, reply, new(), planId: null);
+        var isStuck = reply.Staying.Any(it => it.Cause != StayCauses.Job);
+        return new(new ListPlan(reply, [], PlanId: null), isStuck ? ExitCode.No : ExitCode.Ok);
     }
 
     /// <summary>Tries the loss of each node by itself. The answer is no if any takes something down.</summary>

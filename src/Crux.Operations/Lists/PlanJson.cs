@@ -27,6 +27,9 @@ public sealed record PlanJson(
     /// <summary>For lost nodes.</summary>
     public List<LostPartJson> Down { get; init; } = [];
 
+    /// <summary>For drained nodes.</summary>
+    public List<StayingJson> Staying { get; init; } = [];
+
     public static PlanJson Of(ListPlan plan) =>
         new(
             [.. plan.Preview.LostNodes],
@@ -41,5 +44,6 @@ public sealed record PlanJson(
             Volumes = [.. plan.Preview.Copies.Select(CopyChangeJson.Of)],
             Takeovers = [.. plan.Preview.Takeovers.Select(TakeoverJson.Of)],
             Down = [.. plan.Preview.Down.Select(LostPartJson.Of)],
+            Staying = [.. plan.Preview.Staying.Select(StayingJson.Of)],
         };
 }

@@ -7,6 +7,9 @@ public sealed record ExecOrder(string Instance, IReadOnlyList<string> Command)
     /// <summary>Empty for any.</summary>
     public string Node { get; init; } = "";
 
+    /// <summary>The instance's id, which tells it from its replacement; empty for any.</summary>
+    public string Id { get; init; } = "";
+
     /// <summary>Whether the command gets the caller's input.</summary>
     public bool HasInput { get; init; }
 

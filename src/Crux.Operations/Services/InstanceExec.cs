@@ -54,7 +54,8 @@ public static class InstanceExec
         PlacementClient client,
         string name,
         string node,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        string wantedId = ""
     )
     {
         await NodeNames.DemandUnambiguousAsync(client.Node, [node], cancellationToken);
@@ -68,11 +69,12 @@ public static class InstanceExec
             $"{client.Node.Qualify(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
         return PlacementText
             .InOrder(state.Instances)
+            .Where(it => wantedId.Length == 0 || it.Status.Id == wantedId)
             .OrderBy(it => it.Outdated)
             .FirstOrDefault(it => it.Status.Pid != 0 && it.State != InstanceStates.Unknown && IsMeant(it.Status.Id))
             ?? throw new Failure(
                 ExitCode.No,
-                $"No instance of '{name}' has a running process. See 'crux ps {service}'. {state.Unavailable}".TrimEnd()
+                $"No instance of '{name}'{(wantedId.Length > 0 ? " with that id" : "")} has a running process. See 'crux ps {service}'. {state.Unavailable}".TrimEnd()
             );
 
         bool IsMeant(string id) =>
@@ -100,7 +102,7 @@ public static class InstanceExec
             var place = await PlaceAsync(client, order, cancellationToken);
             return new(command) { NodeId = place.NodeId, OneOff = place };
         }
-        var instance = await FindAsync(client, order.Instance, order.Node, cancellationToken);
+        var instance = await FindAsync(client, order.Instance, order.Node, cancellationToken, order.Id);
         return new(command) { NodeId = instance.NodeId, Exec = instance.Status.Id };
     }
 

@@ -48,12 +48,22 @@ internal sealed class PsWarnings
             warnings.Add(
                 $"{PlacementText.Count(ofServices.Count - shown, "more warning")} about services. Add --instances to see all."
             );
-        var drained = head.Drains.Select(drain => drain.Node).ToList();
-        var names = isBounded ? PlacementText.Names(drained) : string.Join(", ", drained);
-        if (drained.Count > 0)
-            warnings.Add($"Draining: {names}. 'crux node undrain NODE' ends that.");
+        var drains = head.Drains.ToLookup(drain => drain is { HasLeft: true, Left: 0 });
+        if (drains.Contains(false))
+            warnings.Add(
+                $"Draining: {Names(drains[false].Select(Describe))}. 'crux whatif drain NODE' says what stays, and 'crux node undrain NODE' ends that."
+            );
+        if (drains.Contains(true))
+            warnings.Add($"Drained: {Names(drains[true].Select(it => it.Node))}. 'crux node undrain NODE' ends that.");
         return warnings.FindAll(warning => warning.Length > 0);
+
+        string Names(IEnumerable<string> all) => isBounded ? PlacementText.Names([.. all]) : string.Join(", ", all);
     }
+
+    private static string Describe(DrainState drain) =>
+        drain.HasLeft ? $"{drain.Node} ({PlacementText.Count(drain.Left, "instance")} left)"
+        : drain.Connected ? drain.Node
+        : $"{drain.Node} (not connected)";
 
     private static IEnumerable<string> Of(ServiceState service)
     {
@@ -63,6 +73,8 @@ internal sealed class PsWarnings
             yield return refusal;
         if (service.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
             yield return $"The last update of {service.Name} was reverted. See 'crux update status {service.Name}'.";
+        if (service.Crashing)
+            yield return $"{service.Name} keeps crashing. {why}";
         if (service.Unplaced > 0)
             yield return $"No node can take {service.Unplaced} of the {wanted} of {service.Name}. {why}";
         else if (service.WaitsFor.Length > 0)

@@ -2,4 +2,5 @@ namespace Crux.Operations.Services;
 
 /// <summary>What to do with a service's rollout.</summary>
 /// <param name="Action">"pause", "resume", "promote" or "revert".</param>
-public sealed record RolloutControlRequest(string Service, string Action, WaitChoice Wait);
+/// <param name="IfState">The <see cref="UpdateJson.StateId"/> that the operator has looked at; empty for any.</param>
+public sealed record RolloutControlRequest(string Service, string Action, WaitChoice Wait, string IfState = "");

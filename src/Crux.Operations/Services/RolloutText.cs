@@ -29,6 +29,15 @@ public static class RolloutText
             ? null
             : $"The change of {service.Name} is refused, and {service.Instance} keeps running: {service.RefusedChange}.";
 
+    /// <summary>Why a restart does not replace the instances now; null if it does.</summary>
+    public static string? FindRestartDelay(ServiceState service)
+    {
+        if (service.Rollout is not { DelaysRestart: true } rollout)
+            return null;
+        var now = rollout.WaitsFor.Length > 0 ? $" Now: {rollout.WaitsFor}." : "";
+        return $"The old instances of {service.Name} keep running until its update replaces them, or is reverted.{now}";
+    }
+
     /// <summary>The ladder in one line.</summary>
     public static string Brief(ServiceState service) =>
         $"{service.Name} is {service.Rollout.State}: of {service.Rollout.Instances}, {string.Join(", ", RungTitles.Zip(service.Rollout.Rungs, (title, count) => $"{count} {title}"))}";

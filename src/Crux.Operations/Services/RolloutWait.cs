@@ -80,6 +80,8 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
     /// <param name="replaced">The ids of its instances before the restart.</param>
     public static WaitVerdict OfRestart(PlacementState state, IReadOnlySet<string> replaced)
     {
+        if (state.Services is [{ Rollout: { DelaysRestart: true, NeedsOperator: true } } held])
+            return new WaitVerdict(false, "") { MayPass = true, Problem = RolloutText.FindRestartDelay(held) };
         if (state.Services is not [{ Rollout.State: RolloutStates.Stalled }])
             return WaitVerdict.OfServices(state, 1);
         var verdict = OfScale(state);

@@ -58,14 +58,22 @@ public static class Rollouts
     )
     {
         var client = new PlacementClient(session);
-        var (name, action, wait) = request;
+        var (name, action, wait, ifState) = request;
         if (name == OverlayRules.Api && action == "promote")
             throw new Failure(
                 ExitCode.Usage,
                 "An update of fulcrum has no canary to promote. See 'crux update status fulcrum'."
             );
+        // An older node would ignore the condition.
+        if (ifState.Length > 0)
+            await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var reply = await client.Calls.ControlRolloutAsync(
-            new ControlRequest { Service = name, Action = action },
+            new ControlRequest
+            {
+                Service = name,
+                Action = action,
+                IfState = ifState,
+            },
             client.Options(cancellationToken)
         );
         var done = action switch

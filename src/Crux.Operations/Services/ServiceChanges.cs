@@ -17,13 +17,22 @@ public static class ServiceChanges
         var watched = new StateRequest { Service = name };
         // The old instances of a stalled rollout are unsettled, so a summary has them all.
         var summary = new StateRequest(watched) { KeepUnsettled = true, SummarizeAbove = SummaryText.MaxInstances };
-        var before = request.Wait.IsAsked ? (await client.GetStateAsync(summary, cancellationToken)).Instances : [];
-        var replaced = before.Select(instance => instance.Status.Id).ToHashSet();
+        summary.OmitInstances = !request.Wait.IsAsked;
+        // A restart needs no proctor, unless it is waited for.
+        var before = await (
+            request.Wait.IsAsked
+                ? client.GetStateAsync(summary, cancellationToken)
+                : Waiting.LookAsync(client, summary, cancellationToken)
+        );
+        var replaced = before.Instances.Select(instance => instance.Status.Id).ToHashSet();
         var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
+        var delay = before.Services is [var service] ? RolloutText.FindRestartDelay(service) : null;
+        if (delay is not null && !request.Wait.IsAsked)
+            reply.Warnings.Add(delay);
         return await Waiting.FinishAsync(
             client,
             reply,
-            $"Restarting {name}.",
+            delay is null ? $"Restarting {name}." : $"The restart of {name} waits for its update.",
             request.Wait,
             watched,
             state => RolloutWait.OfRestart(state, replaced),

@@ -31,6 +31,9 @@ public sealed record UpdateJson(
 
     public string? ImageId { get; init; }
 
+    /// <summary>For <c>--if-state</c>; null in a history.</summary>
+    public string? StateId { get; init; }
+
     public static UpdateJson Of(string name, string state, RolloutSummary it) =>
         new(
             name,
@@ -63,5 +66,6 @@ public sealed record UpdateJson(
             Unknown = [.. service.Rollout.UnknownNodes],
             WaitsFor = service.Rollout.WaitsFor,
             LastOutput = lastOutput,
+            StateId = service.Rollout.StateId.Length == 0 ? null : service.Rollout.StateId,
         };
 }

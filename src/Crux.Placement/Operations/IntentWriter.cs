@@ -83,6 +83,9 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
             var stored = intent.Rollouts.GetValueOrDefault(name);
             var record = stored?.Record?.Clone()
                 ?? throw CallFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
+            // A further attempt must not promote the next wave, which proctor or another operator has just begun.
+            if (request.IfState.Length == 0)
+                request.IfState = record.StateId;
             if (record.Control(request) is { } problem)
                 throw CallFault.Refused(problem);
             var previous = record.IsBackwards ? new Catalog(intent, Signatures.Of(node)).Services[name].Previous : null;

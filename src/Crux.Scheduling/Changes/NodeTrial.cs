@@ -26,17 +26,28 @@ internal sealed class NodeTrial
         _gone = [.. gone.Select(node => node.Id)];
         _majority = request.Drains ? [] : [.. Majorities.FindLost(request.Store, _gone)];
         _takeovers = new(situation, _gone, hasMajority: _majority.Count == 0);
+        Drain = request.Drains ? new(_situation, _gone, request.MovesVolumes) : null;
     }
 
-    public ServiceInput InputFor(ListedService service) => _takeovers.Redirect(service, _situation.InputFor(service));
+    /// <summary>Null if the nodes are lost.</summary>
+    public DrainTrial? Drain { get; }
+
+    public ServiceInput InputFor(ListedService service)
+    {
+        var input = _takeovers.Redirect(service, _situation.InputFor(service));
+        return Drain?.Release(service, input) ?? input;
+    }
 
     /// <summary>Call it with the plans for <see cref="InputFor"/>.</summary>
     public void AddTo(PreviewReply reply, Dictionary<string, ServicePlan> plans)
     {
         reply.Takeovers.AddRange(_takeovers.Found.Where(it => ServiceNames.IsIn(_request.Horde, it.Folder)));
         // What a drain can't move keeps running.
-        if (_request.Drains)
+        if (Drain is not null)
+        {
+            reply.Staying.AddRange(Drain.Staying.Where(it => ServiceNames.IsIn(_request.Horde, it.Service)));
             return;
+        }
         var down =
             from it in plans.OrderBy(it => it.Key, StringComparer.Ordinal)
             where it.Value.Slots.Count == 0 && !it.Value.Service.Program.IsJob

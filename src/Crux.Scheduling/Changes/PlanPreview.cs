@@ -86,6 +86,8 @@ public sealed class PlanPreview
             plans = PlanAfterStops(plans, table);
         foreach (var verdict in verdicts)
             plans[verdict.Service.Name] = verdict.Plan;
+        var drain = withoutNodes?.Drain;
+        drain?.Judge(plans);
 
         var misfits = verdicts.SelectMany(verdict => WarningsOf(verdict, table));
         var reply = new PreviewReply
@@ -106,7 +108,7 @@ public sealed class PlanPreview
         var shrinking = verdicts.Where(verdict => verdict.Shrinks).Select(verdict => verdict.Service.Name).ToHashSet();
         var names = _before.Keys.Union(_after.Keys).Union(unlisted).Where(name => ServiceNames.IsIn(Horde, name));
         foreach (var name in names.Order(StringComparer.Ordinal))
-            AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
+            AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name), drain);
         AddIngress(reply, table.Nodes);
         withoutNodes?.AddTo(reply, plans);
         var objections = _list is null ? [] : ChangeRules.Check(_situation.Intent, _list, _before.GetValueOrDefault);
@@ -175,13 +177,22 @@ public sealed class PlanPreview
         return misfit is null ? [] : [$"The change of {service.Name} would be refused: {misfit}."];
     }
 
-    private void AddChange(PreviewReply reply, string name, ServicePlan? plan, PlanningTable table, bool shrinks)
+    private void AddChange(
+        PreviewReply reply,
+        string name,
+        ServicePlan? plan,
+        PlanningTable table,
+        bool shrinks,
+        DrainTrial? drain
+    )
     {
         var service = _after.GetValueOrDefault(name);
-        var steps = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks)
+        var planned = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks);
+        var steps = (drain is null || plan is null ? planned : drain.Select(plan, planned))
             .OrderBy(step => step.Index)
             .ToList();
-        var isAsked = _list is null || service?.List == _list.Name;
+        // A drain names what stays, in place of what has no node.
+        var isAsked = _list is null ? drain is null : service?.List == _list.Name;
         // The list's scheduled jobs start nothing now, but must have a node when their time comes.
         if (service is { Statement.Schedule: not null } && service.List == _list?.Name && _situation.IsIdle(service))
             plan = table

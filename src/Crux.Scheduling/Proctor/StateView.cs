@@ -134,13 +134,17 @@ public static class StateView
 
     private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
 
-    private static DrainState DescribeDrain(NodeId node, string name, NodeBook book) =>
-        new()
-        {
-            NodeId = BytesOf(node),
-            Node = name,
-            Connected = book.Nodes.GetValueOrDefault(node) is { AwaySince: null },
-        };
+    private static DrainState DescribeDrain(NodeId node, string name, NodeBook book)
+    {
+        var drain = new DrainState { NodeId = BytesOf(node), Node = name };
+        if (book.Nodes.GetValueOrDefault(node) is not { AwaySince: null } connected)
+            return drain;
+        drain.Connected = true;
+        drain.Left = connected.Instances.Values.Count(it =>
+            it is { Service.Length: > 0, HasExited: false, Report: null or { Refusal: "" } }
+        );
+        return drain;
+    }
 
     private static AbsentNode Describe(Absence absence, bool isAwaited, string list) =>
         new()
@@ -169,6 +173,8 @@ public static class StateView
             // The nodes that have yet to report may be running them.
             Unplaced = situation.Restraint == Restraint.Starting ? 0 : plan.Unplaced,
             Ready = outcome.Ready,
+            Serving = Math.Min(outcome.ServingIndexes, plan.Wanted),
+            Crashing = situation.Health[service.Name].Crashing.Count > 0,
             Rules = { plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed }) },
             WaitsFor = outcome.WaitsFor,
             Refusal = outcome.Refusal,

@@ -79,7 +79,12 @@ internal sealed class RolloutTracker
     {
         var next = record.Clone();
         IsWatching = false;
-        State = new RolloutState { Summary = record.Current, State = RolloutStates.Of(record.Current.Phase) };
+        State = new RolloutState
+        {
+            Summary = record.Current,
+            State = RolloutStates.Of(record.Current.Phase),
+            StateId = record.StateId,
+        };
         Due = record.MovesCallers ? now + LookPeriod : Instant.Never;
         if (!record.IsUnderWay)
         {
@@ -151,6 +156,8 @@ internal sealed class RolloutTracker
             : State.State;
         if (State.State == RolloutStates.Stalled && fault is { Id.Length: > 0 })
             State.Summary = new RolloutSummary(record.Current) { FailedId = fault.Id, FailedNode = fault.Node };
+        State.DelaysRestart = record.IsGuarded && wave is { AwaitsOthers: false } && !isComplete;
+        State.NeedsOperator = record.Paused || needsPromotion;
         State.Instances = facts.Plan.Slots.Count;
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));

@@ -34,11 +34,15 @@ internal static class StopRules
                 .Plan.Service.PlacedAfter()
                 .All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
         var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
-        // A drain leaves an instance with storage running, also when a percentage has no index for it.
         var isDrained =
-            facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || !facts.HasStorage(instance));
+            facts.IsDraining(instance.Node) && IsStoppedByDrain(facts.Plan, misplacement, facts.HasStorage(instance));
         return follows || isDrained || isReverted || IsReplaced(facts, misplacement, instance);
     }
+
+    /// <summary>Whether a drain stops an instance that gets no replacement.</summary>
+    // It leaves an instance with storage running, also when a percentage has no index for it.
+    public static bool IsStoppedByDrain(ServicePlan plan, Misplacement misplacement, bool hasStorage) =>
+        misplacement.Kind != MisplacementKind.NoOtherNode && (plan.Service.On is not null || !hasStorage);
 
     // An update or a restart has asked for new instances, and all that the count asks for serve.
     private static bool IsReplaced(ServiceFacts facts, Misplacement misplacement, PlacedInstance instance) =>

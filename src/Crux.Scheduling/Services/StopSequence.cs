@@ -17,14 +17,18 @@ internal static class StopSequence
     /// <summary>The service on a node that must exit before <paramref name="service"/> stops there; null if there is none.</summary>
     public static string? FindUser(ListedService service, NodeRecord node, Catalog catalog)
     {
+        var running = node.Instances.Values.Where(it => it.Service.Length > 0 && MayRun(it));
+        return FindUserAmong(service, running.Select(it => it.Service), catalog);
+    }
+
+    /// <summary>The same among the services that run there.</summary>
+    public static string? FindUserAmong(ListedService service, IEnumerable<string> running, Catalog catalog)
+    {
         if (service.Statement.On is null)
             return null;
-        var running = node.Instances.Values.Where(it =>
-            it.Service.Length > 0 && it.Service != service.Name && MayRun(it)
+        return running.FirstOrDefault(other =>
+            other != service.Name && StopsFirst(StatementOf(other), service.Statement, StatementOf)
         );
-        return running
-            .Select(it => it.Service)
-            .FirstOrDefault(other => StopsFirst(StatementOf(other), service.Statement, StatementOf));
 
         Service? StatementOf(string name) => catalog.Services.GetValueOrDefault(name)?.Effective?.Statement;
     }

@@ -52,11 +52,12 @@ public sealed class NamedVolumeBook
     public IEnumerable<VolumeId> IdsOf(ListedService version) => _storage.IdsOf(version.Statement);
 
     /// <summary>Restricts the plan to the node of the volumes.</summary>
-    public ServiceInput Restrict(ServiceInput input)
+    /// <param name="mayMove">For a preview: as if its volumes could go to any node that suits their group.</param>
+    public ServiceInput Restrict(ServiceInput input, bool mayMove = false)
     {
         if (!IsTied || _group is null || _service.Statement.Program.Beside is not null)
             return input;
-        var home = _group.FindHome([.. IdsOf(_service), .. _ofSidecars.Select(use => use.Id)]);
+        var home = mayMove ? null : _group.FindHome([.. IdsOf(_service), .. _ofSidecars.Select(use => use.Id)]);
         return input with { Home = home, FindGroup = home is null ? ListGroup : null };
 
         List<ServiceInput> ListGroup() =>

@@ -192,10 +192,17 @@ internal sealed class SimulatedFlock
             return new(ManifestKeys.Current + app, Manifest.Sign(Key.Signer, FlockId, body).Raw.ToArray());
     }
 
-    public string? Control(string action)
+    public string? Control(string action, string ifState = "")
     {
         var record = Proctor.Intent.Rollouts["web1"].Record!.Clone();
-        var problem = record.Control(new ControlRequest { Service = "web1", Action = action });
+        var problem = record.Control(
+            new ControlRequest
+            {
+                Service = "web1",
+                Action = action,
+                IfState = ifState,
+            }
+        );
         Write(IntentKeys.Rollouts + "web1", record.ToByteArray());
         return problem;
     }
