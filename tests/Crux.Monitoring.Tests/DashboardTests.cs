@@ -50,8 +50,10 @@ public sealed class DashboardTests
             "db1.0.data n1 primary current n2 secondary syncing 1 GiB left in-use 3 GiB of 4 GiB"
         );
         await DashboardRun.LookAsync(page, "volumes");
-        await page.ClickAsync("nav a[href='#/flock']");
-        await dashboard.ShowsAsync("Nodes 10,000");
+        await dashboard.OpenAsync("volumes/db1.0.data", "Copies Not redundant.*waits for the copy on n2 to catch up");
+        await page.EvaluateExpressionAsync("history.go(-2)");
+        await dashboard.ShowsAsync("Nodes 10,000.*r2 n85 unreachable.*Healthy 0");
+        await dashboard.OpenAsync("flock?filter=s42", "Services s42 healthy");
 
         await RefuseOthersAsync(link, await page.EvaluateExpressionAsync<string>("localStorage.session"));
         Assert.NotEqual(link, await dashboard.LinkAsync());
@@ -61,6 +63,29 @@ public sealed class DashboardTests
         dashboard.Process.Signal(LabSignal.Terminate);
         Assert.Equal(0, await dashboard.Process.WaitForExitAsync(DashboardRun.Limit, Cancel));
         await dashboard.ShowsAsync("Not connected crux dashboard does not answer.*Nodes 10,000");
+        Assert.Empty(dashboard.Errors);
+    }
+
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task A_connection_that_hangs_is_not_live_and_the_page_recovers_by_itself()
+    {
+        using var directory = new LabDirectory();
+        var node = new RecordedNode(100);
+        await using var server = await node.ServeAsync(directory.In("node.sock"));
+        await using var dashboard = await DashboardRun.StartAsync(directory, directory.In("node.sock"), Cancel);
+        var link = new UriBuilder(await dashboard.LinkAsync());
+        await using var tunnel = new Tunnel(link.Port);
+        link.Port = tunnel.Port;
+        await dashboard.Page.GoToAsync(link.ToString());
+        await dashboard.ShowsAsync("Live through n0.*Instances 1,000");
+
+        tunnel.Hangs = true;
+        await dashboard.ShowsAsync(@"Not connected The connection hangs.*the answers of [\d:]+.*Instances 1,000");
+        await DashboardRun.LookAsync(dashboard.Page, "hangs");
+        node.Steward = StewardState.Absent;
+        tunnel.Hangs = false;
+        await dashboard.ShowsAsync("Live through n0 The steward is away(?!.*does not answer)");
         Assert.Empty(dashboard.Errors);
     }
 

@@ -23,8 +23,11 @@ internal sealed class LineStream(HttpResponse response)
                 response.StartAsync().GetAwaiter().GetResult();
             }
 
-            var bytes = line is null ? [] : Encoding.UTF8.GetBytes(line + "\n");
-            response.BodyWriter.WriteAsync(bytes).AsTask().GetAwaiter().GetResult();
+            // An empty write would not send the headers.
+            var sending = line is null
+                ? response.BodyWriter.FlushAsync()
+                : response.BodyWriter.WriteAsync(Encoding.UTF8.GetBytes(line + "\n"));
+            sending.AsTask().GetAwaiter().GetResult();
         }
     }
 }

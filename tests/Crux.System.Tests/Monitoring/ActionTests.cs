@@ -103,16 +103,9 @@ public sealed class ActionTests
         Assert.Equal(0, await api.WaitForExitAsync(RunningFlock.Limit, Cancel));
     }
 
-    private static async Task OpenAsync(DashboardRun dashboard, string path, string shown)
-    {
-        await dashboard.Page.EvaluateExpressionAsync($"location.hash = '#/{path}'");
-        await dashboard.ShowsAsync(shown);
-    }
-
     private static async Task ReadHistoryAsync(DashboardRun dashboard)
     {
-        await OpenAsync(
-            dashboard,
+        await dashboard.OpenAsync(
             "services/web1",
             @"Memory [\d.]+ MiB peak.*Requests \S+ peak [\d.]+/s.*Errors \S+ peak 0.0667/s.*Rollout 1 Reverted 0 Crash 1"
         );
@@ -196,7 +189,7 @@ public sealed class ActionTests
 
     private static async Task DrainAsync(RunningFlock flock, DashboardRun dashboard)
     {
-        await OpenAsync(dashboard, "flock/node2", "Drain Rack");
+        await dashboard.OpenAsync("flock/node2", "Drain Rack");
         await dashboard.ChooseAsync("Drain");
         await dashboard.ShowsAsync(@"Places nothing new on node2.*web1.\d (from node2 to|on) node1");
         await DashboardRun.LookAsync(dashboard.Page, "drain");
@@ -208,7 +201,7 @@ public sealed class ActionTests
 
     private static async Task EditListAsync(RunningFlock flock, DashboardRun dashboard)
     {
-        await OpenAsync(dashboard, "lists/shop", "shop.khan revision");
+        await dashboard.OpenAsync("lists/shop", "shop.khan as applied");
         await dashboard.Page.TypeAsync("textarea", Nap);
         await dashboard.ChooseAsync("Apply");
         await dashboard.ShowsAsync("Apply the list shop.*nap1 1 to start");
@@ -220,10 +213,11 @@ public sealed class ActionTests
             "has changed since the plan.*root has applied this list since you began.*web1 1 to start"
         );
         Assert.DoesNotContain("nap1", await flock.CruxAsync("lists", "shop"));
+        await dashboard.Page.ClickAsync("[name=overwrite]");
         await dashboard.ConfirmAsync("Apply", "Applied the list shop");
         await flock.WhenRunningAsync("/bin/sleep 7111", 1);
 
-        await dashboard.ShowsAsync("shop.khan revision");
+        await dashboard.ShowsAsync("shop.khan as applied");
         await dashboard.Page.WaitForExpressionAsync("document.querySelector('textarea').value.includes('nap1')");
         await dashboard.Page.EvaluateExpressionAsync(
             "{ const it = document.querySelector('textarea'); it.focus(); it.selectionStart = it.selectionEnd = it.value.indexOf('nap1 x1') + 7; }"
@@ -249,7 +243,7 @@ public sealed class ActionTests
 
     private static async Task RunJobAndSnapshotAsync(RunningFlock flock, DashboardRun dashboard)
     {
-        await OpenAsync(dashboard, "services/report1", "Run now");
+        await dashboard.OpenAsync("services/report1", "Run now");
         await dashboard.ActAsync(
             "Run now",
             "Runs this job now: once report1",
@@ -260,7 +254,7 @@ public sealed class ActionTests
             jobs.GetProperty("jobs")[0].GetProperty("runs").GetArrayLength() == 2
         );
 
-        await OpenAsync(dashboard, "services/db1", "db1.0.data node1 in-use");
+        await dashboard.OpenAsync("services/db1", "db1.0.data node1 in-use");
         await dashboard.ActAsync(
             "Snapshot",
             "Copies these volumes to .*bucket",
@@ -292,7 +286,7 @@ public sealed class ActionTests
             "--wait"
         );
         await flock.CruxAsync("info", "restore", backup, "--force", "--hold");
-        await OpenAsync(dashboard, "flock", "Proctor is on hold");
+        await dashboard.OpenAsync("flock", "Proctor is on hold");
         await DashboardRun.LookAsync(dashboard.Page, "hold");
         await dashboard.ActAsync("Release the hold", "late1 1 to stop", "Released the hold", verb: "Release");
         await flock.WhenRunningAsync("/bin/sleep 7112", 0);
@@ -309,8 +303,7 @@ public sealed class ActionTests
         );
         await dashboard.Page.GoToAsync(await dashboard.LinkAsync(viewer));
         await dashboard.ShowsAsync("Nodes 2");
-        await OpenAsync(
-            dashboard,
+        await dashboard.OpenAsync(
             "services/web1",
             "Restart Scale Stop vera has the role view, and changes need the role operate.*web1.0 serving"
         );

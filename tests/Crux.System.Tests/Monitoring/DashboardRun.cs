@@ -12,6 +12,13 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
+    /// <summary>The texts that are cut off at the side, and the lines of a log that are squeezed.</summary>
+    private const string Unreadable = """
+        [...document.querySelectorAll('.card, .scroll, .log, dialog .body')].filter(it => it.scrollWidth > it.clientWidth + 1)
+          .concat([...document.querySelectorAll('.line span')].filter(it => it.textContent.length > 80 && it.offsetWidth < 250))
+          .map(it => it.textContent.slice(0, 200))
+        """;
+
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(150);
 
     public LabProcess Process => crux;
@@ -99,6 +106,16 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
             cancellationToken
         );
 
+    /// <summary>A command's output as <see cref="ShowsAsync"/> reads a page.</summary>
+    public static string Flatten(string text) => Regex.Replace(text, @"\s+", " ");
+
+    /// <summary>Goes to a page, and waits until it shows a pattern.</summary>
+    public async Task OpenAsync(string path, string shown)
+    {
+        await page.EvaluateExpressionAsync($"location.hash = '#/{path}'");
+        await ShowsAsync(shown);
+    }
+
     /// <summary>Presses Tab until a link or button with this text has the focus, and then Enter.</summary>
     public async Task ChooseAsync(string text)
     {
@@ -137,7 +154,7 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
         await page.WaitForExpressionAsync("!document.querySelector('dialog').open");
     }
 
-    /// <summary>Checks that the page fits a phone's width. If CRUX_TEST_PICTURES names a folder, saves it there at that width and at a laptop's.</summary>
+    /// <summary>Checks that all of the page can be read at a phone's width. If CRUX_TEST_PICTURES names a folder, saves it there at that width and at a laptop's.</summary>
     public static async Task LookAsync(IPage shown, string name)
     {
         foreach (var (width, height) in new[] { (390, 844), (1360, 900) })
@@ -147,7 +164,11 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
                 $"innerWidth === {width} && document.documentElement.scrollWidth <= innerWidth"
             );
             if (Environment.GetEnvironmentVariable("CRUX_TEST_PICTURES") is { Length: > 0 } folder)
-                await shown.ScreenshotAsync(Path.Combine(folder, $"{name}-{width}.png"));
+            {
+                var isWhole = await shown.QuerySelectorAsync("dialog[open]") is null;
+                await shown.ScreenshotAsync(Path.Combine(folder, $"{name}-{width}.png"), new() { FullPage = isWhole });
+            }
+            Assert.Empty(await shown.EvaluateExpressionAsync<string[]>(Unreadable));
         }
     }
 

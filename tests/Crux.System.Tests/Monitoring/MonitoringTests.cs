@@ -280,7 +280,7 @@ public sealed class MonitoringTests
         await dashboard.ShowsAsync(@"nap1 2 to start \+ run nap1 x2");
         await dashboard.Page.TypeAsync("textarea", "rnu");
         await dashboard.Page.ClickAsync("button.plan");
-        await dashboard.ShowsAsync(@"shop.khan:\d+:1: ");
+        await dashboard.ShowsAsync(@"Line \d+ ");
 
         foreach (
             var (key, text) in new[]

@@ -2,10 +2,10 @@
 import { call, get, scoped } from './api.js';
 import { ask } from './dialog.js';
 import { h } from './dom.js';
-import { count, notice, notices, number, prose, size } from './parts.js';
+import { count, notice, notices, number, prose, sentence, size } from './parts.js';
 import { isDenied, planView } from './plan.js';
 
-const maxNamed = 12, accessPeriodMs = 15000;
+const maxNamed = 12, maxStaying = 50, accessPeriodMs = 15000;
 
 const text = words => h('p', prose(words));
 const names = all => h('ul.names', all.slice(0, maxNamed).map(name => h('li', name)), all.length > maxNamed && h('li', `and ${number(all.length - maxNamed)} more`));
@@ -29,20 +29,30 @@ export const actionBar = (access, ...buttons) => h('div.actions', { role: 'group
 
 export function terminalLink(access, instance) {
   const { horde, name } = scoped(`${instance.name}.${instance.status.index}`);
-  const href = `terminal.html#${new URLSearchParams({ horde, name, node: instance.node })}`;
+  const href = `terminal.html#${new URLSearchParams({ horde, name, node: instance.node, id: instance.status.id, version: instance.status.instance })}`;
   return access && !access.refusal && instance.status.pid ? h('a', { href, target: '_blank', 'aria-label': `Terminal in ${name}` }, 'Terminal')
     : h('span.faint', { title: access?.refusal || 'It has no process.' }, 'Terminal');
 }
 
+const delaysRestart = ([overview]) => !!overview.state.services[0]?.rollout?.delaysRestart;
+
 export const restart = name => ({
   title: `Restart ${name}`, verb: 'Restart',
-  plan: () => Promise.all([get('overview', { service: name }), get('volumes')]),
-  show: ([overview, { volumes }]) => [
-    text(`Replaces ${count(overview.instances, 'instance')}, a quarter at a time:`), instanceNames(overview),
-    volumes.some(it => it.id.startsWith(`${name}.`)) && notice('An instance with a volume stops before its replacement starts, so it is interrupted.'),
-  ],
+  plan: () => Promise.all([get('overview', { service: name }), get('volumes', { service: name })]),
+  basis: plan => [delaysRestart(plan), plan[0].state.services[0]?.instance, plan[0].state.services[0]?.wanted],
+  show(plan) {
+    const [overview, { volumes }] = plan;
+    if (delaysRestart(plan)) {
+      const { waitsFor } = overview.state.services[0].rollout;
+      return notice(`The restart would wait: the old instances of ${name} keep running until its update replaces them, or is reverted.${waitsFor && ` Now: ${waitsFor}.`}`);
+    }
+    return [
+      text(`Replaces ${count(overview.instances, 'instance')}, a quarter at a time:`), instanceNames(overview),
+      volumes.length > 0 && notice('An instance with a volume stops before its replacement starts, so it is interrupted.'),
+    ];
+  },
   run: () => call('POST', '/services/*/restart', name),
-  done: () => `Restarting ${name}.`,
+  done: (answer, values, plan) => delaysRestart(plan) ? `The restart of ${name} waits for its update.` : `Restarting ${name}.`,
 });
 
 const scaling = ({ name, list }) => ({
@@ -71,6 +81,7 @@ export const stop = service => ({
 export const runJob = name => ({
   title: `Run ${name}`, verb: 'Run',
   plan: () => get('overview', { service: name }),
+  basis: ({ state: { services: [job] } }) => [job.statement, job.instance, job.job.record?.runs[0]?.number],
   show: ({ state: { services: [job] } }) => [
     text(job.job.record?.runs[0] && !job.job.record.runs[0].endedUnixMs ? 'Runs this job again after its present run:' : 'Runs this job now:'), h('pre.quoted', job.statement)],
   run: () => call('POST', '/jobs/*/run', name),
@@ -80,6 +91,7 @@ export const runJob = name => ({
 export const snapshot = (owner, volumes) => ({
   title: `Take a snapshot of ${owner}`, verb: 'Take the snapshot',
   plan: () => call('POST', '/commands/backup/status', owner),
+  basis: status => status.repository,
   show: status => [
     text(`Copies these volumes to ${status.repository || 'the backup target'}. The instance is frozen for the last pass.`),
     names(volumes.map(it => `${it.id} on ${it.node}${it.bytes === null ? '' : `, ${size(it.bytes)}`}`)),
@@ -89,23 +101,25 @@ export const snapshot = (owner, volumes) => ({
   done: ({ snapshots: [it] }) => `Snapshot ${it.id.slice(0, 8)} has ${size(it.bytes)}. The instance was frozen for ${number(it.frozenMs)} ms.`,
 });
 
+export const stayingList = staying => h('ul.names', staying.slice(0, maxStaying).map(it => h('li', h('b', `${it.name}.${it.index}`), `: ${it.reason}`)),
+  staying.length > maxStaying && h('li', `and ${number(staying.length - maxStaying)} more`));
+
+export const isStuck = plan => plan.staying.some(it => it.cause !== 'job');
+
 export const drain = node => ({
   title: `Drain ${node}`, verb: 'Drain', isHarmful: true, values: { moveVolumes: false },
-  async plan() {
-    const [overview, { volumes }, loss] = await Promise.all([
-      get('overview', { node }), get('volumes'), call('POST', '/commands/whatif/drain', '', { node })]);
-    const switching = loss.takeovers.flatMap(it => it.volumes);
-    const used = volumes.filter(it => it.node === node && !switching.includes(it.id) && ['in-use', 'moving'].includes(it.state));
-    // An instance with a volume of one copy stays, unless the operator lets the drain move that.
-    const services = loss.services.filter(it => !used.some(({ id }) => id.startsWith(`${it.name}.`))).map(it => ({ ...it, before: [], after: [] }));
-    return { overview, services, volumes: used, takeovers: loss.takeovers };
+  async plan({ moveVolumes }) {
+    const [plan, ingress] = await Promise.all([get('/commands/whatif/drain', { node, moveVolumes }), get('ingress')]);
+    return { ...plan, addresses: ingress.overview.addresses.filter(it => it.holders.includes(node)) };
   },
-  show: ({ overview, services, volumes, takeovers }, values) => [
-    text(`Places nothing new on ${node}, which has ${count(overview.instances, 'instance')}. Those without a volume leave it:`),
-    planView({ services: services.filter(it => it.steps.length) }),
-    notices(services.filter(it => it.unplaced).map(it => `No other node can take ${count(it.unplaced, 'instance')} of ${it.name}, so the drain can't finish yet.`)),
-    notices(takeovers.map(it => `${it.volumes.join(', ')} will switch over to the copy on ${it.to}, with one short stop.`)),
-    volumes.length > 0 && notice(`These volumes ${values.moveVolumes ? 'move, and each instance stops for its last pass' : 'stay, and so do their instances, unless they run on each node of a set'}: ${volumes.map(it => it.id).join(', ')}.`),
+  basis: ({ services, staying, takeovers }) => [services.map(it => [it.name, it.totals]), staying, takeovers],
+  show: plan => [
+    text(`Places nothing new on ${node}.`),
+    planView({ services: plan.services }),
+    notices(plan.takeovers.map(it => `${it.volumes.join(', ')} will switch over to the copy on ${it.to}, with one short stop.`)),
+    notices(plan.addresses.map(it => it.standbys.length ? `The address ${it.address} moves to another ingress node.` : `No other ingress node can take the address ${it.address}.`)),
+    plan.services.some(it => it.steps.some(step => step.action === 'move' && !step.to)) && notice('An instance whose volume moves is stopped for the last pass of the copy.'),
+    plan.staying.length > 0 && h('div.notice.warn', h('p', isStuck(plan) ? "These keep running, so the drain can't finish:" : 'The drain waits for these:'), stayingList(plan.staying)),
   ],
   fields: (values, set) => h('label.check',
     h('input', { type: 'checkbox', checked: values.moveVolumes, onchange: event => set({ moveVolumes: event.target.checked }) }), 'Also move its volumes'),
@@ -121,11 +135,10 @@ export const undrain = node => ({
   done: () => `${node} takes instances again.`,
 });
 
-const releaseOf = hold => JSON.stringify([hold.held, hold.since, hold.release]);
-
 export const release = () => ({
   title: 'Release the hold', verb: 'Release', isHarmful: true,
   plan: () => get('/hold'),
+  basis: hold => [hold.held, hold.since, hold.release],
   show: hold => hold.held && [
     text(hold.reason),
     hold.absent.length > 0 && text(`Absent: ${hold.absent.slice(0, maxNamed).map(it => it.name).join(', ')}${hold.absent.length > maxNamed ? ' and more' : ''}.`),
@@ -133,32 +146,48 @@ export const release = () => ({
     hold.release.some(it => it.totals.run) && notice("A job would run. If it has already succeeded, use 'crux hold release --done JOB'."),
   ],
   obstacle: hold => !hold.held && 'Proctor is not on hold.',
-  async run(values, shown) {
-    if (releaseOf(await get('/hold')) !== releaseOf(shown)) throw new Error('What a release would do has changed, so nothing was released. This is the new plan.');
-    return call('POST', '/hold/release', '');
-  },
+  run: () => call('POST', '/hold/release', ''),
   done: () => 'Released the hold.',
 });
 
-/** `base` is the revision from which the text was edited. */
-export const applyList = (name, source, base, applied) => ({
+/** `draft` is a Draft of that list. */
+export const applyList = (name, draft) => ({
   title: `Apply the list ${name}`, verb: 'Apply',
   async plan() {
-    const [plan, [now]] = await Promise.all([call('POST', '/lists/*/plan', name, { source }), get('lists', { list: name })]);
-    return { ...plan, overwritten: now && now.revision !== base && now };
+    const source = draft.text;
+    const plan = await draft.plan();
+    // After the plan, whose id then covers each later change.
+    const [now] = await get('lists', { list: name });
+    return { ...plan, source, conflict: draft.conflictWith(now) };
   },
   show: plan => [
-    plan.overwritten && notice(`${plan.overwritten.signer} has applied this list since you began to edit it. Applying your text undoes that.`, 'bad'),
+    plan.conflict,
     planView(plan),
     notice('The applied list will differ from its file. Download it to keep your changes.', 'busy'),
   ],
   obstacle: isDenied,
-  async run(values, plan) {
-    const answer = await call('PUT', '/lists/*', name, { ...values, source, ifPlan: plan.planId });
-    applied();
+  async run({ overwrite, ...values }, { source, planId }) {
+    const answer = await call('PUT', '/lists/*', name, { ...values, source, ifPlan: planId });
+    draft.discard();
     return answer;
   },
   done: answer => answer.changed ? `Applied the list ${name}.` : `The list ${name} is unchanged.`,
+});
+
+export const rollBack = (name, to) => ({
+  title: `Roll ${name} back to revision ${to}`, verb: 'Roll back', isHarmful: true, values: { keepSecrets: false },
+  async plan({ keepSecrets, believe }) {
+    // Before the plan, so that a change between the two is refused.
+    const [list] = await get('lists', { list: name });
+    return { ...await call('POST', '/lists/*/rollback', name, { to, keepSecrets, believe, dryRun: true }), ifRevision: list?.revision };
+  },
+  show: plan => planView({ ...plan, warnings: plan.warnings.map(it => it.replace(' --keep-secrets keeps the present ones.', '')) }),
+  fields: (values, set) => h('label.check',
+    h('input', { type: 'checkbox', checked: values.keepSecrets, onchange: event => set({ keepSecrets: event.target.checked }) }), 'Keep the present secrets'),
+  basis: ({ services, settings }) => [services.map(it => [it.name, it.before, it.after]), settings],
+  obstacle: isDenied,
+  run: (values, { ifRevision }) => call('POST', '/lists/*/rollback', name, { ...values, to, ifRevision }),
+  done: answer => answer.changed ? `Rolling ${name} back to revision ${to}.` : `${name} is as in revision ${to} already.`,
 });
 
 export const deleteList = name => ({
@@ -176,15 +205,17 @@ const steering = {
   Revert: ({ from, to, number }) => from === to ? `Puts back what ran before rollout ${number}.` : `Replaces the instances of ${to} with ${from}.`,
 };
 
-export const steer = ({ name, rollout: { summary } }, verb) => ({
+// The id of a state is "ROLLOUT.WAVE.PHASE". The node checks it too.
+function changeSince(shown, now, verb) {
+  if (now?.summary.number !== shown.summary.number) return 'Another rollout has begun since. Close this, and look at it first.';
+  return verb === 'Promote' && now.stateId !== shown.stateId && 'This is no longer the wave that you looked at. Close this, and look at the rollout again.';
+}
+
+export const steer = ({ name, rollout }, verb) => ({
   title: `${verb} the rollout of ${name}`, verb, isHarmful: verb === 'Revert',
-  plan: async () => (await get('overview', { service: name })).state.services[0]?.rollout?.summary ?? {},
-  show: () => text(steering[verb](summary)),
-  obstacle: now => now.number !== summary.number && 'Another rollout has begun since. Close this, and look at it first.',
-  async run() {
-    const now = await this.plan();
-    if (this.obstacle(now)) throw new Error('Nothing was changed.');
-    return call('POST', `/rollouts/*/${verb.toLowerCase()}`, name);
-  },
+  plan: async () => ({ now: (await get('overview', { service: name })).state.services[0]?.rollout }),
+  show: ({ now }) => !changeSince(rollout, now, verb) && [text(steering[verb](rollout.summary)), now.waitsFor && text(sentence(`Now: ${now.waitsFor}`))],
+  obstacle: ({ now }) => changeSince(rollout, now, verb),
+  run: () => call('POST', `/rollouts/*/${verb.toLowerCase()}`, name, { ifState: rollout.stateId || undefined }),
   done: () => `Asked to ${verb.toLowerCase()} the rollout of ${name}.`,
 });

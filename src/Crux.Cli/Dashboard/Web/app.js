@@ -1,18 +1,20 @@
 import { alertsPage } from './alerts.js';
 import { chosenHorde, signIn } from './api.js';
 import { callsPage } from './calls.js';
-import { isAsking } from './dialog.js';
+import { checkConnection, connection, watchConnection } from './connection.js';
+import { isAsking, redrawDialog } from './dialog.js';
 import { h, patch } from './dom.js';
 import { eventsPage } from './events.js';
 import { filesPage } from './files.js';
-import { flockPage, nodePage } from './flock.js';
+import { flockPage } from './flock.js';
 import { ingressPage } from './ingress.js';
 import { listPage, listsPage } from './lists.js';
 import { Visit } from './live.js';
-import { badge, choice, notice } from './parts.js';
+import { nodePage } from './node.js';
+import { badge, choice, clock, notice } from './parts.js';
 import { rolloutsPage } from './rollouts.js';
 import { servicePage, servicesPage } from './services.js';
-import { volumesPage } from './volumes.js';
+import { volumePage, volumesPage } from './volumes.js';
 
 const sections = [
   { path: 'flock', title: 'Flock', page: flockPage, detail: nodePage, icon: 'M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z' },
@@ -23,7 +25,7 @@ const sections = [
   { path: 'calls', title: 'Calls', page: callsPage, icon: 'M2 5h12l-3-3M14 11H2l3 3' },
   { path: 'events', title: 'Events', page: eventsPage, icon: 'M1 8h3l2-5 4 10 2-5h3' },
   { path: 'ingress', title: 'Ingress', page: ingressPage, icon: 'M9 2h5v12H9M1 8h9M7 5l3 3-3 3' },
-  { path: 'volumes', title: 'Volumes', page: volumesPage, icon: 'M2 4c0-3 12-3 12 0v8c0 3-12 3-12 0zM2 4c0 3 12 3 12 0' },
+  { path: 'volumes', title: 'Volumes', page: volumesPage, detail: volumePage, icon: 'M2 4c0-3 12-3 12 0v8c0 3-12 3-12 0zM2 4c0 3 12 3 12 0' },
   { path: 'alerts', title: 'Alerts', page: alertsPage, icon: 'M2 12h12l-2-3V6a4 4 0 0 0-8 0v3zM6.5 14.5h3' },
 ];
 
@@ -38,7 +40,7 @@ function redraw() {
 
 function draw() {
   isDrawPending = false;
-  const { data: status, error } = shell.watch('status');
+  const { status, error } = connection;
   const hordes = shell.watch('hordes', {}, 30000).data;
   const theme = document.documentElement.dataset.theme = localStorage.getItem('theme') ?? 'Auto';
   document.title = `${name || section.title} · ${status?.flockId ?? 'Crux'}`;
@@ -58,9 +60,10 @@ function draw() {
         h('h1', name ? [h('a', { href: `#/${section.path}` }, section.title), h('span.faint', ' / '), name] : section.title),
         error ? badge('Not connected', 'bad') : status && badge(`Live through ${status.node.name}`, 'good')),
       h('div.stack', { role: 'alert' }, banner(status, error)),
-      h('div.stack', { key: location.hash, class: error ? 'stale' : '' },
+      h('div.stack', { key: visit, class: error ? 'stale' : '' },
         error?.status !== 401 && visit.draw(() => (name ? section.detail : section.page)(visit, { name, status, horde: hordes?.fixed || chosenHorde() })))),
   ]);
+  redrawDialog();
 }
 
 function hordeSwitch(hordes) {
@@ -76,20 +79,23 @@ function hordeSwitch(hordes) {
 }
 
 function banner(status, error) {
-  if (error) return notice(status && error.status !== 401 ? `${error.message} This page shows the last answers.` : error.message, 'bad');
+  if (error) return notice(status && error.status !== 401 ? `${error.message} This page shows the answers of ${clock(connection.heardAt)}.` : error.message, 'bad');
   if (status?.steward === 'rebuilding') return notice('The steward is rebuilding the registry, so this page may be incomplete.');
   return status && status.steward !== 'ready' && notice(`The steward is away, so this page may be incomplete or out of date. See 'crux leader'.`, 'bad');
 }
 
 async function navigate() {
   await signIn();
-  const [, path, detail = ''] = location.hash.split('/');
+  const [address, query] = location.hash.split('?');
+  const [, path, detail = ''] = address.split('/');
   section = sections.find(it => it.path === path) ?? sections[0];
   name = section.detail ? new URLSearchParams(`name=${detail}`).get('name') : '';
   visit?.end();
   document.querySelector('dialog').close();
-  visit = new Visit(redraw);
+  const { filter, shown, grep, syntax } = Object.fromEntries(new URLSearchParams(query));
+  visit = new Visit(redraw, { filter, shown, grep, syntax });
   shell.refresh();
+  checkConnection();
   draw();
 }
 
@@ -101,6 +107,7 @@ addEventListener('hashchange', async () => {
 
 document.addEventListener('visibilitychange', () => {
   if (!visit) return;
+  checkConnection();
   shell.refresh();
   visit.refresh();
   redraw();
@@ -118,4 +125,8 @@ addEventListener('keydown', event => {
   }
 });
 
-navigate();
+await navigate();
+watchConnection(isBack => {
+  if (isBack) visit.refresh();
+  redraw();
+});

@@ -1,4 +1,5 @@
 // The one way in which the dashboard changes something: it shows the plan, asks, and then sends what was shown.
+import { connection } from './connection.js';
 import { h, patch } from './dom.js';
 import { notice, notices, prose } from './parts.js';
 
@@ -10,20 +11,24 @@ const overrides = {
   switchVolumes: { flag: '--switch-volumes', label: 'Start on other data' },
   removeOrphans: { flag: '--remove-orphans', label: 'Stop the services that the list no longer has' },
   pull: { flag: '--pull', label: 'Take the newer image' },
+  overwrite: { label: 'Undo that change' },
 };
 
 export const isAsking = () => document.querySelector('dialog').open;
+export const redrawDialog = () => isAsking() && document.querySelector('dialog').shownFor.draw();
 
 /**
  * Opens the dialog for an action:
  *   title, verb, isHarmful; values: what its fields start with
  *   fields(values, set): inputs; a change plans again
  *   plan(values): what would happen; show(plan, values): draws that; obstacle(plan): why it can't be done, if so
- *   run(values, plan): does it; done(answer, values): the sentence afterwards
+ *   basis(plan): what the operator agrees to. It is planned again before it is sent, and refused if this differs.
+ *     An action without one sends its plan's id, which the node checks.
+ *   run(values, plan): does it; done(answer, values, plan): the sentence afterwards
  */
 export function ask(visit, access, action) {
   const dialog = document.querySelector('dialog');
-  const state = { values: { ...action.values }, guards: new Map() };
+  const state = { values: { ...action.values }, guards: new Map(), draw };
   let timer;
 
   async function makePlan() {
@@ -32,6 +37,7 @@ export function ask(visit, access, action) {
     Object.assign(plan, await action.plan(state.values).then(data => ({ data }), error => ({ error })));
     if (plan !== state.plan) return;
     if (plan.data?.needsAllowStop) state.guards.set('allowStop', true);
+    if (plan.data?.conflict) state.guards.set('overwrite', true);
     for (const { flag } of plan.data?.objections ?? []) if (flag) noteGuards({ message: flag });
     noteGuards(plan.error);
     draw();
@@ -39,7 +45,7 @@ export function ask(visit, access, action) {
 
   // The commands name the option that would let them go on. It is offered, and never chosen for the operator.
   function noteGuards(error) {
-    for (const [name, { flag }] of Object.entries(overrides)) if (error?.message.includes(flag)) state.guards.set(name, true);
+    for (const [name, { flag }] of Object.entries(overrides)) if (flag && error?.message.includes(flag)) state.guards.set(name, true);
     const doubt = error?.message.match(/--believe (\w+)/)?.[1];
     if (doubt) state.guards.set('believe', doubt);
   }
@@ -58,18 +64,29 @@ export function ask(visit, access, action) {
     draw();
   }
 
-  const isReady = () => state.plan?.data && !state.isSending && !state.answer && !action.obstacle?.(state.plan.data)
+  const isReady = () => state.plan?.data && !state.isSending && !state.answer && !connection.error && !action.obstacle?.(state.plan.data)
     && Object.keys(overrides).every(name => !state.guards.has(name) || state.values[name]);
+
+  async function send() {
+    const { values, plan: { data } } = state;
+    const basisOf = plan => JSON.stringify(action.basis(plan));
+    if (action.basis && basisOf(await action.plan(values)) !== basisOf(data)) {
+      throw new Error('The flock has changed since this plan, so nothing was done. This is the new plan.');
+    }
+    return action.run(values, data);
+  }
 
   async function submit(event) {
     event.preventDefault();
     if (!isReady()) return;
     Object.assign(state, { isSending: true, error: null });
     draw();
-    Object.assign(state, await action.run(state.values, state.plan.data).then(answer => ({ answer }), error => ({ error })), { isSending: false });
+    Object.assign(state, await send().then(answer => ({ answer }), error => ({ error })), { isSending: false });
     visit.refresh();
     if (state.answer) return draw();
     // The flock may have changed, so the next attempt is confirmed on a new plan.
+    state.guards.delete('overwrite');
+    delete state.values.overwrite;
     noteGuards(state.error);
     await makePlan();
   }
@@ -87,21 +104,25 @@ export function ask(visit, access, action) {
     const { data, error } = state.plan ?? {};
     return [
       action.fields?.(state.values, set),
-      h('div.stack', { role: 'alert' }, state.error && problem(state.error), error && error.message !== state.error?.message && problem(error)),
+      h('div.stack', { role: 'alert' }, connection.error && notice(`Not connected.${state.isSending ? ' The change may or may not have been made.' : ''}`, 'bad'),
+        state.error && problem(state.error), error && error.message !== state.error?.message && problem(error)),
       h('div.stack', { role: 'status' }, data ? [action.show(data, state.values), notice(action.obstacle?.(data), 'bad')] : !error && h('p.faint', 'Planning…')),
       h('div.stack', [...state.guards].map(guard)),
     ];
   }
 
+  // Closing would hide how a change that is on its way ends. Without a connection it may never end.
+  const mustStay = () => state.isSending && !connection.error;
+
   function draw() {
     if (dialog.shownFor !== state) return;
     const hadAnswer = state.hasShownAnswer;
     state.hasShownAnswer = !!state.answer;
-    const close = h('button.button', { type: 'button', onclick: () => state.isSending || dialog.close() }, state.answer || access.refusal ? 'Close' : 'Cancel');
+    const close = h('button.button', { type: 'button', onclick: () => mustStay() || dialog.close() }, state.answer || access.refusal ? 'Close' : 'Cancel');
     patch(dialog, [h('form', { onsubmit: submit },
       h('h2', { id: 'dialog-title' }, action.title),
       h('div.body.stack', { key: state.answer ? 'done' : 'asking' }, access.refusal ? notice(access.refusal) : !state.answer ? question()
-        : h('div.stack', { role: 'status' }, notice(action.done(state.answer, state.values), 'good'), notices(state.answer.warnings))),
+        : h('div.stack', { role: 'status' }, notice(action.done(state.answer, state.values, state.plan.data), 'good'), notices(state.answer.warnings))),
       h('footer',
         h('small', !state.answer && !access.refusal && signature(access)),
         close,
@@ -112,8 +133,7 @@ export function ask(visit, access, action) {
 
   dialog.shownFor = state;
   dialog.replaceChildren();
-  // Closing would hide how a change that is on its way ends.
-  dialog.oncancel = event => { if (state.isSending) event.preventDefault(); };
+  dialog.oncancel = event => { if (mustStay()) event.preventDefault(); };
   if (access.refusal) draw(); else makePlan();
   dialog.showModal();
   (dialog.querySelector('input') ?? dialog.querySelector('footer button')).focus();

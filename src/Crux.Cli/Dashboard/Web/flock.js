@@ -1,21 +1,28 @@
-import { accessOf, actionBar, button, drain, release, undrain } from './actions.js';
+import { accessOf, actionBar, button, release } from './actions.js';
 import { h } from './dom.js';
 import { recentEvents } from './events.js';
+import { addressStat, sharedAddresses } from './ingress.js';
+import { goneNodes, lostNodes } from './lost.js';
 import { nodeMap } from './map.js';
-import { badge, byName, card, count, duration, link, loaded, notice, number, placementNotice, prose, size, stat, table } from './parts.js';
-import { conditionOf, instanceTable, servicesOf } from './services.js';
+import { badge, byName, card, count, duration, href, link, loaded, matches, notice, number, placementNotice, prose, searched, stat, table } from './parts.js';
+import { conditionOf, isTroubled, servicesOf } from './services.js';
 import { lossCard } from './volumes.js';
 
-const keeperAwayMs = 3000, maxServiceWarnings = 20, maxNamedTroubles = 200, maxSurveyedNodes = 500;
+const keeperAwayMs = 3000, maxServiceWarnings = 20, maxNamedTroubles = 200, maxSurveyedNodes = 500, maxFound = 12;
 const onHold = 'Proctor is on hold.';
 
 export function flockPage(visit, { status, horde }) {
   const members = visit.watch('members', {}, 3000);
   const { data: overview, error } = visit.watch('overview');
   const services = overview && !overview.state.unavailable ? servicesOf(overview) : null;
-  const troubled = services?.filter(service => ['down', 'degraded', 'stalled', 'failed'].includes(conditionOf(service))) ?? [];
-  const lost = horde ? [] : visit.watch('lost', {}, 3000).data;
-  const absent = [status?.membersUnreachable && `${number(status.membersUnreachable)} unreachable`, lost?.length && `${number(lost.length)} lost in the last hour`].filter(Boolean);
+  const troubled = services?.filter(isTroubled) ?? [];
+  const gone = goneNodes(lostNodes(visit, horde), members.data, overview);
+  const { lost, absent: away } = Object.groupBy(gone, it => it.gone);
+  const absent = [
+    status?.membersUnreachable && `${number(status.membersUnreachable)} unreachable`,
+    lost && `${number(lost.length)} lost in the last hour`,
+    away && `${number(away.length)} absent`,
+  ].filter(Boolean);
   const failing = overview?.nodes.reduce((sum, node) => sum + node.troubled, 0);
   return [
     notice(error?.message, 'bad') || placementNotice(overview),
@@ -26,12 +33,20 @@ export function flockPage(visit, { status, horde }) {
       stat('Services', services && number(services.length), ...troubled.length ? [`${number(troubled.length)} in trouble`, 'warn'] : [services && 'none in trouble']),
       stat('Instances', services && number(overview.instances), ...failing ? [`${number(failing)} failing`, 'warn'] : [services && `${number(overview.serving)} serving`]),
       stat('Leader', status && (link('flock', status.leaderName) || 'None'),
-        status?.leaderName && (status.leaderFenced ? `term ${status.token.term}, for ${duration(status.leaderFor.seconds * 1000)}` : 'provisional'))),
+        status?.leaderName && (status.leaderFenced ? `term ${status.token.term}, for ${duration(status.leaderFor.seconds * 1000)}` : 'provisional')),
+      sharedAddresses(visit).map(addressStat)),
     status && warnings(visit, status, troubled, overview?.state.troubles ?? [], !!overview?.state.hold),
-    nodeMap(visit, members, lost, overview, status?.leaderName),
+    nodeMap(visit, members, gone, overview, status?.leaderName, foundServices(visit, services ?? [])),
     h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), !horde && keepers(visit)),
-    services && lossCard(visit),
+    services && lossCard(visit, JSON.stringify([status?.membersAlive, services.length, overview.state.drains.length, overview.state.troubles.length])),
   ];
+}
+
+function foundServices(visit, services) {
+  const found = searched(visit) ? services.filter(it => matches(visit, it.name, it.list, conditionOf(it))) : [];
+  return found.length > 0 && h('div.found', h('h3', 'Services'),
+    found.slice(0, maxFound).map(it => h('span.inline', h('a', { href: href('services', it.name) }, it.name), badge(conditionOf(it)))),
+    found.length > maxFound && h('a', { href: `#/services?${new URLSearchParams({ filter: visit.state.filter })}` }, `All ${number(found.length)}`));
 }
 
 function holdNotice(visit, hold, horde) {
@@ -41,7 +56,8 @@ function holdNotice(visit, hold, horde) {
 
 function warnings(visit, status, troubled, troubles, isHoldShown) {
   // The doctor probes other nodes, so it is asked only while something is wrong.
-  const findings = status.warnings.length ? visit.watch('doctor', {}, 30000).data?.findings.filter(it => it.trouble) ?? [] : [];
+  // Digits are left out of the cause, because a warning may count seconds.
+  const findings = status.warnings.length ? visit.watch('doctor', {}, 30000, status.warnings.join().replace(/\d+ /g, '')).data?.findings.filter(it => it.trouble) ?? [] : [];
   // Proctor has no reason for a service that is only starting.
   const unexplained = troubled.filter(service => !troubles.some(it => it.subject === service.name));
   const further = [...troubles.slice(maxServiceWarnings).map(it => it.subject), ...unexplained.slice(maxServiceWarnings).map(it => it.name)];
@@ -62,7 +78,10 @@ function warnings(visit, status, troubled, troubles, isHoldShown) {
 function troubleItem({ kind, subject, text, advice }) {
   if (!subject) return prose(`${text} ${advice}`);
   const start = text.indexOf(subject);
-  return [text.slice(0, start), link(kind.startsWith('disk') ? 'flock' : 'services', subject), prose(`${text.slice(start + subject.length)} ${advice}`)];
+  if (start < 0) return prose(`${text} ${advice}`);
+  // The subject of a trouble with copies is a folder, such as db1.0.
+  const section = /^(disk|node)-/.test(kind) ? 'flock' : /\.\d+$/.test(subject) ? 'volumes' : 'services';
+  return [text.slice(0, start), link(section, subject), prose(`${text.slice(start + subject.length)} ${advice}`)];
 }
 
 function keepers(visit) {
@@ -74,27 +93,4 @@ function keepers(visit) {
       State: it => badge(store.problem ? 'unknown' : it.lost ? 'lost' : it.silentMs > keeperAwayMs ? 'away' : 'up'),
     }, store.etcd ? `etcd holds group info, at ${store.etcd}.` : 'No keeper is known.'),
   ]));
-}
-
-export function nodePage(visit, { name, horde }) {
-  const members = visit.watch('members', {}, 5000).data;
-  const member = members?.find(it => it.name === name);
-  const overview = visit.watch('overview', { node: name });
-  const usage = member && visit.watch('usage', { node: name }).data;
-  const load = usage?.nodes[0];
-  const access = accessOf(visit, { horde, needsFlock: true });
-  const isDrained = overview.data?.state.drains.some(it => it.node === name);
-  return [
-    members && (member?.unreachable ?? true) && notice(`${name} is ${member ? 'unreachable' : 'not a member'}. See 'crux doctor'.`, 'bad'),
-    placementNotice(overview.data),
-    isDrained && notice(`${name} is drained: it takes no new instance.`, 'busy'),
-    overview.data && (member || isDrained) && actionBar(access, isDrained ? button(visit, access, 'Undrain', undrain(name)) : button(visit, access, 'Drain', drain(name))),
-    h('div.stats',
-      stat('Rack', member && (member.rack || 'None'), member?.address),
-      stat('CPU', load && `${Math.round(100 * load.cpu / load.cores)}%`, load && `of ${count(load.cores, 'core')}`),
-      stat('Memory', load && size(load.memoryBytes), load && `of ${size(load.memoryTotalBytes)}`),
-      stat('Version', member?.version, 'of fulcrum')),
-    instanceTable(overview, usage, accessOf(visit)),
-    member && recentEvents(visit, { node: name, limit: 20 }),
-  ];
 }

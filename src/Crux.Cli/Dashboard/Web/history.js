@@ -1,10 +1,13 @@
 // The graph of a service's last hour: four charts on one time axis.
 import { h } from './dom.js';
-import { card, choice, clock, loaded, notice, size } from './parts.js';
+import { isLoss, places } from './lost.js';
+import { card, choice, clock, loaded, size } from './parts.js';
 
 const width = 1000, height = 100, periodMs = 5000, maxListedMarks = 4;
+// In a service with more instances, one lost node does not show in the graph.
+const maxTraced = 200;
 const spans = { '1 hour': 3600000, '10 minutes': 600000 };
-const markKinds = { rollout: ['busy', 'Rollout'], revert: ['warn', 'Reverted'], crash: ['bad', 'Crash'] };
+const markKinds = { rollout: ['busy', 'Rollout'], revert: ['warn', 'Reverted'], crash: ['bad', 'Crash'], lost: ['quiet', 'Node lost'] };
 
 const rate = value => `${+value.toPrecision(3)}/s`;
 const minute = unixMs => clock(unixMs).slice(0, 5);
@@ -17,12 +20,12 @@ const charts = [
   { title: 'Errors', tone: 'bad', least: 0.1, of: (point, seconds) => point.errors / seconds, format: rate, isCounted: true },
 ];
 
-export function historyCard(visit, service, horde) {
+export function historyCard(visit, service, instances) {
   const { span = '1 hour' } = visit.state;
-  const lost = horde ? [] : visit.watch('lost', {}, periodMs).data ?? [];
+  const losses = instances > maxTraced ? [] : places(visit, { selector: service, since: '1h' }).data?.lines.flatMap(({ node, changes }) => changes.filter(isLoss).map(({ at }) =>
+    ({ unixMs: Date.parse(at), sinceUnixMs: Date.parse(changes[0].at), kind: 'lost', text: `${node} was lost, and its earlier readings may be missing.` }))) ?? [];
   return card('History', choice('Time shown', Object.keys(spans), span, chosen => visit.set({ span: chosen, pointed: null })),
-    lost.length > 0 && notice(`What ran on a lost node is missing here: ${lost.slice(0, 5).map(it => it.name).join(', ')}${lost.length > 5 ? ' and more' : ''}.`),
-    loaded(visit.watch('history', { service }, periodMs), history => draw(visit, history, spans[span])));
+    loaded(visit.watch('history', { service }, periodMs), history => draw(visit, { ...history, marks: [...history.marks, ...losses] }, spans[span])));
 }
 
 function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, spanMs) {
@@ -46,6 +49,11 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
     point(pointed ? pointed + steps * stepMs : points.at(-1)?.unixMs ?? stepOf(untilUnixMs));
   };
   const hasRequests = all.some(it => it.requests > 0);
+  // Steps without a reading, and the time before a node was lost: it had its readings in memory.
+  const gaps = [
+    ...marks.filter(it => it.kind === 'lost').map(it => [it.sinceUnixMs, it.unixMs]),
+    ...all.map((it, index) => [it.unixMs, (all[index + 1]?.unixMs ?? untilUnixMs - stepMs) - stepMs]).filter(([from, to]) => to > from && to > since),
+  ];
   const listed = pointed ? marks.filter(it => Math.abs(it.unixMs - pointed + stepMs / 2) <= Math.max(stepMs, spanMs / 120)) : [];
 
   function chart({ title, tone, least, of, format, isCounted }) {
@@ -59,6 +67,7 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
       h('figcaption', h('h3', title), h('strong', now === null ? '–' : format(now)), h('small', known.length > 0 && `peak ${format(peak)}`)),
       h('div.plot', { onpointermove, onpointerleave: () => point(null) },
         h('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
+          h('path.gap', { d: gaps.map(([from, to]) => `M${x(from)},0H${x(to)}V${height}H${x(from)}Z`).join('') }),
           h('path.area', { d: runs.map(run => `M${run[0][0]},${height}L${run.join('L')}V${height}Z`).join('') }),
           h('path.curve', { d: runs.map(run => `M${run.join('L')}`).join('') }),
           Object.entries(markKinds).map(([kind, [tone]]) =>
@@ -72,6 +81,7 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
     h('div.charts', { tabindex: 0, role: 'group', 'aria-label': 'History. The left and right arrow keys move through time.', onkeydown, onblur: () => point(null) }, charts.map(chart)),
     h('div.legend',
       Object.entries(markKinds).map(([kind, [tone, title]]) => h('span', { class: tone }, h('i'), title, h('b', marks.filter(it => it.kind === kind).length))),
+      gaps.length > 0 && h('span', h('i.gap'), 'Readings may be missing'),
       h('span.reading', { role: 'status' }, pointed && `${clock(pointed)}: ${shown ? `${shown.instances} running` : 'no reading'}. `,
         listed.slice(0, maxListedMarks).map(it => `${it.text} `))),
   ];

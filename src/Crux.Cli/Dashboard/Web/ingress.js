@@ -1,5 +1,5 @@
 import { h } from './dom.js';
-import { badge, card, empty, filterBox, link, loaded, matches, notice, number, table } from './parts.js';
+import { badge, card, empty, filterBox, link, listed, loaded, matches, notice, number, stat, table } from './parts.js';
 
 const maxRoutes = 500;
 const tones = { serving: 'good', draining: 'warn', starting: 'warn' };
@@ -9,8 +9,13 @@ export function ingressPage(visit) {
   const { overview, troubles = [] } = source.data ?? {};
   const routes = overview?.routes.filter(it => matches(visit, it.host + it.path, it.service)) ?? [];
   return [
-    troubles.map(text => notice(text)),
-    card('Routes, since the nodes started', filterBox(visit, 'Find a route or service'), loaded(source, () => routes.length
+    h('div.stack', troubles.map(text => notice(text))),
+    overview?.addresses.length > 0 && card('Shared addresses', null, table(overview.addresses, {
+      Address: it => it.address,
+      'Held by': it => it.holders.length === 1 ? link('flock', it.holders[0]) : badge(it.holders.join(', ') || 'none', 'bad'),
+      Standby: it => it.standbys.length ? it.standbys.join(', ') : badge('none', 'warn'),
+    })),
+    card('Routes, since the nodes started', filterBox(visit, 'Find a route or service'), overview && uncounted(overview), loaded(source, () => routes.length
       ? [routeTable(routes.slice(0, maxRoutes)), routes.length > maxRoutes && empty(`${maxRoutes} of ${routes.length} routes; search for the others.`)]
       : empty(visit.state.filter ? 'No route matches.' : "No route is served. That takes a 'route' line and an 'ingress' statement."))),
     overview?.nodes.length > 0 && card('Ingress nodes', null, table(overview.nodes, {
@@ -19,13 +24,27 @@ export function ingressPage(visit) {
       Ports: it => it.httpPort ? `${it.httpPort}, ${it.httpsPort}` : '',
       State: it => badge(it.state, tones[it.state] ?? 'bad'),
     })),
-    overview?.addresses?.length > 0 && card('Shared addresses', null, table(overview.addresses, {
-      Address: it => it.address,
-      'Held by': it => badge(it.holders.join(', ') || 'none', it.holders.length === 1 ? 'good' : 'bad'),
-      Standby: it => it.standbys.join(', '),
-    })),
   ];
 }
+
+function uncounted({ nodes }) {
+  const silent = nodes.filter(it => ['lost', 'unknown'].includes(it.state)).map(it => it.name);
+  return silent.length > 0 && notice(`The counts leave out what ${listed(silent)} has served.`);
+}
+
+/** The routes to some services; nothing if they have none. */
+export function routeCard(visit, services) {
+  const overview = visit.watch('ingress', {}, 5000).data?.overview;
+  const routes = overview?.routes.filter(it => services.has(it.service)) ?? [];
+  return routes.length > 0 && card('Routes', overview.addresses.length > 0 && h('span.faint', `on ${listed(overview.addresses.map(it => it.address))}`),
+    uncounted(overview), routeTable(routes));
+}
+
+export const sharedAddresses = visit => visit.watch('ingress', {}, 5000).data?.overview.addresses ?? [];
+
+export const addressStat = ({ address, holders, standbys }) => stat('Shared address', address,
+  ...holders.length !== 1 ? [`held by ${holders.join(' and ') || 'no node'}`, 'bad']
+    : standbys.length ? [`held by ${holders[0]}; standby ${listed(standbys)}`] : [`held by ${holders[0]}, with no standby`, 'warn']);
 
 function routeTable(routes) {
   return table(routes, {

@@ -4,10 +4,10 @@ import { h } from './dom.js';
 const maxRows = 500;
 
 const tones = new Map(Object.entries({
-  good: ['serving', 'healthy', 'done', 'allowed', 'up'],
-  bad: ['backoff', 'failed', 'unhealthy', 'down', 'reverted', 'reverting', 'stalled', 'denied', 'refused', 'lost'],
+  good: ['serving', 'healthy', 'done', 'allowed', 'up', 'ok'],
+  bad: ['backoff', 'crashing', 'late', 'failed', 'unhealthy', 'down', 'reverted', 'reverting', 'stalled', 'denied', 'refused', 'lost'],
   busy: ['starting', 'pending', 'rolling', 'running', 'trial'],
-  quiet: ['scheduled', 'stopped', 'exited', 'superseded', 'idle', 'left'],
+  quiet: ['scheduled', 'stopped', 'exited', 'superseded', 'idle', 'left', 'never'],
 }).flatMap(([tone, words]) => words.map(word => [word, tone])));
 
 export const toneOf = word => tones.get(word) ?? 'warn';
@@ -15,6 +15,9 @@ export const byName = new Intl.Collator('en', { numeric: true }).compare;
 export const number = new Intl.NumberFormat('en').format;
 export const count = (amount, noun) => `${number(amount)} ${noun}${amount === 1 ? '' : 's'}`;
 export const clock = unixMs => new Date(unixMs).toTimeString().slice(0, 8);
+const day = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' }).format;
+export const dated = at => h('time.faint', { datetime: new Date(at).toISOString() }, `${day(new Date(at))}, ${clock(at)}`);
+export const listed = (names, most = 5) => `${names.slice(0, most).join(', ')}${names.length > most ? ` and ${number(names.length - most)} more` : ''}`;
 export const sentence = text => text && `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
 
 export function size(bytes) {
@@ -37,6 +40,7 @@ export const prose = text => text.split(/'((?:crux|fulcrum|systemctl|journalctl)
 export const notice = (text, tone = 'warn') => text && h('p.notice', { class: tone }, prose(text));
 export const notices = texts => h('div.stack', [...new Set(texts)].map(text => notice(text)));
 export const empty = text => h('p.empty', prose(text));
+export const notFound = text => h('div.card', h('p.empty', h('b', 'Not found. '), prose(text)));
 export const card = (title, tools, ...body) => h('section.card', h('header', h('h2', title), h('div.tools', tools)), body);
 export const stat = (title, value, detail, tone) => h('div.card.stat', h('h2', title), h('strong', value ?? '–'), h('small', { class: tone }, detail));
 export const bar = (part, whole, tone = 'busy') => h('span.bar', { class: tone }, h('i', { style: `width: ${whole ? Math.min(100, 100 * part / whole) : 0}%` }));
@@ -49,20 +53,29 @@ export const choice = (label, options, chosen, choose) => h('div.choice', { role
   options.map(option => h('button', { 'aria-pressed': String(option === chosen), onclick: () => choose(option) }, option)));
 
 export const filterBox = (visit, label) =>
-  h('input', { type: 'search', placeholder: label, 'aria-label': label, oninput: event => visit.set({ filter: event.target.value.trim().toLowerCase() }) });
+  h('input', { type: 'search', value: visit.state.filter, placeholder: label, 'aria-label': label, oninput: event => visit.keep({ filter: event.target.value }) });
 
-export const matches = ({ state: { filter } }, ...texts) => !filter || texts.some(text => text.toLowerCase().includes(filter));
+export const searched = ({ state: { filter = '' } }) => filter.trim().toLowerCase();
+export const matches = (visit, ...texts) => !searched(visit) || texts.some(text => text.toLowerCase().includes(searched(visit)));
 
-/** `columns` maps each heading to a function from a row to its cell. */
-export function table(rows, columns, whenEmpty) {
+/** `columns` maps each heading to a function from a row to its cell. On a phone, each row is a block with the headings as labels. */
+export function table(rows, columns, whenEmpty, most = maxRows) {
   if (!rows.length) return empty(whenEmpty);
   return h('div.scroll',
     h('table',
       h('thead', h('tr', Object.keys(columns).map(title => h('th', { scope: 'col' }, title)))),
-      h('tbody', rows.slice(0, maxRows).map(row => h('tr', Object.values(columns).map(cell => h('td', cell(row))))))),
-    rows.length > maxRows && empty(`These are the first ${maxRows} of ${number(rows.length)}.`));
+      h('tbody', rows.slice(0, most).map(row =>
+        h('tr', Object.entries(columns).map(([title, cell]) => h('td', { 'data-label': title }, h('div', cell(row)))))))),
+    rows.length > most && empty(`These are the first ${number(most)} of ${number(rows.length)}.`));
 }
 
 /** Why proctor's answer is incomplete, if it is. */
 export const placementNotice = overview =>
   notice(overview?.state.unavailable ? `Only one node's instances are known. ${overview.state.unavailable}` : overview?.state.holding);
+
+/** Lets the browser download a text. */
+export function save(download, ...parts) {
+  const href = URL.createObjectURL(new Blob(parts));
+  Object.assign(document.createElement('a'), { download, href }).click();
+  URL.revokeObjectURL(href);
+}

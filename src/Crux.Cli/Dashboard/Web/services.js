@@ -3,23 +3,27 @@ import { h } from './dom.js';
 import { recentEvents } from './events.js';
 import { historyCard } from './history.js';
 import { logView } from './logs.js';
-import { badge, bar, byName, card, empty, filterBox, href, link, loaded, matches, notices, number, placementNotice, sentence, size, stat, table, toneOf } from './parts.js';
+import { badge, bar, byName, card, empty, filterBox, href, link, loaded, matches, notFound, notice, notices, number, placementNotice, sentence, size, stat, table, toneOf } from './parts.js';
 import { isActive, rolloutCard, rolloutTable, versionOf } from './rollouts.js';
-import { volumeTable } from './volumes.js';
+import { snapshotCard, volumeTable } from './volumes.js';
 
 const signs = { '=': 'good', '~': 'busy', x: 'bad', '/': 'warn', '?': 'warn', '-': 'quiet' };
 
-/** Proctor's own count of ready instances leaves out those of an old version, which still serve during a rollout. */
+/** `ready` becomes the count of 'crux status': the instances that serve, also those of an old version. An older leader sends only tallies. */
 export function servicesOf(overview) {
   const serving = new Map(Object.entries(overview.servingByService));
-  return overview.state.services.map(it => ({ ...it, ready: Math.max(it.ready, Math.min(it.wanted, serving.get(it.name) ?? 0)) }));
+  return overview.state.services.map(it => ({ ...it, ready: it.hasServing ? it.serving : Math.max(it.ready, Math.min(it.wanted, serving.get(it.name) ?? 0)) }));
 }
 
+export const isTroubled = service => ['down', 'crashing', 'degraded', 'stalled', 'failed'].includes(conditionOf(service));
+
+/** The one word for a service's state, on every page. */
 export function conditionOf(service) {
   if (service.job) {
     const run = service.job.record?.runs[0];
     return service.job.problem || run?.failure ? 'failed' : run && !run.endedUnixMs ? 'running' : service.job.nextUnixMs ? 'scheduled' : run ? 'done' : 'pending';
   }
+  if (service.crashing) return 'crashing';
   if (service.ready && isActive(service) && service.rollout.summary.from) return service.rollout.state;
   return !service.wanted ? 'idle' : service.ready >= service.wanted ? 'healthy' : service.ready ? 'degraded' : 'down';
 }
@@ -29,29 +33,46 @@ const timeline = line => h('span.timeline', { 'aria-hidden': 'true' }, [...line?
 
 export function servicesPage(visit) {
   const overview = visit.watch('overview');
-  const health = new Map(visit.watch('health', {}, 5000).data?.map(line => [line.name, line]));
   return [
     placementNotice(overview.data),
     card('Placed and registered', filterBox(visit, 'Find a service or state'), loaded(overview, ({ state }) => {
       const placed = new Set(state.services.map(it => it.name));
-      const others = [...health.values()].filter(line => !placed.has(line.name)).map(line => ({ name: line.name, list: '', ready: line.up, wanted: line.expected }));
-      return table([...servicesOf(overview.data), ...others].filter(it => matches(visit, it.name, it.list, conditionOf(it))).sort((a, b) => byName(a.name, b.name)), {
-        Service: it => link('services', it.name),
-        State: it => badge(conditionOf(it)),
-        Ready: it => it.job ? h('span.faint', 'a job') : h('span.inline', bar(it.ready, it.wanted, toneOf(conditionOf(it))), `${number(it.ready)} of ${number(it.wanted)}`),
-        Version: it => versionOf(it) ?? '–',
-        List: it => link('lists', it.list) || '–',
-        'Availability, last hour': it => h('span.inline', timeline(health.get(it.name)), percent(health.get(it.name))),
-      }, visit.state.filter ? 'No service matches.' : "No service is known. Start one with 'crux run PATH --as NAME'.");
+      const others = visit.watch('health', {}, 5000).data?.filter(line => !placed.has(line.name)).map(registered) ?? [];
+      return serviceTable(visit, [...servicesOf(overview.data), ...others].filter(it => matches(visit, it.name, it.list, conditionOf(it))),
+        visit.state.filter ? 'No service matches.' : "No service is known. Start one with 'crux run PATH --as NAME'.");
     })),
   ];
 }
 
-export function servicePage(visit, { name, status, horde }) {
+/** A service that only the registry knows. */
+const registered = line => ({ name: line.name, list: '', ready: line.up, wanted: line.expected });
+
+export function serviceTable(visit, services, whenEmpty, { withList = true } = {}) {
+  const { data, error } = visit.watch('health', {}, 5000);
+  const health = new Map(error ? [] : data?.map(line => [line.name, line]));
+  return table(services.toSorted((a, b) => byName(a.name, b.name)), {
+    Service: it => link('services', it.name),
+    State: it => badge(conditionOf(it)),
+    Ready: it => it.job ? h('span.faint', 'a job') : h('span.inline', bar(it.ready, it.wanted, toneOf(conditionOf(it))), `${number(it.ready)} of ${number(it.wanted)}`),
+    Version: it => versionOf(it) ?? '–',
+    ...withList && { List: it => link('lists', it.list) || '–' },
+    'Availability, last hour': it => h('span.inline', timeline(health.get(it.name)), percent(health.get(it.name))),
+  }, whenEmpty);
+}
+
+export function servicePage(visit, { name, status }) {
   const overview = visit.watch('overview', { service: name });
   const usage = visit.watch('usage', { service: name, limit: 2000 }, 3000).data;
-  const health = visit.watch('health', { service: name }, 5000).data?.[0];
+  const record = visit.watch('health', { service: name }, 5000);
+  const health = record.error ? undefined : record.data?.[0];
   const service = overview.data && servicesOf(overview.data)[0];
+  const { unavailable, holding, unplanned } = overview.data?.state ?? {};
+  // The registry refuses a name that no service can have.
+  const isUnrecorded = record.error ? record.error.status === 400 : record.data?.length === 0;
+  if (overview.data?.instances === 0 && !service && !unavailable && !holding && !unplanned && isUnrecorded) {
+    return notFound(`No list runs a service '${name}', and none has registered in the last hour. See 'crux lists'.`);
+  }
+  const shown = service ?? (health && registered(health));
   const total = key => usage.instances.reduce((sum, it) => sum + it[key], 0);
   const scope = usage?.truncated ? 'of the 2,000 busiest instances' : 'of all instances';
   const access = accessOf(visit);
@@ -61,15 +82,17 @@ export function servicePage(visit, { name, status, horde }) {
       : [button(visit, access, 'Restart', restart(name)), button(visit, access, 'Scale', scale(service)), button(visit, access, 'Stop', stop(service))]),
     h('div.stats',
       service?.job ? stat('Job', conditionOf(service), service.job.problem || service.job.record?.runs[0]?.failure || service.job.record?.schedule)
-        : stat('Ready', service ? `${number(service.ready)} of ${number(service.wanted)}` : health && `${health.up} of ${health.expected}`, service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
+        : stat('State', shown && conditionOf(shown), service && link('lists', service.list)),
+      !service?.job && stat('Ready', shown && `${number(shown.ready)} of ${number(shown.wanted)}`, service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
       stat('Availability, last hour', percent(health), timeline(health)),
       stat('CPU', usage && `${total('cpu').toFixed(2)} cores`, scope),
       stat('Memory', usage && size(total('memoryBytes')), scope)),
+    h('div.stack', service?.crashing && service.healing.map(text => notice(text))),
     service && isActive(service) && rolloutCard(visit, service),
-    service && historyCard(visit, name, horde),
+    service && historyCard(visit, name, overview.data.instances),
     instanceTable(overview, usage, access),
     service && volumeCard(visit, name, access),
-    (service || overview.data?.instances > 0) && logView(visit, name),
+    (service || overview.data?.instances > 0) && logView(visit, name, overview.data),
     h('div.columns', recentEvents(visit, { service: name, limit: 6 }), service && why(service, overview.data.state.nodes)),
     service?.rollout && card('Rollouts', null, rolloutTable(visit,
       [service, ...service.rollout.history.map(summary => ({ name, isPast: true, rollout: { summary, state: summary.phase } }))])),
@@ -94,14 +117,14 @@ export function instanceTable(overview, usage, access) {
       Ports: it => Object.entries(it.status.ports).map(([name, port]) => `${name} ${port}`).join(', ') || '–',
       Restarts: it => it.status.restarts,
       Open: it => terminalLink(access, it),
-    }, 'Crux runs no instance here.'),
+    }, state.unavailable || state.holding ? 'The instances are not known now.' : 'Crux runs no instance here.'),
     instances > state.instances.length && empty(`These are ${state.instances.length} of ${number(instances)}, failing ones first. 'crux ps --instances' lists all.`),
   ]));
 }
 
 function volumeCard(visit, name, access) {
   const volumes = visit.watch('volumes', { service: name }, 10000).data?.volumes ?? [];
-  return volumes.length > 0 && card('Volumes', null, volumeTable(visit, access, volumes));
+  return volumes.length > 0 && h('div.stack', card('Volumes', null, volumeTable(visit, access, volumes)), snapshotCard(visit, volumes));
 }
 
 function why(service, nodes) {

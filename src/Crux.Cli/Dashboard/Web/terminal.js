@@ -1,11 +1,12 @@
 // A terminal in one instance, in a tab of its own. The address names only the instance: nothing runs until the operator has confirmed a command.
 import { connect, get } from './api.js';
+import { connection, watchConnection } from './connection.js';
 import { h, patch } from './dom.js';
 import { badge, notice, prose } from './parts.js';
 import { FitAddon } from './vendor/addon-fit.mjs';
 import { Terminal } from './vendor/xterm.mjs';
 
-const { horde = '', name = '', node = '' } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+const { horde = '', name = '', node = '', id = '', version = '' } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 const screen = document.getElementById('screen');
 const terminal = new Terminal({ fontSize: 13, fontFamily: 'ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace', theme: { background: '#0e1118' } });
 const fit = new FitAddon();
@@ -15,7 +16,8 @@ let socket;
 function draw() {
   const { access, ended } = state;
   patch(document.getElementById('question'), h('div',
-    h('header', h('h1', `Terminal in ${name}`, h('span.faint', ` on ${node}${horde && `, horde ${horde}`}`)), socket && badge('Connected', 'good')),
+    h('header', h('h1', `Terminal in ${name}`, h('span.faint', ` ${version && `(${version}) `}on ${node}${horde && `, horde ${horde}`}`)),
+      socket && (connection.error ? badge('Not connected', 'bad') : badge('Connected', 'good'))),
     h('div', { role: 'alert' }, notice(access?.refusal), ended && notice(ended.error ?? `The command ended with exit code ${ended.exitCode}.`, ended.exitCode === 0 ? 'good' : 'bad')),
     !socket && access && !access.refusal && h('form.actions', { onsubmit: start },
       h('label.field', 'Command', h('input', { value: state.command, required: true, spellcheck: 'false', oninput: event => state.command = event.target.value })),
@@ -32,7 +34,7 @@ function start(event) {
   terminal.reset();
   fit.fit();
   const words = [...state.command.matchAll(/"([^"]*)"|'([^']*)'|\S+/g)].map(([word, double, single]) => ['command', double ?? single ?? word]);
-  const query = [...Object.entries({ horde, node, rows: terminal.rows, columns: terminal.cols }).filter(([, value]) => value), ...words];
+  const query = [...Object.entries({ horde, node, id, rows: terminal.rows, columns: terminal.cols }).filter(([, value]) => value), ...words];
   state.ended = null;
   socket = Object.assign(connect(`/services/${encodeURIComponent(name)}/terminal`, query), {
     binaryType: 'arraybuffer',
@@ -63,3 +65,4 @@ document.title = `${name} · Terminal · Crux`;
 document.documentElement.dataset.theme = localStorage.getItem('theme') ?? 'Auto';
 state.access = await get('access', { horde }).catch(error => ({ refusal: error.message }));
 draw();
+watchConnection(() => socket && draw(), { horde });
