@@ -3,6 +3,9 @@ namespace Crux.Intent.Snapshots;
 /// <summary>What follows from a <see cref="RolloutRecord"/>, and the changes that an operator can make to one.</summary>
 public static class RolloutRecords
 {
+    /// <summary>The reason of a revert that no failure has caused.</summary>
+    public const string OperatorsReason = "an operator asked for it";
+
     /// <summary>Earlier reverts are forgotten.</summary>
     private const int MaxReverted = 8;
 
@@ -21,6 +24,10 @@ public static class RolloutRecords
         /// <summary>Whether the target reads other manifest values or secrets than the way back.</summary>
         public bool ChangesManifests =>
             record is { Target: { } target, Previous: { } previous } && HasOtherManifests(previous, target);
+
+        /// <summary>Stands for the rollout, its wave and its phase, as in "7.2.paused".</summary>
+        public string StateId =>
+            $"{record.Current.Number}.{record.Wave + 1}.{(record.Paused ? "paused" : record.Current.Phase.ToString().ToLowerInvariant())}";
 
         /// <summary>What should run.</summary>
         public Release? Effective => record.IsBackwards ? record.Previous : record.Target;
@@ -77,13 +84,15 @@ public static class RolloutRecords
         /// <summary>Carries out a <see cref="ControlRequest"/>, or returns why it can't be.</summary>
         public string? Control(ControlRequest request)
         {
+            if (FindChange(record, request) is { } change)
+                return $"{change} since you looked, so nothing was changed. See 'crux update status {request.Service}'.";
             switch (request.Action)
             {
                 case "revert" when record.Previous is null:
                     return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to INSTANCE'.";
                 case "revert":
                     if (!record.IsBackwards)
-                        record.Revert(new RolloutFailure("an operator asked for it"));
+                        record.Revert(new RolloutFailure(OperatorsReason));
                     return null;
                 case "pause" or "resume" or "promote" when record.IsGuarded:
                     (record.Paused, record.Wave) = (
@@ -95,6 +104,20 @@ public static class RolloutRecords
                     return $"{request.Service} has no update to {request.Action}. See 'crux update status {request.Service}'.";
             }
         }
+    }
+
+    // Only a promotion concerns one wave. A pause or a revert must not fail because the rollout has moved on.
+    private static string? FindChange(RolloutRecord record, ControlRequest request)
+    {
+        if (request.IfState.Length == 0 || request.IfState == record.StateId)
+            return null;
+        if (!request.IfState.StartsWith($"{record.Current.Number}.", StringComparison.Ordinal))
+            return $"Another update of {request.Service}, to {record.Current.To}, has begun";
+        if (request.Action != "promote" || !record.IsGuarded)
+            return null;
+        return request.IfState.StartsWith($"{record.Current.Number}.{record.Wave + 1}.", StringComparison.Ordinal)
+            ? $"The update of {request.Service} has been {(record.Paused ? "paused" : "resumed")}"
+            : $"The update of {request.Service} has gone on to wave {record.Wave + 1}";
     }
 
     private static bool HasOtherManifests(Release running, Release newest) =>
