@@ -2,13 +2,13 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests;
 
+[Trait("Length", "Long")]
 public sealed class ColdStartTests
 {
     private const int Hosts = 10;
     private static readonly TimeSpan Promised = TimeSpan.FromSeconds(8);
 
     [Fact]
-    [Trait("Length", "Long")]
     public async Task Ten_machines_that_are_switched_on_at_once_become_a_flock_and_answer_a_call()
     {
         var stopping = TestContext.Current.CancellationToken;

@@ -4,6 +4,7 @@ using Crux.System.Tests.Lab;
 namespace Crux.System.Tests;
 
 /// <summary>Ten machines; the one that leads is lost without a goodbye, while clients on others call.</summary>
+[Trait("Length", "Long")]
 public sealed class LeaderLossTests
 {
     private const int Hosts = 10;
@@ -20,7 +21,6 @@ public sealed class LeaderLossTests
     });
 
     [Fact]
-    [Trait("Length", "Long")]
     public Task A_leader_whose_wire_is_cut_is_replaced_and_no_call_to_a_survivor_fails() =>
         PlayAsync((leader, _, stopping) => leader.Host.SetLinkAsync(up: false, stopping));
 

@@ -2,13 +2,13 @@ using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests;
 
+[Trait("Length", "Long")]
 public sealed class RestartTests
 {
     private const long SomeCalls = 200;
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromSeconds(2);
 
     [Fact]
-    [Trait("Length", "Long")]
     public Task A_daemon_restarted_by_sigterm_breaks_no_call() =>
         A_daemon_restarted_beneath_a_running_service_breaks_no_call_and_lists_it_again((int)LabSignal.Terminate);
 

@@ -32,8 +32,7 @@ internal static class DatacenterBench
 
     private const string Keepers = "Three of the real nodes are the keepers.";
 
-    private const string Etcd =
-        "One etcd is the store. The hollow nodes call it through the leader.";
+    private const string Etcd = "One etcd is the store. The hollow nodes call it through the leader.";
 
     public static Bench Bench { get; } =
         Create("datacenter", Changes + Keepers, token => RunChangesAsync(usesEtcd: false, token));

@@ -40,8 +40,7 @@ internal static class EtcdRelay
             IAsyncStreamReader<EtcdWatch> requestStream,
             IServerStreamWriter<EtcdWatchReply> responseStream,
             ServerCallContext context
-        ) =>
-            PassAsync(system, context, async (calls, options) =>
+        ) => PassAsync(system, context, async (calls, options) =>
             {
                 using var call = new Etcd.Watch.WatchClient(calls).Watch(options);
                 try

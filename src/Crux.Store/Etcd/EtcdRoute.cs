@@ -58,10 +58,11 @@ internal sealed class EtcdRoute(EtcdConnection connection, NodeContext node, int
             return await connection.UseAsync(call, cancellationToken);
         }
         catch (Exception problem)
-            when (problem is RpcException { StatusCode: StatusCode.Cancelled }
-                    or InvalidOperationException
-                    or OperationCanceledException
-                    or IOException
+            when (problem
+                    is RpcException { StatusCode: StatusCode.Cancelled }
+                        or InvalidOperationException
+                        or OperationCanceledException
+                        or IOException
             )
         {
             cancellationToken.ThrowIfCancellationRequested();

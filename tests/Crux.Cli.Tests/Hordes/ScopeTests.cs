@@ -23,6 +23,7 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
 
     /// <summary>All that an admin may call in its own horde. A method that is added here needs a scope that has been thought through.</summary>
     private const string Scoped = """
+        AlertDesk: Check
         CommandDesk: PlaceOneOff Run
         FileDesk: Get List Put
         HealthDesk: Show

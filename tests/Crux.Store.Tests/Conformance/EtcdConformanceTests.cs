@@ -41,10 +41,7 @@ public sealed class EtcdConformanceTests(EtcdSite site) : ConformanceTests(site)
         var request = new Int64Value { Value = (await AskAsync(etcd)).Header.Revision }.ToByteArray();
         var raw = Marshallers.Create(bytes => bytes, bytes => bytes);
         var compact = new Method<byte[], byte[]>(MethodType.Unary, "etcdserverpb.KV", "Compact", raw, raw);
-        await etcd.UseAsync(
-            channel => channel.AsyncUnaryCall(compact, null, default, request).ResponseAsync,
-            Cancel
-        );
+        await etcd.UseAsync(channel => channel.AsyncUnaryCall(compact, null, default, request).ResponseAsync, Cancel);
 
         Assert.Equal(
             InfoFault.Compacted,

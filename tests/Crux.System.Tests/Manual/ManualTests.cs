@@ -14,6 +14,7 @@ namespace Crux.System.Tests.Manual;
 /// <item><c>ssh</c> knows only the commands of the guides. It upgrades nothing, and its reboot kills all of a host and starts it again.</item>
 /// </list>
 /// </summary>
+[Trait("Length", "Long")]
 public sealed class ManualTests
 {
     internal const string Tutorial = "docs/tutorial/README.md";
@@ -25,7 +26,6 @@ public sealed class ManualTests
     public Task The_tutorial_works_as_it_is_written() => FollowAsync([]);
 
     [Fact]
-    [Trait("Length", "Long")]
     public Task The_guides_work_on_the_flock_of_the_tutorial() =>
         FollowAsync([
             "troubleshooting",

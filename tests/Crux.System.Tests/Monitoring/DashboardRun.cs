@@ -168,7 +168,8 @@ internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page
                 var isWhole = await shown.QuerySelectorAsync("dialog[open]") is null;
                 await shown.ScreenshotAsync(Path.Combine(folder, $"{name}-{width}.png"), new() { FullPage = isWhole });
             }
-            Assert.Empty(await shown.EvaluateExpressionAsync<string[]>(Unreadable));
+            if (await shown.EvaluateExpressionAsync<string[]>(Unreadable) is [_, ..] cut)
+                throw new InvalidOperationException($"Not readable at {width} px: {string.Join(", ", cut)}");
         }
     }
 

@@ -3,6 +3,7 @@ using Crux.System.Tests.Lab;
 namespace Crux.System.Tests.Running;
 
 /// <summary>What an operator does with a flock. Each test is a long story, because starting a flock costs more than any step.</summary>
+[Trait("Length", "Long")]
 public sealed class OperatorPathTests
 {
     private const string Hello = "#!/bin/sh\nprintf 'got %s\\n' \"$@\" \"$TEXT\"\nexec /bin/sleep 7001\n";
