@@ -3,7 +3,8 @@ using Crux.Linux;
 
 namespace Crux.Launcher.Replicas;
 
-/// <summary>The loops that follow DRBD. One reads its states at each event, and never waits for a program. One tends the copies, and one watches the clock.</summary>
+/// <summary>The three loops that follow DRBD.</summary>
+/// <remarks>One reads its states at each event, and never waits for a program. One tends the copies, and one watches the clock.</remarks>
 internal sealed class ReplicaWatch(Action<string> log) : IDisposable
 {
     /// <summary>While a copy is frozen, its users are paused again and again, in case something has let them go on.</summary>
