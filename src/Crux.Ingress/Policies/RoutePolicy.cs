@@ -134,10 +134,10 @@ internal sealed class RoutePolicy(ServedRoute served, GuardMap? map, FrozenSet<s
             context.Response.StatusCode = StatusCodes.Status413PayloadTooLarge;
             return false;
         }
-        // For a body of unknown length. A WebSocket over HTTP/2 is no body.
-        if (!HttpMethods.IsConnect(context.Request.Method))
-            context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
-                _options.MaxBodyBytes;
+        // A WebSocket over HTTP/2 is no body.
+        var request = context.Request;
+        if (request.ContentLength is null && RequestKinds.HasBody(request) && !HttpMethods.IsConnect(request.Method))
+            request.Body = new LimitedBody(request.Body, _options.MaxBodyBytes);
         return true;
     }
 

@@ -167,8 +167,9 @@ public sealed class OptionTests(OptionSite site) : IClassFixture<OptionSite>
     [Theory]
     [InlineData("Content-Length: 1024||", 1_024, "", "200")]
     [InlineData("Content-Length: 1025||", 1_025, "", "413")]
-    [InlineData("Transfer-Encoding: chunked||200|", 512, "|0||", "200")]
-    [InlineData("Transfer-Encoding: chunked||800|", 2_048, "|0||", "413")]
+    [InlineData("Transfer-Encoding: chunked||400|", 1_024, "|0||", "200")]
+    [InlineData("Transfer-Encoding: chunked||401|", 1_025, "|0||", "413")]
+    [InlineData("Transfer-Encoding: chunked||1000000|", 16 << 20, "|0||", "413")]
     public async Task A_body_beyond_the_maximum_is_refused(string start, int bytes, string end, string status)
     {
         var request = $"POST / HTTP/1.1|Host: tuned|Connection: close|{start}{new string('x', bytes)}{end}";
