@@ -18,6 +18,9 @@ public abstract class HttpSide : IAsyncDisposable
     /// <summary>Whether one of its ports can't be opened.</summary>
     public bool LacksPort { get; set; }
 
+    /// <summary>When it returns, new requests get the routes that the daemon has sent last.</summary>
+    public abstract void CatchUp();
+
     /// <summary>Serves a client until its connection ends.</summary>
     public abstract Task ServeAsync(Socket socket, bool isTls);
 

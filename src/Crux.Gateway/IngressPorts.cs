@@ -22,6 +22,8 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
         if (facts.State.Ingress is not { HttpPort: > 0 } ingress)
             return [];
         var side = Side ??= await start();
+        // The daemon takes the report of these listeners as proof that new guards hold.
+        side.CatchUp();
         // Nodes on loopback share a machine, and each has only its own address.
         var own = facts.Address.ToIPAddress();
         var host =

@@ -10,12 +10,16 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     private const int KeepAliveSeconds = 60,
         HalfOpenProbeSeconds = 5;
 
+    /// <summary>After so many reads that did not wait, other connections get their turn.</summary>
+    private const int MaxReadsInARow = 16;
+
     private RecordStream? _records;
     private SslStream? _tls;
     private long _usedMs = Environment.TickCount64;
     private volatile bool _awaitsAnswer;
     private volatile bool _awaitsLastResponse;
     private bool _isProbed;
+    private int _readsInARow;
 
     internal Socket Socket => socket;
 
@@ -54,7 +58,7 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
         !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
 
     /// <summary>Puts TLS on the connected socket. The caller does the handshake.</summary>
-    internal SslStream Encrypt()
+    public SslStream Encrypt()
     {
         socket.NoDelay = true;
         Probe(KeepAliveSeconds);
@@ -64,12 +68,18 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     /// <summary>As <see cref="ConnectionEnd.ReadAsync"/>.</summary>
     internal async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        if (_tls is null)
-            return await socket.ReceiveAsync(buffer, cancellationToken);
-        int total = 0,
-            count;
-        do total += count = await _tls.ReadAsync(buffer[total..], cancellationToken);
-        while (count > 0 && total < buffer.Length && _records!.HasRecord);
+        var reading = _tls?.ReadAsync(buffer, cancellationToken) ?? socket.ReceiveAsync(buffer, cancellationToken);
+        _readsInARow = reading.IsCompleted ? _readsInARow + 1 : 0;
+        var count = await reading;
+        var total = count;
+        while (count > 0 && total < buffer.Length && _records is { HasRecord: true })
+            total += count = await Tls.ReadAsync(buffer[total..], cancellationToken);
+        // This thread may be the one that waits for the events of many sockets.
+        if (_readsInARow == MaxReadsInARow)
+        {
+            _readsInARow = 0;
+            await Task.Yield();
+        }
         return total;
     }
 
@@ -88,7 +98,7 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
                 data = data[await socket.SendAsync(data, cancellationToken)..];
             return;
         }
-        _records!.BeginBatch();
+        _records!.BeginBatch(head.Length + data.Length);
         if (!head.IsEmpty)
             await _tls.WriteAsync(head, cancellationToken);
         if (!data.IsEmpty)

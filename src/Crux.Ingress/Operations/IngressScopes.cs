@@ -16,6 +16,8 @@ internal static class IngressScopes
             (request, call) => (request.Horde, request.Service) = (call.Horde, call.QualifyFilter(request.Service)),
             (reply, call) =>
             {
+                foreach (var trouble in reply.Troubles)
+                    trouble.Service = HordeNames.LocalOf(trouble.Service);
                 // Not the whole message: a host name may start like a full name.
                 foreach (var route in reply.Routes)
                 {

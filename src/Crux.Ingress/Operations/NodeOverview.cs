@@ -45,16 +45,19 @@ internal sealed class NodeOverview(
             : table.Draining ? "draining"
             : "serving";
         self.TcpPorts.AddRange(_gateway.IsConnected ? _gateway.Listening.TcpPorts : []);
+        self.Revision = tables.ServedRevision;
         addresses.Describe(table, name, overview);
         var certificates = StatesOf(table);
         var routes = table.Routes.Where(route => Matches(route.Service, request.Horde, request.Service)).ToList();
-        var hosts = routes.Where(route => !route.Plain).Select(route => route.Host).Distinct().ToList();
+        var secure = routes.Where(route => !route.Plain).DistinctBy(route => route.Host).ToList();
         var undelivered = routes
             .GroupBy(route => route.Service)
-            .Select(own => own.Select(FindTrouble).FirstOrDefault(it => it is not null));
-        var troubles = ListOwnTroubles(name, hosts.Exists(host => certificates.Of(host).Ordering))
-            .Concat(hosts.Select(certificates.FindTrouble))
-            .Concat(routes.Select(route => RouteTroubles.Find(route, name, tables.PasswordProblem)))
+            .Select(own => About(own.Key, own.Select(FindTrouble).FirstOrDefault(it => it is not null)));
+        var troubles = ListOwnTroubles(name, secure.Exists(route => certificates.Of(route.Host).Ordering))
+            .Concat(secure.Select(route => About(route.Service, certificates.FindTrouble(route.Host))))
+            .Concat(
+                routes.Select(route => About(route.Service, RouteTroubles.Find(route, name, tables.PasswordProblem)))
+            )
             .Concat(undelivered);
         overview.Troubles.AddRange(troubles.OfType<IngressTrouble>().Take(MaxTroubles));
         if (request.OnlyTroubles)
@@ -77,6 +80,9 @@ internal sealed class NodeOverview(
             now
         );
     }
+
+    private static IngressTrouble? About(string service, IngressTrouble? trouble) =>
+        trouble is null ? null : new(trouble) { Service = service };
 
     private static string NameOf(ServiceEntry entry) =>
         $"{(Staging.Of(entry)?.Id is { } id && id.LastIndexOf('.') is > 0 and var dot ? id[..dot] : entry.Instance.ToString())} on {entry.NodeName}";
@@ -130,11 +136,11 @@ internal sealed class NodeOverview(
     }
 
     private IngressTrouble? FindTrouble(TableRoute route) =>
-        totals.Of(RouteCounter.NameOf(route)) is { Problem.Length: > 0 } report
+        totals.FindProblem(RouteCounter.NameOf(route), node.Clock.Now()) is { } problem
             ? new()
             {
                 Code = "ingress-route",
-                Text = $"The last request for {route.Host}{route.Path} was not delivered. {report.Problem}",
+                Text = $"The last request for {route.Host}{route.Path} was not delivered. {problem}",
             }
             : null;
 

@@ -13,8 +13,11 @@ internal sealed class Totals
     /// <summary>An instance that has had no request for so long is forgotten.</summary>
     private static readonly TimeSpan KeepTime = TimeSpan.FromMinutes(10);
 
+    /// <summary>A quiet route may not have another request for days, so an undelivered one is a trouble only so long.</summary>
+    private static readonly TimeSpan ProblemTime = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, RouteReport> _routes = [];
+    private readonly Dictionary<string, (RouteReport Sum, Instant At)> _routes = [];
     private readonly Dictionary<string, Dictionary<string, (CallReport Calls, Instant At)>> _instances = [];
     private Instant _sweepAt;
 
@@ -24,7 +27,7 @@ internal sealed class Totals
         lock (_gate)
         {
             foreach (var route in report.Routes)
-                _routes[route.Route] = Sum(_routes.GetValueOrDefault(route.Route), route);
+                _routes[route.Route] = (Sum(_routes.GetValueOrDefault(route.Route).Sum, route), now);
             foreach (var calls in report.Instances)
             {
                 var instances = _instances[calls.Service] = _instances.GetValueOrDefault(calls.Service) ?? [];
@@ -48,7 +51,17 @@ internal sealed class Totals
     public RouteReport? Of(string route)
     {
         lock (_gate)
-            return _routes.GetValueOrDefault(route);
+            return _routes.GetValueOrDefault(route).Sum;
+    }
+
+    /// <summary>Why the route's last request was not delivered; null if it was, or if that is long ago.</summary>
+    public string? FindProblem(string route, Instant now)
+    {
+        lock (_gate)
+        {
+            var (sum, at) = _routes.GetValueOrDefault(route);
+            return sum is { Problem.Length: > 0 } && now - at < ProblemTime ? sum.Problem : null;
+        }
     }
 
     /// <summary>The service's instances that have had requests, the newest of them.</summary>

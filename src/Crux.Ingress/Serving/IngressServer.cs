@@ -13,15 +13,11 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Crux.Ingress.Serving;
@@ -54,19 +50,20 @@ internal sealed class IngressServer : HttpSide
         SslApplicationProtocol.Http11,
     ];
 
-    private readonly ConnectionQueue _tls = new(),
-        _http1 = new(),
+    private readonly ConnectionQueue _http1 = new(),
         _http2 = new();
-    private readonly SocketConnectionContextFactory _connections = new(new() { IOQueueCount = 0 }, NullLogger.Instance);
     private readonly CancellationTokenSource _ending = new();
     private readonly ClientLimits _limits = new();
     private readonly Counters _counters = new();
+    private readonly Lock _taking = new();
+    private readonly NodeLink _node;
     private readonly RefusalLog _refusals;
     private readonly SiteDriver _sites;
     private readonly TcpRouter _tcp;
     private readonly AddressSet _addresses;
     private readonly WebApplication _application;
     private readonly Task _running;
+    private GatewayFacts? _taken;
 
     private IngressServer(
         NodeLink node,
@@ -77,7 +74,7 @@ internal sealed class IngressServer : HttpSide
     )
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = folder.Root });
-        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(Configure);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
         builder
             .Services.RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, ConnectionQueue.Factory>();
@@ -88,7 +85,8 @@ internal sealed class IngressServer : HttpSide
         builder.Logging.AddProvider(_refusals).SetMinimumLevel(LogLevel.Debug);
         _application = builder.Build();
         _sites = new(dialer, _counters);
-        _sites.Take(node.Facts);
+        _node = node;
+        CatchUp();
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
         var handler = new RequestHandler(_sites, forwarder, _counters, log, this, retiring);
         _tcp = new(log, _ending.Token);
@@ -115,19 +113,26 @@ internal sealed class IngressServer : HttpSide
         return server;
     }
 
+    public override void CatchUp()
+    {
+        lock (_taking)
+        {
+            var facts = _node.Facts;
+            if (!ReferenceEquals(facts, _taken))
+                _sites.Take(facts);
+            _taken = facts;
+        }
+    }
+
     public override Task ServeAsync(Socket socket, bool isTls) => AdmitAsync(socket, isTls, async ends =>
         {
-            var listener =
-                isTls ? _tls
-                : await StartsHttp2Async(socket) ? _http2
-                : _http1;
             var client = new ClientConnection(ends.Source.Address, ends.Destination.Address, isTls);
-            var connection = new HandedConnection(_connections.Create(socket))
-            {
-                ConnectionId = RefusalLog.IdOf(client),
-            };
-            connection.Features.Set(client);
-            await (listener.TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask());
+            using var end = new SocketEnd(socket);
+            var isHttp2 = await (isTls ? AgreesOnHttp2Async(end, client) : StartsHttp2Async(socket));
+            var connection = new ClientTransport(socket, end, client);
+            await (
+                (isHttp2 ? _http2 : _http1).TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask()
+            );
         });
 
     public override Task ServeTcpAsync(Socket socket, int port) => AdmitAsync(socket, isTls: false, ends =>
@@ -150,7 +155,6 @@ internal sealed class IngressServer : HttpSide
         await _ending.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _application.DisposeAsync();
-        _connections.Dispose();
         _ending.Dispose();
     }
 
@@ -161,6 +165,14 @@ internal sealed class IngressServer : HttpSide
         var first = new byte[4];
         await socket.ReceiveAsync(first, SocketFlags.Peek, limit.Token);
         return first.AsSpan().SequenceEqual("PRI "u8);
+    }
+
+    private async Task<bool> AgreesOnHttp2Async(SocketEnd end, ClientConnection client)
+    {
+        using var limit = new CancellationTokenSource(GreetingLimit);
+        var tls = end.Encrypt();
+        await tls.AuthenticateAsServerAsync((_, hello, _, _) => ChooseCertificate(hello, client), null, limit.Token);
+        return tls.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
     }
 
     private async Task AdmitAsync(Socket socket, bool isTls, Func<ClientEnds, Task> serve)
@@ -204,30 +216,18 @@ internal sealed class IngressServer : HttpSide
         kestrel.Limits.MinResponseDataRate = MinReadRate;
         kestrel.Limits.RequestHeadersTimeout = GreetingLimit;
         kestrel.Limits.KeepAliveTimeout = IdleLimit;
-        Listen(_http1, HttpProtocols.Http1);
-        Listen(_http2, HttpProtocols.Http2);
-        var tls = new TlsHandshakeCallbackOptions
-        {
-            OnConnection = ChooseCertificate,
-            HandshakeTimeout = GreetingLimit,
-        };
-        Listen(_tls, HttpProtocols.Http1AndHttp2, listen => listen.UseHttps(tls));
-
-        void Listen(ConnectionQueue connections, HttpProtocols protocols, Action<ListenOptions>? more = null) =>
-            kestrel.Listen(connections, listen =>
-            {
-                listen.Protocols = protocols;
-                more?.Invoke(listen);
-            });
+        kestrel.Listen(_http1, listen => listen.Protocols = HttpProtocols.Http1);
+        kestrel.Listen(_http2, listen => listen.Protocols = HttpProtocols.Http2);
     }
 
-    private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(TlsHandshakeCallbackContext context)
+    private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(
+        SslClientHelloInfo hello,
+        ClientConnection client
+    )
     {
         var site = _sites.Current;
         // .NET has turned an international name into Unicode.
-        var name = HostNames.TryNormalize(context.ClientHelloInfo.ServerName ?? "", out var named)
-            ? named
-            : $"{context.Connection.Features.GetRequiredFeature<ClientConnection>().LocalAddress}";
+        var name = HostNames.TryNormalize(hello.ServerName ?? "", out var named) ? named : $"{client.LocalAddress}";
         return new(
             new SslServerAuthenticationOptions
             {
@@ -248,7 +248,7 @@ internal sealed class IngressServer : HttpSide
         {
             await foreach (var facts in node.WatchAsync(_ending.Token))
             {
-                _sites.Take(facts);
+                CatchUp();
                 _addresses.Take(facts.State.Ingress is { HttpPort: > 0 } ? _sites.Current.Table : null);
             }
         }

@@ -5,7 +5,7 @@ using Crux.Ingress.Tables;
 namespace Crux.Ingress.Serving;
 
 /// <summary>Keeps the <see cref="Site"/> and its instances up to date with what the daemon says.</summary>
-/// <remarks>One thread calls <see cref="Take"/>; any may read <see cref="Current"/>.</remarks>
+/// <remarks>One thread at a time calls <see cref="Take"/>; any may read <see cref="Current"/>.</remarks>
 internal sealed class SiteDriver(Dialer dialer, Counters counters)
 {
     private Dictionary<string, BackendSet> _sets = [];

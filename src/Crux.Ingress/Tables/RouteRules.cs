@@ -9,7 +9,10 @@ internal static class RouteRules
 {
     /// <summary>The routes of the versions that should run, in a fixed order.</summary>
     /// <param name="before">What the node has served so far.</param>
-    /// <param name="isInDoubt">Whether group info may lack what operators have asked for. Then no route is removed, and none changes except to gain guards.</param>
+    /// <param name="isInDoubt">
+    /// Whether group info may lack what operators have asked for.
+    /// Then no route is removed, and none changes except to gain guards.
+    /// </param>
     public static List<TableRoute> Choose(Catalog catalog, IReadOnlyList<TableRoute> before, bool isInDoubt)
     {
         var known = before.ToDictionary(route => (route.Host, route.Path, route.Service));

@@ -33,6 +33,7 @@ internal sealed class TableDriver
     private readonly string _folder;
     private volatile IngressTable? _table;
     private volatile Term? _term;
+    private long _revision;
 
     public TableDriver(
         NodeContext node,
@@ -60,6 +61,17 @@ internal sealed class TableDriver
 
     /// <summary>Null unless this node serves routes, and group info has answered.</summary>
     public IngressIntent? Intent => _term?.Mirror.Current;
+
+    /// <summary>The revision of group info whose routes the gateway has in force; 0 while it catches up.</summary>
+    public long ServedRevision
+    {
+        get
+        {
+            // First, because its table is published before it is set.
+            var revision = Volatile.Read(ref _revision);
+            return _gateway.HasTakenIngress ? revision : 0;
+        }
+    }
 
     public AddressRecorder Addresses { get; }
 
@@ -125,7 +137,8 @@ internal sealed class TableDriver
     private async Task BuildAsync(Term term, Wakeup due, Wakeup built, CancellationToken cancellationToken)
     {
         var rules = new TableRules(_node.Facts.Id);
-        for (; ; await due.WaitAsync(LookPeriod, cancellationToken))
+        var delay = new PasswordDelay();
+        for (var isHeld = false; ; await due.WaitAsync(isHeld ? Gap : LookPeriod, cancellationToken))
         {
             if (
                 term.Mirror.Current is not { } intent
@@ -133,14 +146,21 @@ internal sealed class TableDriver
             )
                 continue;
             term.Passwords.Fill(next);
+            term.Wanted = next;
+            term.Built.Set();
+            isHeld = delay.Holds(next, _table, _node.Clock.Now());
+            if (isHeld)
+                continue;
             // Group info has all of it, so serving need not wait for the disk.
             var hasChanged = !next.Equals(_table);
             if (hasChanged)
                 Publish(next);
+            // A table of another store has kept its earlier guards.
+            if (!delay.Expects(next, _node.Clock.Now()) && !TableRules.IsOfOtherStore(intent.Catalog.Intent, next))
+                Volatile.Write(ref _revision, intent.Catalog.Intent.Revision);
             if (hasChanged || DiskProblem is not null)
                 DiskProblem = _store.Write(next);
             built.Set();
-            term.Published.Set();
             await Task.Delay(Gap, _node.Clock.Time, cancellationToken);
         }
     }
@@ -164,13 +184,10 @@ internal sealed class TableDriver
     {
         while (true)
         {
-            if (await term.Passwords.FetchAsync(_table, cancellationToken))
+            if (await term.Passwords.FetchAsync(term.Wanted ?? _table, cancellationToken))
                 fetched.Set();
-            // The route is closed meanwhile, and the leader may only be a moment behind.
-            await term.Published.WaitAsync(
-                term.Passwords.Problem is null ? LookPeriod : PasswordPeriod,
-                cancellationToken
-            );
+            // The route will close soon, and the leader may only be a moment behind.
+            await term.Built.WaitAsync(term.Passwords.Problem is null ? LookPeriod : PasswordPeriod, cancellationToken);
         }
     }
 
@@ -189,5 +206,9 @@ internal sealed class TableDriver
             };
     }
 
-    private sealed record Term(IntentMirror Mirror, KeyRing Keys, PasswordRing Passwords, Wakeup Published);
+    private sealed record Term(IntentMirror Mirror, KeyRing Keys, PasswordRing Passwords, Wakeup Built)
+    {
+        /// <summary>The newest table, which may not be served yet.</summary>
+        public IngressTable? Wanted { get; set; }
+    }
 }

@@ -18,17 +18,57 @@ internal static class IngressWait
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(150);
 
+    /// <param name="revision">That of the apply.</param>
     /// <param name="verdict">The verdict on the list's services, which are done.</param>
     public static async Task<WaitVerdict> ConfirmAsync(
         PlacementClient client,
         KhanList list,
+        long revision,
         WaitVerdict verdict,
         TimeSpan limit,
         CancellationToken cancellationToken
     )
     {
         verdict = await ConfirmStatementAsync(client, list, verdict, limit, cancellationToken);
+        if (verdict.IsDone && list.Services.Any(it => it.Program.Routes.Any(route => route.Options.HasGuards)))
+            verdict = await ConfirmGuardsAsync(client, revision, verdict, limit, cancellationToken);
         return verdict.IsDone ? await ConfirmTcpAsync(client, list, verdict, limit, cancellationToken) : verdict;
+    }
+
+    /// <summary>Waits until each ingress node has the list's guards in force. The gateway of a silent node may still serve without them.</summary>
+    private static async Task<WaitVerdict> ConfirmGuardsAsync(
+        PlacementClient client,
+        long revision,
+        WaitVerdict verdict,
+        TimeSpan limit,
+        CancellationToken cancellationToken
+    )
+    {
+        for (var sinceStart = Stopwatch.StartNew(); ; await Task.Delay(Period, cancellationToken))
+        {
+            var overview = await LookAsync(client, cancellationToken);
+            var late = overview.Nodes.FirstOrDefault(node => node.State != "lost" && node.Revision < revision);
+            if (late is null && overview.Unavailable.Length == 0)
+            {
+                // No failure, or one dead machine would stop all deploys.
+                foreach (var lost in overview.Nodes.Where(node => node.State == "lost"))
+                    client.Session.Warn(
+                        $"The ingress node {lost.Name} is lost. If it runs or returns, it has its earlier routes and guards until it reaches the leader. "
+                            + $"To prevent that, keep clients away from {lost.Address}."
+                    );
+                return verdict;
+            }
+            if (sinceStart.Elapsed <= limit)
+                continue;
+            var cause = late is null
+                ? overview.Unavailable
+                : $"The ingress on {late.Name} is {late.State}, and may have its earlier guards.";
+            return verdict with
+            {
+                IsDone = false,
+                Problem = $"No progress for {SpanText.Brief(limit)}. {cause} See 'crux ingress'.",
+            };
+        }
     }
 
     /// <summary>Waits until each ingress node has the ports of the list's TCP routes open.</summary>

@@ -118,7 +118,7 @@ public static class ListChanges
                     ? rollouts.OfList(state, list.Services.Count)
                     : rollouts.OfList(PartOf(state, draft.Only), draft.Only.Count),
             cancellationToken,
-            verdict => IngressWait.ConfirmAsync(client, list, verdict, wait.Limit, cancellationToken)
+            verdict => IngressWait.ConfirmAsync(client, list, reply.Revision, verdict, wait.Limit, cancellationToken)
         );
     }
 

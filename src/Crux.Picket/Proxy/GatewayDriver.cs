@@ -34,6 +34,7 @@ public sealed class GatewayDriver
     private readonly ConcurrentDictionary<NodeId, TunnelCaller> _callers = [];
     private readonly ConcurrentDictionary<StartingInstance, bool> _starting = [];
     private long _serial,
+        _ingressSerial,
         _wantedUntilMs,
         _seenMs = long.MaxValue;
     private volatile string? _failure;
@@ -64,9 +65,13 @@ public sealed class GatewayDriver
         set
         {
             _ingress = value;
+            Volatile.Write(ref _ingressSerial, Interlocked.Increment(ref _serial));
             _changes.Writer.TryWrite(true);
         }
     }
+
+    /// <summary>Whether the gateway has acted on <see cref="Ingress"/>.</summary>
+    public bool HasTakenIngress => _links.IsConnected && _links.Listening.Serial >= Volatile.Read(ref _ingressSerial);
 
     /// <summary>What its name server knows of single instances. While it is null, a running gateway keeps what it has.</summary>
     public KnownInstances? KnownInstances

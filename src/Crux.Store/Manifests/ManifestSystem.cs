@@ -25,14 +25,16 @@ public sealed class ManifestSystem : INodeSystem
         Readers = new SettingsReaders(context, peers);
     }
 
-    /// <summary>Whether an application is placed on a node, which then gets its secrets. Called on the flock's leader, from any thread. Default: nothing is placed.</summary>
+    /// <summary>Whether an application is placed on a node, which then gets its secrets. Called on the flock's leader, from any thread.</summary>
+    /// <remarks>By default nothing is placed.</remarks>
     public Func<NodeId, string, bool> RunsApplication
     {
         get => Delivery.RunsApplication;
         set => Delivery.RunsApplication = value;
     }
 
-    /// <summary>Whether a node gets one secret, by application and reference, although that is not placed there. Called as <see cref="RunsApplication"/> is.</summary>
+    /// <summary>Whether a node gets one secret, by application and reference, although that is not placed there.</summary>
+    /// <remarks>Called as <see cref="RunsApplication"/> is.</remarks>
     public Func<NodeId, string, string, bool> LendsSecret
     {
         get => Delivery.LendsSecret;
@@ -90,7 +92,8 @@ public sealed class ManifestSystem : INodeSystem
     public Task<ManifestBatch> CheckAsync(IReadOnlyList<ManifestChange> changes, CancellationToken cancellationToken) =>
         Store.CheckAsync(changes, cancellationToken);
 
-    /// <summary>The texts of some secrets of a manifest whose signature the caller has checked. It asks the leader once, unless this node has read them before.</summary>
+    /// <summary>The texts of some secrets of a manifest whose signature the caller has checked.</summary>
+    /// <remarks>It asks the leader once, unless this node has read them before.</remarks>
     /// <exception cref="SecretException">One of them does not exist or can't be read now.</exception>
     public Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(
         Manifest manifest,
