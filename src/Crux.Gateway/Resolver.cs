@@ -107,6 +107,8 @@ public sealed class Resolver(NodeLink node)
         await stream.ReadExactlyAsync(length, cancellationToken);
         var message = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
         await stream.ReadExactlyAsync(message, cancellationToken);
+        // As for a datagram.
+        await Task.Yield();
         return message;
     }
 
@@ -117,6 +119,8 @@ public sealed class Resolver(NodeLink node)
     {
         // Without a buffer, because it may wait long.
         await socket.ReceiveAsync(Memory<byte>.Empty, SocketFlags.Peek, cancellationToken);
+        // A flood of queries must not keep the thread that waits for the events of other sockets.
+        await Task.Yield();
         var buffer = ArrayPool<byte>.Shared.Rent(MaxMessageBytes);
         try
         {

@@ -33,6 +33,8 @@ internal static class GatewayCommand
         command.SetAction(
             async (parsed, asked) =>
             {
+                // Before the first socket. The thread that sees a socket's event then handles it, as in nginx: ADR 0130.
+                Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
                 using var trimming = new TrimDriver();
                 try
                 {

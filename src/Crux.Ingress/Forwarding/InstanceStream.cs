@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Crux.Gateway;
 
 namespace Crux.Ingress.Forwarding;
@@ -33,7 +32,6 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
         set => throw new NotSupportedException();
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         _isReading = true;
@@ -52,7 +50,6 @@ internal sealed class InstanceStream(ConnectionEnd end) : Stream
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer,
         CancellationToken cancellationToken = default

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Crux.Ingress.Tests.Forwarding;
 
-/// <summary>One server, and the ways to it: directly, through nginx, and through the ingress with and without a tunnel.</summary>
+/// <summary>One server, and the ways to it: directly, through nginx, and through the ingress with a tunnel, with TLS, and with neither.</summary>
 public sealed class Comparison : IAsyncLifetime
 {
     private readonly IPEndPoint _nginx1 = new(IPAddress.Loopback, Nginx.FindFreePort()),
@@ -67,6 +67,7 @@ public sealed class Comparison : IAsyncLifetime
 
         Assert.Equal(expected, await SeeAsync(new(_site.Address, "web.near", isHttp2)));
         Assert.Equal(expected, await SeeAsync(new(_site.Address, "web.far", isHttp2)));
+        Assert.Equal(expected, await SeeAsync(new(_site.TlsAddress, "web.near", isHttp2, IsTls: true)));
 
         async Task<string> SeeAsync(Way way) => (await talk(way).WaitAsync(TestSite.Limit)).Replace(way.Host, "HOST");
     }

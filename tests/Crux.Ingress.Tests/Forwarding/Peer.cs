@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 
 namespace Crux.Ingress.Tests.Forwarding;
 
 /// <summary>One end of a TCP connection that speaks HTTP/1 byte by byte, as a client or as a server. A char stands for a byte.</summary>
-internal sealed class Peer(Socket socket) : IDisposable
+internal sealed class Peer(Socket socket, Stream stream) : IDisposable
 {
     /// <summary>The headers that every proxy sets or removes.</summary>
     private static readonly string[] OfProxies =
@@ -24,15 +25,30 @@ internal sealed class Peer(Socket socket) : IDisposable
         "x-forwarded-host",
     ];
 
-    private readonly StreamReader _reader = new(new NetworkStream(socket), Encoding.Latin1, false);
+    private readonly StreamReader _reader = new(stream, Encoding.Latin1, false);
+
+    public Peer(Socket socket)
+        : this(socket, new NetworkStream(socket)) { }
+
+    /// <summary>The ingress of a test makes its own authority.</summary>
+    public static SslClientAuthenticationOptions AnyCertificate =>
+        new()
+        {
+            TargetHost = "",
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+        };
 
     public Socket Socket => socket;
 
-    public static async Task<Peer> ConnectAsync(IPEndPoint address)
+    public static async Task<Peer> ConnectAsync(IPEndPoint address, bool isTls = false)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(address);
-        return new(socket);
+        if (!isTls)
+            return new(socket);
+        var tls = new SslStream(new NetworkStream(socket));
+        await tls.AuthenticateAsClientAsync(AnyCertificate);
+        return new(socket, tls);
     }
 
     /// <summary>Headers in one spelling, and in one order unless they have the same name.</summary>
@@ -45,7 +61,7 @@ internal sealed class Peer(Socket socket) : IDisposable
                 .Select(it => $"{it.Name}: {it.Value}\n")
         );
 
-    public async Task SendAsync(string text) => await socket.SendAsync(Encoding.Latin1.GetBytes(text));
+    public async Task SendAsync(string text) => await stream.WriteAsync(Encoding.Latin1.GetBytes(text));
 
     public async Task<string> ReadLineAsync() => await _reader.ReadLineAsync() ?? throw new EndOfStreamException();
 

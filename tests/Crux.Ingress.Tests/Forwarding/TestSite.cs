@@ -1,5 +1,6 @@
 using System.Net;
 using Crux.Gateway;
+using Crux.Ingress.Certificates;
 using Crux.Ingress.Serving;
 using Crux.Machines.Trust;
 using Google.Protobuf;
@@ -20,6 +21,8 @@ internal sealed class TestSite : IAsyncDisposable
 
     public IPEndPoint Address => field ??= new(Ingress.Address, Nginx.FindFreePort());
 
+    public IPEndPoint TlsAddress => field ??= new(Ingress.Address, Nginx.FindFreePort());
+
     /// <param name="ports">By name, in letters only.</param>
     public static async Task<TestSite> StartAsync(Dictionary<string, int> ports, TimeSpan? timeout = null)
     {
@@ -28,12 +31,18 @@ internal sealed class TestSite : IAsyncDisposable
         var settings = new TableSettings
         {
             HttpPort = site.Address.Port,
-            HttpsPort = Nginx.FindFreePort(),
+            HttpsPort = site.TlsAddress.Port,
             TimeoutMs = (long)(timeout ?? 4 * Limit).TotalMilliseconds,
             // All clients have one address, which would otherwise get few connections.
             Proxies = { "127.0.0.0/8" },
         };
-        var table = new IngressTable { Version = 1, Settings = settings };
+        var (root, key) = FlockAuthority.Create("mill", DateTimeOffset.UtcNow);
+        var table = new IngressTable
+        {
+            Version = 1,
+            Settings = settings,
+            Authority = new() { Stored = root, PrivateKey = key },
+        };
         var state = CreateState();
         foreach (var (name, port) in ports)
         {

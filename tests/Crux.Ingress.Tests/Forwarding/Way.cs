@@ -4,11 +4,11 @@ using System.Text;
 namespace Crux.Ingress.Tests.Forwarding;
 
 /// <summary>How a client reaches a server. In the text of a request, a bar ends each line, and HOST stands for the host.</summary>
-internal sealed record Way(IPEndPoint Address, string Host, bool IsHttp2)
+internal sealed record Way(IPEndPoint Address, string Host, bool IsHttp2, bool IsTls = false)
 {
     public async Task<Peer> SendAsync(string request)
     {
-        var client = await Peer.ConnectAsync(Address);
+        var client = await Peer.ConnectAsync(Address, IsTls);
         await client.SendAsync(request.Replace("HOST", Host).Replace("|", "\r\n"));
         return client;
     }
@@ -42,7 +42,7 @@ internal sealed record Way(IPEndPoint Address, string Host, bool IsHttp2)
         var lines = parts[0].Split('|');
         var words = lines[0].Split(' ');
         var url = new Uri(
-            $"http://{Address}{words[1]}",
+            $"{(IsTls ? "https" : "http")}://{Address}{words[1]}",
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
         );
         using var request = new HttpRequestMessage(new(words[0]), url)
@@ -60,6 +60,7 @@ internal sealed record Way(IPEndPoint Address, string Host, bool IsHttp2)
             new SocketsHttpHandler
             {
                 UseProxy = false,
+                SslOptions = Peer.AnyCertificate,
                 UseCookies = false,
                 AllowAutoRedirect = false,
                 RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
