@@ -5,6 +5,7 @@ using Crux.Bench.Compose;
 using Crux.Bench.Datacenter;
 using Crux.Bench.Etcd;
 using Crux.Bench.Files;
+using Crux.Bench.Ingress;
 using Crux.Bench.Placement;
 using Crux.Bench.Stampede;
 using Crux.Bench.Stores;
@@ -51,6 +52,7 @@ Bench[] benches =
     HealingContest.Bench,
     NetworkContest.Bench,
     IngressContest.Bench,
+    RoutesContest.Bench,
     Crux.Bench.Addresses.AddressContest.Bench,
     Crux.Bench.Failover.FailoverContest.Bench, Crux.Bench.Failover.RandomFaults.Bench, Crux.Bench.Failover.BusyMachines.Bench,
     ComposeContest.Bench,

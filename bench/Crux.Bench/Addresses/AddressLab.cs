@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Crux.Bench.Ingress;
 using Crux.Bench.Placement;
 using Crux.System.Tests.Lab;
 
@@ -146,7 +147,7 @@ internal sealed class AddressLab(LabFlock flock, CancellationToken cancellationT
         await holder.SetLinkAsync(up: false, cancellationToken);
         await File.WriteAllTextAsync(flock.Lab.Directory.In("cut"), "", cancellationToken);
         PlacementContest.Kill([holder]);
-        return IngressContest.Number(await client, @"^([\d.]+)$");
+        return IngressLab.Number(await client, @"^([\d.]+)$");
     }
 
     public async ValueTask DisposeAsync()

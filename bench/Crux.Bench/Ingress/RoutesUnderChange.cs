@@ -1,6 +1,7 @@
+using Crux.Bench.Placement;
 using Crux.System.Tests.Lab;
 
-namespace Crux.Bench.Placement;
+namespace Crux.Bench.Ingress;
 
 /// <summary>Adds routes and rolls a plain HTTP server out, on a flock whose three nodes serve routes.</summary>
 internal sealed class RoutesUnderChange(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
@@ -44,7 +45,7 @@ internal sealed class RoutesUnderChange(LabFlock flock, CruxScheduler crux, Canc
                 "new",
                 $"port http = {port}\n route \"http://{host}\" to http"
             );
-            seconds.Add(IngressContest.Number(await watching, @"^([\d.]+)"));
+            seconds.Add(IngressLab.Number(await watching, @"^([\d.]+)"));
         }
         var text = FormattableString.Invariant(
             $"{seconds.Max():0.00} s at worst, {ProgramsContest.Median(seconds):0.00} s in the median"
@@ -83,7 +84,7 @@ internal sealed class RoutesUnderChange(LabFlock flock, CruxScheduler crux, Canc
             await RollOutAsync(round);
         load.Signal(LabSignal.Interrupt);
         await load.WaitForExitAsync(PlacementContest.Limit, cancellationToken);
-        var (failed, all) = (IngressContest.Failures(load.Out), IngressContest.Number(load.Out, @"(\d+) requests in"));
+        var (failed, all) = (IngressLab.Failures(load.Out), IngressLab.Number(load.Out, @"(\d+) requests in"));
         var what =
             $"failed POST requests in {Rollouts} rollouts of Python's HTTP server, which dies on SIGTERM, on another node";
         return new(what, $"{failed:N0} of {all:N0}", "0", failed == 0 && all > 0);
