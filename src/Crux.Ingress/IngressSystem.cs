@@ -99,7 +99,9 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         var troubles = (await _flock.GetAsync(new() { OnlyTroubles = true }, StatusLimit, cancellationToken)).Troubles;
         List<Finding> findings =
         [
-            .. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice)),
+            .. troubles
+                .Take(MaxFindings)
+                .Select(it => new Finding(it.Code, true, it.Text, it.Advice) { Service = it.Service }),
         ];
         if (troubles.Count > MaxFindings)
             findings.Add(new("ingress-more", true, "The ingress has further troubles.", "See 'crux ingress'."));
