@@ -1,6 +1,5 @@
 using Crux.Hordes;
 using Crux.Monitoring;
-using Crux.Monitoring.Surveys;
 using Crux.Operations.Files;
 using Crux.Operations.Ingress;
 using Crux.Operations.Monitoring;
@@ -98,30 +97,11 @@ public static class FlockViews
         CancellationToken cancellationToken
     ) => SurveyAsync(session, filter, Topic.Usage, cancellationToken);
 
-    public static async Task<SurveyReply> ListEventsAsync(
+    public static Task<SurveyReply> ListEventsAsync(
         Session session,
         ViewFilter filter,
         CancellationToken cancellationToken
-    )
-    {
-        if (filter is { Text: "", OnlyProblems: false, UntilUnixMs: 0 })
-            return await SurveyAsync(session, filter, Topic.Events, cancellationToken);
-        var most = filter with { Limit = SurveyMerge.MaxLimit };
-        var reply = await SurveyAsync(session, most, Topic.Events, cancellationToken);
-        if (reply.Truncated)
-            reply.Warnings.Add(
-                $"Only the newest {most.Limit} events were searched. Open a service's page for its own."
-            );
-        var found = reply
-            .Events.Where(it => it.Trouble || !filter.OnlyProblems)
-            .Where(it => filter.UntilUnixMs == 0 || it.UnixMs <= filter.UntilUnixMs)
-            .Where(it => $"{it.Text} {it.Kind} {it.Node}".Contains(filter.Text, StringComparison.OrdinalIgnoreCase))
-            .ToList();
-        reply.Events.Clear();
-        reply.Events.AddRange(found.Take(filter.Limit ?? MaxRows));
-        reply.Truncated = found.Count > reply.Events.Count;
-        return reply;
-    }
+    ) => SurveyAsync(session, filter, Topic.Events, cancellationToken);
 
     public static Task<SurveyReply> ListCallsAsync(
         Session session,
@@ -242,6 +222,9 @@ public static class FlockViews
                 Topic = topic,
                 Service = filter.Service,
                 Limit = filter.Limit ?? MaxRows,
+                Text = filter.Text,
+                OnlyTrouble = filter.OnlyProblems,
+                UntilUnixMs = filter.UntilUnixMs,
             },
             cancellationToken
         );

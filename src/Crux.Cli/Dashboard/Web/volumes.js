@@ -38,8 +38,8 @@ export function volumePage(visit, { name }) {
       backupNotice(visit),
       h('div.stats',
         stat('Copies', !copies ? 'One' : copies.redundant ? 'Two' : 'Not redundant', ...copies?.redundant ? ['either node may be lost']
-          : [copies?.aloneSince ? ['one current copy since ', dated(copies.aloneSince)] : 'it is out of use while its node is', 'warn']),
-        stat('Last backup', part?.newest ? ago(Date.parse(part.newest.time)) : part && 'None', part?.schedule && `every "${part.schedule}"`),
+          : [copies?.aloneSince ? ['one current copy since ', dated(copies.aloneSince)] : copies ? 'a loss of its node would stop it' : 'it is unavailable while its node is down', 'warn']),
+        stat('Last backup', part?.newest ? ago(Date.parse(part.newest.time)) : part && 'None', part?.schedule && `scheduled at ${part.schedule}`),
         stat('Used by', (users.length ? users : list ? [] : [name.split('.')[0]]).map(it => [link('services', it), ' ']), link('lists', list))),
       card('Where it is', null, volumeTable(visit, accessOf(visit), volumes)),
       snapshotCard(visit, volumes));
