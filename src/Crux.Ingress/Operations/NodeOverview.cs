@@ -135,14 +135,25 @@ internal sealed class NodeOverview(
             };
     }
 
-    private IngressTrouble? FindTrouble(TableRoute route) =>
-        totals.FindProblem(RouteCounter.NameOf(route), node.Clock.Now()) is { } problem
-            ? new()
+    private IngressTrouble? FindTrouble(TableRoute route)
+    {
+        var name = RouteCounter.NameOf(route);
+        var now = node.Clock.Now();
+        if (totals.FindProblem(name, now) is { } problem)
+            return new()
             {
                 Code = "ingress-route",
                 Text = $"The last request for {route.Host}{route.Path} was not delivered. {problem}",
+            };
+        return totals.HasManyErrors(name, now)
+            ? new()
+            {
+                Code = "ingress-errors",
+                Text = $"Most requests for {route.Host}{route.Path} get a server error (5xx).",
+                Advice = $"See 'crux logs {route.Service}'.",
             }
             : null;
+    }
 
     private RouteState Describe(TableRoute route, CertificateStates certificates)
     {

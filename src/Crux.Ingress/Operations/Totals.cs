@@ -17,7 +17,7 @@ internal sealed class Totals
     private static readonly TimeSpan ProblemTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (RouteReport Sum, Instant At)> _routes = [];
+    private readonly Dictionary<string, (RouteReport Sum, ErrorShare Errors)> _routes = [];
     private readonly Dictionary<string, Dictionary<string, (CallReport Calls, Instant At)>> _instances = [];
     private Instant _sweepAt;
 
@@ -27,7 +27,17 @@ internal sealed class Totals
         lock (_gate)
         {
             foreach (var route in report.Routes)
-                _routes[route.Route] = (Sum(_routes.GetValueOrDefault(route.Route).Sum, route), now);
+            {
+                var (sum, errors) = _routes.GetValueOrDefault(route.Route);
+                _routes[route.Route] = (
+                    Sum(sum, route),
+                    errors.Add(
+                        route.Statuses.ElementAtOrDefault(RouteCounter.StatusClasses - 1),
+                        route.Statuses.Sum(),
+                        now
+                    )
+                );
+            }
             foreach (var calls in report.Instances)
             {
                 var instances = _instances[calls.Service] = _instances.GetValueOrDefault(calls.Service) ?? [];
@@ -59,9 +69,16 @@ internal sealed class Totals
     {
         lock (_gate)
         {
-            var (sum, at) = _routes.GetValueOrDefault(route);
-            return sum is { Problem.Length: > 0 } && now - at < ProblemTime ? sum.Problem : null;
+            var (sum, errors) = _routes.GetValueOrDefault(route);
+            return sum is { Problem.Length: > 0 } && now - errors.At < ProblemTime ? sum.Problem : null;
         }
+    }
+
+    /// <inheritdoc cref="ErrorShare.IsHigh"/>
+    public bool HasManyErrors(string route, Instant now)
+    {
+        lock (_gate)
+            return _routes.GetValueOrDefault(route).Errors.IsHigh(now);
     }
 
     /// <summary>The service's instances that have had requests, the newest of them.</summary>

@@ -94,6 +94,10 @@ public sealed class SiteRestoreTests
             "cd node?.state/launcher/volumes/shop1.0/notes; echo a-plain-note >note; truncate -s 9M holes; chown --reference . *"
         );
         await site.UntilAsync("crux ingress ca >flock.pem");
+        var monitorHost = flock.Nodes[0].Host;
+        await site.RunAsync(
+            $"crux alert add pulse http://{monitorHost.Address}:8098/ --type heartbeat --kind no-leader"
+        );
         await site.UntilAsync("crux backup status | grep 'shop1.0 *pending'");
 
         var home = await database.CheckAsync();
@@ -125,6 +129,7 @@ public sealed class SiteRestoreTests
         Assert.EndsWith("a-plain-note\n", await site.RunAsync($"export RESTIC_REPOSITORY={repository}\n{WithoutCrux}"));
 
         await site.StartAndSealAsync("new");
+        var monitor = monitorHost.Start("monitor", "python3", ["-m", "http.server", "8098"]);
         Assert.Matches(
             "(?s)night trust.*db1.0 gets the snapshot.*Add --yes",
             await site.RunAsync($"crux backup restore {site.Url}", expected: 1)
@@ -145,6 +150,7 @@ public sealed class SiteRestoreTests
         // Repeating it changes nothing, and it is refused once the site is in use.
         await site.RunAsync($"crux backup restore {site.Url} --yes; crux hold release; crux backup verify");
         await DemandClaimAsync(site);
+        await DemandSilenceUntilTestedAsync(site, monitor);
         Assert.Contains(
             "This flock is in use",
             await site.RunAsync($"crux backup restore {site.Url} --yes", expected: 5)
@@ -168,6 +174,18 @@ public sealed class SiteRestoreTests
         foreach (var command in new[] { "backup now", "volume snapshot shop1.0", "backup rm $(cat first)" })
             Assert.Contains(Advice, await site.RunAsync($"crux {command}", expected: 5));
         await site.RunAsync("crux backup target claim; crux volume snapshot shop1.0");
+    }
+
+    // A trial's heartbeat would hide that the real site is dead.
+    private static async Task DemandSilenceUntilTestedAsync(BackedUpFlock site, LabProcess monitor)
+    {
+        await site.UntilAsync("crux status 2>&1 | grep \"run 'crux alert test pulse'\"");
+        Assert.DoesNotContain("GET", monitor.Error);
+        Assert.DoesNotContain(
+            "restore",
+            await site.RunAsync("crux alert test pulse; crux alert ls | grep pulse.*heartbeat")
+        );
+        await site.UntilAsync($"test $(grep -c GET {monitor.ErrorPath}) -ge 2");
     }
 
     private static async Task DemandNodesAndRoutesAsync(BackedUpFlock site, string revokedId)

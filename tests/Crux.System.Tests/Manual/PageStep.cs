@@ -34,6 +34,7 @@ internal sealed partial record PageStep(string Machine, string Command, List<str
                 or ["crux", "update", "status", ..]
                 or ["crux", "volume", "ls", ..]
                 or ["crux", "whatif", "any"]
+                or ["cat", "alerts.txt"]
                 or ["curl", not "-d", ..];
 
     public static List<PageStep> Read(string page)

@@ -35,7 +35,9 @@ internal sealed class AlertAnswers(
                 receivers.Select(it => new ReceiverStatus
                 {
                     Receiver = it,
-                    Log = ledger.Receivers.GetValueOrDefault(it.Reference) ?? new(),
+                    Log = store.IsRestored(it)
+                        ? new() { Failure = ReceiverStore.RestoredText }
+                        : ledger.Receivers.GetValueOrDefault(it.Reference) ?? new(),
                 }),
             },
             Alerts = { alerts.OrderBy(it => (it.EndedUnixMs > 0, -it.SinceUnixMs)).Take(MaxListed) },
@@ -62,11 +64,13 @@ internal sealed class AlertAnswers(
 
     public async Task<Receiver> TestAsync(string name, CancellationToken cancellationToken)
     {
-        var (_, receiver) = await store.GetAsync(name, cancellationToken);
+        var (entry, receiver) = await store.GetAsync(name, cancellationToken);
         var url = (await store.Secrets.ReadAsync([receiver.Reference], cancellationToken))[receiver.Reference];
         var message = AlertMessage.OfTest(receiver, node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
         if ((await sender.SendAsync(message, url, cancellationToken)).Failure is { } failure)
             throw CallFault.Refused($"{name} did not take the message from {node.Facts.Name}. {failure}");
+        if (store.IsRestored(receiver))
+            await store.AdoptAsync(entry, receiver, cancellationToken);
         driver.NoteTested(receiver);
         return receiver;
     }

@@ -163,7 +163,7 @@ internal sealed class AlertDriver(NodeContext node, ReceiverCache receivers, Sig
         {
             machine.KeepReceivers(stored.Receivers.Select(it => it.Reference));
             machine.Observe(seen, node.Clock.Now(), NowUnixMs);
-            messages = machine.TakeMessages(ReceiverCache.UsableOf(stored), node.Clock.Now(), NowUnixMs);
+            messages = machine.TakeMessages(receivers.UsableOf(stored), node.Clock.Now(), NowUnixMs);
         });
         _deliveries.RemoveAll(it => it.IsCompleted);
         _deliveries.AddRange(messages.Select(it => DeliverAsync(it, stored.Urls[it.Receiver.Reference], stopping)));

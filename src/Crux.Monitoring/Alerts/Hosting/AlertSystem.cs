@@ -103,13 +103,24 @@ public sealed class AlertSystem : INodeSystem
             (reply, call) => call.Localize(reply)
         );
 
-    private List<Finding> ListFindings() =>
-        _driver
+    private List<Finding> ListFindings()
+    {
+        var failing = _driver
             .ListFailing(FailureGrace)
-            .ConvertAll(it => new Finding(
+            .Select(it => new Finding(
                 "alert-undelivered",
                 true,
                 $"Alerts do not reach {it.Name}. {it.Failure}",
                 $"Try it with 'crux alert test {it.Name}'."
             ));
+        var restored = _cache
+            .Current.Receivers.Where(_store.IsRestored)
+            .Select(it => new Finding(
+                "alert-restored",
+                true,
+                $"Alerts are not sent to {it.Name}, because it came with a restore.",
+                $"Unless this site is a trial, run 'crux alert test {it.Name}'."
+            ));
+        return [.. failing, .. restored];
+    }
 }

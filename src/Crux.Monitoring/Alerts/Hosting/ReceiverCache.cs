@@ -22,9 +22,9 @@ internal sealed class ReceiverCache(NodeContext node, IGroupInfo info, ReceiverS
     /// <summary>Nobody changes it. It is empty unless this node is a voter, or was one when it last saw a leader.</summary>
     public StoredReceivers Current => _current;
 
-    /// <summary>The receivers whose URL this node has.</summary>
-    public static List<Receiver> UsableOf(StoredReceivers stored) =>
-        [.. stored.Receivers.Where(it => stored.Urls.ContainsKey(it.Reference))];
+    /// <summary>This flock's own receivers whose URL this node has.</summary>
+    public List<Receiver> UsableOf(StoredReceivers stored) =>
+        [.. stored.Receivers.Where(it => stored.Urls.ContainsKey(it.Reference) && !store.IsRestored(it))];
 
     public async Task RunAsync(CancellationToken stopping)
     {

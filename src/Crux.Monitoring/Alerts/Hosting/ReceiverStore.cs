@@ -24,9 +24,16 @@ internal sealed class ReceiverStore(NodeContext node, IGroupInfo info, ManifestS
 
     private static readonly TimeSpan LongestMute = TimeSpan.FromDays(30);
 
+    public const string RestoredText = "It came with a restore, and gets nothing until it is tested.";
+
     public SystemSecrets Secrets { get; } = new(node, manifests, App);
 
     private long NowUnixMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private string FlockUuid => $"{node.View.Current.FlockUuid}";
+
+    /// <summary>A site that is restored for a trial must neither wake anybody, nor call the real site's heartbeat.</summary>
+    public bool IsRestored(Receiver receiver) => FlockUuid.Length > 0 && receiver.FlockUuid != FlockUuid;
 
     /// <summary>Leaves out those of another version, and damaged ones.</summary>
     public static List<Receiver> Read(IEnumerable<InfoEntry> entries) =>
@@ -54,10 +61,15 @@ internal sealed class ReceiverStore(NodeContext node, IGroupInfo info, ManifestS
         receiver.Reference = reference;
         receiver.AddedUnixMs = NowUnixMs;
         receiver.MutedUntilUnixMs = 0;
+        receiver.FlockUuid = FlockUuid;
         var old = Read(before is null ? [] : [before]).Select(it => Secrets.Delete(it.Reference));
         await CommitAsync(receiver.Name, before, receiver, [secret, .. old], cancellationToken);
         return receiver;
     }
+
+    /// <summary>Makes a restored receiver one of this flock.</summary>
+    public Task AdoptAsync(InfoEntry entry, Receiver receiver, CancellationToken cancellationToken) =>
+        CommitAsync(receiver.Name, entry, new(receiver) { FlockUuid = FlockUuid }, [], cancellationToken);
 
     public async Task<Receiver> RemoveAsync(string name, CancellationToken cancellationToken)
     {
