@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Protocol;
+using Crux.Plumbing;
 
 namespace Crux.Gateway;
 
@@ -10,6 +11,7 @@ namespace Crux.Gateway;
 public sealed class GatewayHost : IDisposable
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1),
+        StoreGap = TimeSpan.FromMilliseconds(100),
         EndPeriod = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stopping,
@@ -21,6 +23,7 @@ public sealed class GatewayHost : IDisposable
     private readonly X509Certificate2 _certificate;
     private readonly NodeLink _node;
     private readonly HandoverStore _store;
+    private readonly Wakeup _storeDue = new(TimeProvider.System);
     private readonly LauncherWatch _launcher;
     private readonly OpenConnections _open;
     private readonly DrainDriver _drains;
@@ -128,7 +131,10 @@ public sealed class GatewayHost : IDisposable
     private async Task SignalAsync<T>(IAsyncEnumerable<T> changes)
     {
         await foreach (var _ in changes)
+        {
             _changes.Writer.TryWrite(true);
+            _storeDue.Set();
+        }
     }
 
     private Handover CreateHandover() => new() { State = _node.Facts.State, Peers = { _tunnels.Peers } };
@@ -136,10 +142,12 @@ public sealed class GatewayHost : IDisposable
     // A loop of its own, so that a slow disk delays no listener.
     private async Task StoreAsync(CancellationToken stopping)
     {
-        for (; ; await Task.Delay(LookPeriod, stopping))
+        // At once after a change, or the next gateway would lack a new route or its guard.
+        for (; ; await _storeDue.WaitAsync(LookPeriod, stopping))
         {
             if (_node.Facts.IsKnown && !_retiring.IsCancellationRequested)
                 _store.Write(CreateHandover());
+            await Task.Delay(StoreGap, stopping);
         }
     }
 

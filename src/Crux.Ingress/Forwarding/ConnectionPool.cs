@@ -11,7 +11,7 @@ internal sealed class ConnectionPool
     private const int MaxIdle = 256;
 
     // The oldest first.
-    private readonly List<(InstanceConnection Connection, Task Watch)> _idle = [];
+    private readonly List<InstanceConnection> _idle = [];
     private readonly IdleRules _rules = new();
     private bool _isOpen,
         _isSweeping;
@@ -33,13 +33,14 @@ internal sealed class ConnectionPool
         lock (_idle)
         {
             var now = Environment.TickCount64;
-            if (_idle is not [var oldest, ..] || _idle[^1] is not { Watch.IsCompleted: false, Connection: var newest })
+            if (_idle.Count == 0)
                 return null;
-            if (!oldest.Watch.IsCompleted)
-                _rules.NoteKept(now - oldest.Connection.IdleSinceMs);
+            var newest = _idle[^1];
+            _rules.NoteKept(now - _idle[0].IdleSinceMs);
             if (!isRepeatable && !_rules.IsSafe(now - newest.IdleSinceMs, now))
                 return null;
             _idle.RemoveAt(_idle.Count - 1);
+            newest.State = PoolState.Taken;
             return newest;
         }
     }
@@ -47,31 +48,37 @@ internal sealed class ConnectionPool
     /// <summary>Takes a connection whose request and answer have both ended.</summary>
     public void Keep(InstanceConnection connection)
     {
-        var watch = connection.WatchAsync(Environment.TickCount64);
+        connection.State = PoolState.Returning;
+        connection.Watch(this, Environment.TickCount64);
         lock (_idle)
         {
-            if (!_isOpen || _idle.Count == MaxIdle)
+            if (connection.State == PoolState.Returning && _isOpen && _idle.Count < MaxIdle)
             {
-                connection.Dispose();
+                connection.State = PoolState.Idle;
+                _idle.Add(connection);
+                if (!_isSweeping)
+                    _ = SweepAsync();
                 return;
             }
-            _idle.Add((connection, watch));
-            if (!_isSweeping)
-                _ = SweepAsync();
+            connection.State = PoolState.Taken;
         }
-        _ = DropWhenClosedAsync(connection, watch);
+        connection.Dispose();
     }
 
-    private async Task DropWhenClosedAsync(InstanceConnection connection, Task watch)
+    /// <summary>Call it when a watched connection has data or has ended.</summary>
+    public void NoteStir(InstanceConnection connection)
     {
-        await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_idle)
         {
-            // A request may have taken it, and then this is its answer.
-            if (!_idle.Remove((connection, watch)))
+            var before = connection.State;
+            connection.State = PoolState.Taken;
+            // A request has taken it, and this is its answer.
+            if (before == PoolState.Taken)
                 return;
             var now = Environment.TickCount64;
             _rules.NoteClosed(now - connection.IdleSinceMs, now);
+            if (!_idle.Remove(connection))
+                return;
         }
         connection.Dispose();
     }
@@ -93,8 +100,12 @@ internal sealed class ConnectionPool
 
     private void CloseIdle(long beforeMs)
     {
-        var old = _idle.FindAll(it => it.Connection.IdleSinceMs < beforeMs);
-        _idle.RemoveAll(it => it.Connection.IdleSinceMs < beforeMs);
-        old.ForEach(it => it.Connection.Dispose());
+        var old = _idle.FindAll(it => it.IdleSinceMs < beforeMs);
+        _idle.RemoveAll(it => it.IdleSinceMs < beforeMs);
+        foreach (var connection in old)
+        {
+            connection.State = PoolState.Taken;
+            connection.Dispose();
+        }
     }
 }

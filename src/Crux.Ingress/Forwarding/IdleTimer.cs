@@ -4,7 +4,7 @@ namespace Crux.Ingress.Forwarding;
 /// <remarks>Thread-safe. Moving a byte costs no change of a timer.</remarks>
 internal sealed class IdleTimer : IDisposable
 {
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private readonly Action _expire;
     private long _movedMs = Environment.TickCount64,
         _timeoutMs;
@@ -12,7 +12,13 @@ internal sealed class IdleTimer : IDisposable
     public IdleTimer(TimeSpan timeout, Action expire)
     {
         _expire = expire;
-        _timer = new(static self => ((IdleTimer)self!).Look(), this, Timeout.Infinite, Timeout.Infinite);
+        // Unlike a Timer, this has no finalizer, which would slow every request.
+        _timer = TimeProvider.System.CreateTimer(
+            static self => ((IdleTimer)self!).Look(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         Restart(timeout);
     }
 
@@ -31,7 +37,7 @@ internal sealed class IdleTimer : IDisposable
     {
         var leftMs = Volatile.Read(ref _movedMs) + Volatile.Read(ref _timeoutMs) - Environment.TickCount64;
         if (leftMs > 0)
-            _timer.Change(leftMs, Timeout.Infinite);
+            _timer.Change(TimeSpan.FromMilliseconds(leftMs), Timeout.InfiniteTimeSpan);
         else
             _expire();
     }

@@ -24,13 +24,16 @@ internal sealed class InstanceConnection(InstanceStream stream) : IDisposable
 
     public long IdleSinceMs { get; private set; }
 
-    /// <summary>Call it between two requests. It returns when the instance sends a byte or closes, or the connection breaks.</summary>
-    public Task WatchAsync(long nowMs)
+    /// <summary>Its pool changes this, under the pool's lock.</summary>
+    public PoolState State { get; set; }
+
+    /// <summary>Call it between two requests. It tells the pool when the instance sends a byte or closes, or the connection breaks.</summary>
+    public void Watch(ConnectionPool pool, long nowMs)
     {
         const int MaxKeptBytes = 4 << 10;
         Head = Head.Capacity > MaxKeptBytes ? new() : Head;
         IdleSinceMs = nowMs;
-        return _readAhead = ReceiveAsync();
+        _readAhead = ReceiveAheadAsync(pool);
     }
 
     /// <summary>The data is valid until <see cref="Keep"/>.</summary>
@@ -49,6 +52,19 @@ internal sealed class InstanceConnection(InstanceStream stream) : IDisposable
     }
 
     public void Dispose() => stream.Dispose();
+
+    // The pool must not await the read too: a task runs only its first waiter on the same thread.
+    private async Task<ReadResult> ReceiveAheadAsync(ConnectionPool pool)
+    {
+        try
+        {
+            return await ReceiveAsync();
+        }
+        finally
+        {
+            pool.NoteStir(this);
+        }
+    }
 
     private async Task<ReadResult> ReceiveAsync()
     {

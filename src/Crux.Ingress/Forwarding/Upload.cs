@@ -9,7 +9,8 @@ namespace Crux.Ingress.Forwarding;
 /// <summary>Passes what a client sends after its head to the instance, while the answer may already come back.</summary>
 internal sealed class Upload(PipeReader source, InstanceStream target, IdleTimer timer, bool isChunked)
 {
-    private const int PartBytes = 64 << 10,
+    private const int PartBytes = 128 << 10,
+        MinUncopiedBytes = 16 << 10,
         FramingBytes = 16;
 
     private readonly Lock _gate = new();
@@ -32,14 +33,17 @@ internal sealed class Upload(PipeReader source, InstanceStream target, IdleTimer
                     source.AdvanceTo(read.Buffer.Start);
                 return false;
             }
-            var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PartBytes - FramingBytes));
+            var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PartBytes));
+            // A large piece is sent from where it is.
+            if (part.First.Length >= MinUncopiedBytes)
+                part = part.Slice(0, part.First.Length);
             hasEnded = read.IsCompleted && part.Length == read.Buffer.Length;
-            var buffer = ArrayPool<byte>.Shared.Rent((int)part.Length + FramingBytes);
-            var count = Frame(part, buffer);
+            var isWritten = await (
+                part.IsSingleSegment && !isChunked ? TryWriteAsync(part.First) : TryWriteCopyAsync(part)
+            );
             source.AdvanceTo(part.End);
-            if (!await TryWriteAsync(buffer.AsMemory(0, count)))
+            if (!isWritten)
                 return false;
-            ArrayPool<byte>.Shared.Return(buffer);
             // A client that never pauses would otherwise keep the answer from being read.
             if (isFirst && !hasEnded)
                 await Task.Yield();
@@ -106,6 +110,15 @@ internal sealed class Upload(PipeReader source, InstanceStream target, IdleTimer
         part.CopyTo(buffer[head..]);
         var end = head + (int)part.Length;
         return end + Encoding.ASCII.GetBytes("\r\n", buffer[end..]);
+    }
+
+    private async ValueTask<bool> TryWriteCopyAsync(ReadOnlySequence<byte> part)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent((int)part.Length + FramingBytes);
+        var isWritten = await TryWriteAsync(buffer.AsMemory(0, Frame(part, buffer)));
+        if (isWritten)
+            ArrayPool<byte>.Shared.Return(buffer);
+        return isWritten;
     }
 
     private async ValueTask<bool> TryWriteAsync(ReadOnlyMemory<byte> data)

@@ -114,7 +114,7 @@ internal sealed class ClientTransport : ConnectionContext, IDuplexPipe
                     || await ReaderScheduler.FlushAsync(_input.Writer) is not { IsCanceled: false, IsCompleted: false }
                 )
                     break;
-                wanted = count < SmallBytes ? SmallBytes : LargeBytes;
+                wanted = count < SmallBytes ? SmallBytes : 2 * LargeBytes;
             }
         }
         catch (Exception problem)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using Crux.Ingress.Forwarding;
 
@@ -18,7 +19,7 @@ public sealed class FaultTests
         await using var site = await TestSite.StartAsync(new() { ["hung"] = hung.Port });
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => site.SendAsync(Get($"hung.{place}"))));
-        await TestSite.UntilAsync(() => hung.Open == 10);
+        await TestSite.UntilAsync(() => hung.Asked == 10);
         Array.ForEach(clients, client => client.Dispose());
 
         await TestSite.UntilAsync(() => hung.Open == 0);
@@ -176,18 +177,26 @@ public sealed class FaultTests
         await using var site = await TestSite.StartAsync(
             new() { ["hung"] = hung.Port, ["web"] = healthy.Address.Port }
         );
-        List<Peer> clients = [];
-        while (clients.Count < WaitingRequests.Max)
+        // In HTTP/2, because this process holds every socket of the way, and may have only 20,000 files.
+        using var client = new HttpClient(
+            new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true }
+        )
         {
-            clients.AddRange(
-                await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => site.SendAsync(Get($"hung.{place}"))))
-            );
-            await TestSite.UntilAsync(() => hung.Accepted == clients.Count);
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            DefaultRequestHeaders = { Host = $"hung.{place}" },
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
+        List<Task> requests = [];
+        while (requests.Count < WaitingRequests.Max)
+        {
+            requests.AddRange(Enumerable.Range(0, 16).Select(_ => client.GetAsync($"http://{site.Address}/", Cancel)));
+            await TestSite.UntilAsync(() => hung.Accepted == requests.Count);
         }
 
         Assert.Equal(503, await site.CallAsync(Get($"hung.{place}")));
         Assert.Equal(200, await site.CallAsync(Get($"web.{place}")));
-        clients.ForEach(client => client.Dispose());
+        client.CancelPendingRequests();
         await TestSite.UntilAsync(() => hung.Open == 0);
     }
 
@@ -208,6 +217,9 @@ public sealed class FaultTests
         public int Port => _server.Address.Port;
 
         public int Accepted => _sockets.Count;
+
+        /// <summary>The connections on which a request has come.</summary>
+        public int Asked => _sockets.Count(socket => socket.Available > 0);
 
         /// <summary>The connections that have not been reset.</summary>
         public int Open => _sockets.Count(IsOpen);

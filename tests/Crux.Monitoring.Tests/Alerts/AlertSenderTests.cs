@@ -196,6 +196,28 @@ public sealed class AlertSenderTests : IDisposable
         Assert.StartsWith(Hostile, Encoding.UTF8.GetString(Convert.FromBase64String(mail[1])));
     }
 
+    [Fact]
+    public async Task A_mail_server_that_offers_only_AUTH_PLAIN_gets_the_login()
+    {
+        const string Server = """
+            import sys, threading
+            from aiosmtpd import controller, handlers, smtp
+            def check(server, session, envelope, mechanism, login):
+                return smtp.AuthResult(success=(login.login, login.password) == (b'ops', b'p@ss'), handled=False)
+            controller.Controller(handlers.Sink(), '127.0.0.1', int(sys.argv[1]), authenticator=check, auth_required=True,
+                                  auth_require_tls=False, auth_exclude_mechanism=['LOGIN']).start()
+            threading.Event().wait()
+            """;
+        await File.WriteAllTextAsync(_directory.In("server.py"), Server, Cancel);
+        var port = await StartAsync("/usr/bin/python3", $"{_directory.In("server.py")} PORT");
+        async Task<string?> TryAsync(string login) =>
+            (await SendAsync(ReceiverType.Mail, $"smtp://{login}127.0.0.1:{port}?to=ops@example.com")).Failure;
+
+        Assert.Null(await TryAsync("ops:p%40ss@"));
+        Assert.Contains("refused the login", await TryAsync("ops:wrong@"));
+        Assert.Contains("refused the login", await TryAsync(""));
+    }
+
     public void Dispose()
     {
         _program?.Kill();

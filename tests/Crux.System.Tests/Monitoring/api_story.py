@@ -102,7 +102,7 @@ assert "".join(part["output"] for part in parts) == "QUIET" and parts[-1]["exitC
 
 for route, operations in DOCUMENT["paths"].items():
     if "get" in operations and "{" not in route:
-        call("GET", route, query="?service=clock1" if route == "/views/history" else "")
+        call("GET", route, query={"/views/history": "?service=clock1", "/views/drain": "?node=node1"}.get(route, ""))
 call("GET", "/services/{name}", "clock1")
 call("GET", "/rollouts/{name}/history", "clock1")
 assert call("DELETE", "/lists/{name}", "clock", query="?wait")["done"]

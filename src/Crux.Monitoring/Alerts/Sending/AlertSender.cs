@@ -1,7 +1,5 @@
-using System.Net;
-using System.Net.Mail;
+using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Text;
 using Crux.Monitoring.Alerts.Rules;
 
 namespace Crux.Monitoring.Alerts.Sending;
@@ -12,8 +10,6 @@ internal sealed class AlertSender(string flock, TimeProvider time)
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
-    private const int SmtpPort = 25;
-
     public async Task<Delivery> SendAsync(AlertMessage message, string url, CancellationToken cancellationToken)
     {
         if (ReceiverUrls.FindProblem(url, message.Receiver.Type) is { } invalid)
@@ -23,7 +19,7 @@ internal sealed class AlertSender(string flock, TimeProvider time)
         try
         {
             return message.Receiver.Type == ReceiverType.Mail
-                ? await MailAsync(message, new Uri(url), limit.Token)
+                ? await MailSender.SendAsync(message, new Uri(url), flock, limit.Token)
                 : await PostAsync(message, new Uri(url), limit.Token);
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
@@ -38,16 +34,13 @@ internal sealed class AlertSender(string flock, TimeProvider time)
     private static string Explain(Exception problem) =>
         problem switch
         {
-            HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
-                "Its host name does not resolve.",
+            HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError }
+            or SocketException { SocketErrorCode: SocketError.HostNotFound } => "Its host name does not resolve.",
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
-            or AuthenticationException
+            or MailKit.Security.SslHandshakeException
             or { InnerException: AuthenticationException } => "TLS has failed. Check its certificate and its port.",
-            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
-            or SmtpException { InnerException: not null and not SmtpException } => "It can't be reached.",
-            SmtpException { StatusCode: not SmtpStatusCode.GeneralFailure and var code } =>
-                $"The mail server answered {(int)code}. Check the login and the addresses.",
-            SmtpException => "The mail server has refused the message. If it has no STARTTLS, add tls=off to the URL.",
+            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } or SocketException =>
+                "It can't be reached.",
             _ => "The connection broke, or its answer was not valid.",
         };
 
@@ -83,30 +76,5 @@ internal sealed class AlertSender(string flock, TimeProvider time)
             && seconds > 0
             ? TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue))
             : TimeSpan.Zero;
-    }
-
-    private async Task<Delivery> MailAsync(AlertMessage message, Uri url, CancellationToken cancellationToken)
-    {
-        var (to, login) = (ReceiverUrls.ValuesOf(url, "to"), ReceiverUrls.LoginOf(url));
-        // Most servers take only the address of the account.
-        var account = login is var (user, _) && MailAddress.TryCreate(user, out _) ? user : to[0];
-        using var mail = new MailMessage
-        {
-            From = new(ReceiverUrls.ValuesOf(url, "from").FirstOrDefault(account), "Crux"),
-            Subject = AlertText.TitleOf(message, flock),
-            SubjectEncoding = Encoding.UTF8,
-            Body = AlertText.BodyOf(message).ReplaceLineEndings("\r\n"),
-            BodyEncoding = Encoding.UTF8,
-        };
-        Array.ForEach(to, mail.To.Add);
-        mail.Headers.Add("Message-ID", $"<{Guid.NewGuid():N}@{mail.From.Host}>");
-        mail.Headers.Add("Auto-Submitted", "auto-generated");
-        using var client = new SmtpClient(url.IdnHost, url.Port > 0 ? url.Port : SmtpPort)
-        {
-            EnableSsl = ReceiverUrls.UsesTls(url),
-            Credentials = login is var (name, password) ? new NetworkCredential(name, password) : null,
-        };
-        await client.SendMailAsync(mail, cancellationToken);
-        return Delivery.Done;
     }
 }

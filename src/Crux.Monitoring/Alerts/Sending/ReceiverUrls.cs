@@ -29,8 +29,7 @@ public static class ReceiverUrls
         Parse(url) switch
         {
             _ when url.Length > MaxLength => $"A URL has at most {MaxLength} characters.",
-            { Scheme: "smtps" } => $"Mail is sent with STARTTLS, which most servers offer on port 587: {MailExample}.",
-            { Scheme: "smtp" } uri when type == ReceiverType.Mail => FindMailProblem(uri),
+            { Scheme: "smtp" or "smtps" } uri when type == ReceiverType.Mail => FindMailProblem(uri),
             _ when type == ReceiverType.Mail => $"Write a mail server as {MailExample}.",
             { Scheme: "http" or "https", AbsolutePath: "/" } when type == ReceiverType.Ntfy =>
                 "End the URL with the topic, as in https://ntfy.example/TOPIC.",
@@ -56,7 +55,7 @@ public static class ReceiverUrls
         ?? [];
 
     internal static bool UsesTls(Uri mail) =>
-        ValuesOf(mail, "tls") is ["on"] || (ValuesOf(mail, "tls") is [] && !mail.IsLoopback);
+        mail.Scheme == "smtps" || ValuesOf(mail, "tls") is ["on"] || (ValuesOf(mail, "tls") is [] && !mail.IsLoopback);
 
     private static Uri? Parse(string url) =>
         !url.Any(char.IsControl) && Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Host.Length > 0
