@@ -12,6 +12,10 @@ public sealed class HealthTests
         Assert.Equal(1, HealthWords.Available(new() { UpMs = 35_000, DrainingMs = 10_000, LeftMs = 60_000 }));
 
     [Fact]
+    public void Time_without_a_record_is_no_downtime() =>
+        Assert.Equal(0.75, HealthWords.Available(new() { UpMs = 30_000, DownMs = 10_000, UnknownMs = 60_000 }));
+
+    [Fact]
     public async Task Places_come_with_a_timeline_and_with_what_happened()
     {
         await using var node = await StaticNode.StartAsync();

@@ -91,10 +91,8 @@ internal static class IngressWait
         {
             var overview = await LookAsync(client, cancellationToken);
             // The apply has warned if the flock has no ingress.
-            if (
-                overview.Nodes.FirstOrDefault(node => node.HttpPort > 0 && ports.Except(node.TcpPorts).Any())
-                is not { } late
-            )
+            var present = overview.Nodes.Where(node => node is { HttpPort: > 0, State: not "lost" });
+            if (present.FirstOrDefault(node => ports.Except(node.TcpPorts).Any()) is not { } late)
                 return verdict;
             var trouble = overview.Troubles.FirstOrDefault(it => it.Code == "ingress-tcp");
             if (sinceStart.Elapsed <= (trouble is null ? limit : Tolerance))

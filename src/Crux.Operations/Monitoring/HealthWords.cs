@@ -24,8 +24,8 @@ public static class HealthWords
     /// <summary>The part of the time that it was up, of the time in which it was missed when it was not; null where there was none.</summary>
     public static double? Available(HealthTally tally)
     {
-        // Draining is part of an orderly stop, so it counts no more than the time after it.
-        var expected = tally.UpMs + tally.DownMs + tally.UnknownMs;
+        // Draining is part of an orderly stop, so it counts no more than the time after it. Time without a record is no downtime.
+        var expected = tally.UpMs + tally.DownMs;
         return expected == 0 ? null : (double)tally.UpMs / expected;
     }
 }

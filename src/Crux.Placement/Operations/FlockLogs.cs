@@ -27,6 +27,9 @@ internal sealed class FlockLogs(
     /// <summary>Nobody knows which nodes a service has run on, so all are asked for its past. In a larger flock the operator names one.</summary>
     private const int MaxAskedForPast = 512;
 
+    /// <summary>A warning only counts further lost nodes.</summary>
+    private const int MaxNamedLost = 3;
+
     /// <summary>Beyond this many instances, a follower forgets those that proctor has forgotten.</summary>
     private const int MaxRemembered = 10_000;
 
@@ -72,6 +75,8 @@ internal sealed class FlockLogs(
         // A time asks about the past, whichever instances ran then.
         request.IncludeStopped |= request.SinceUnixMs > 0 || request.UntilUnixMs > 0;
         var asksForPast = request.IncludeStopped;
+        foreach (var gap in asksForPast || state.Instances.Count == 0 ? DescribeGaps(state) : [])
+            yield return Warning(gap);
         if (state.Instances.Count == 0 && (state.Services.Count == 0 || !request.Follow))
         {
             yield return ReadPastOrRefuseAsync(asService, state, CancellationToken.None);
@@ -111,6 +116,16 @@ internal sealed class FlockLogs(
             yield return ReadForgottenAsync(request, CancellationToken.None);
         await foreach (var source in FollowAsync(instances, state, cancellationToken))
             yield return source;
+    }
+
+    // Nobody knows which services have run on a lost node.
+    private IEnumerable<string> DescribeGaps(PlacementState state)
+    {
+        var lost = state.Absent.Select(it => it.Node).Where(it => request.Node is "" || it == request.Node).ToList();
+        foreach (var name in lost.Order(StringComparer.Ordinal).Take(MaxNamedLost))
+            yield return $"{name} is missing, and so are the logs that it kept. See 'crux doctor {name}'.";
+        if (lost.Count > MaxNamedLost)
+            yield return $"{lost.Count} nodes are missing in all. See 'crux hold'.";
     }
 
     /// <summary>For a name of which no instance is known: it may be a service or a list that only the archives remember.</summary>
@@ -269,6 +284,7 @@ internal sealed class FlockLogs(
             List = request.IsList ? request.Service : "",
             Node = request.Node,
             IncludeStopped = true,
+            IncludeAbsent = true,
         };
         if (request.HasIndex)
             wanted.Index = request.Index;

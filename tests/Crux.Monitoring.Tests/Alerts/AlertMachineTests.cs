@@ -55,6 +55,38 @@ public sealed class AlertMachineTests
     }
 
     [Fact]
+    public void A_problem_that_came_back_and_has_healed_is_not_open_while_the_message_of_its_end_waits()
+    {
+        _receiver.Type = ReceiverType.Heartbeat;
+        Run(20, Down("db1"));
+        Run(100, Well);
+        Run(100, Down("db1"));
+        _attempts.Clear();
+        Run(100, Well);
+
+        Assert.Equal(2, _attempts.Count);
+        Assert.Equal(0, Assert.Single(_machine.Ledger.Alerts.Values).EndedUnixMs);
+    }
+
+    [Fact]
+    public void An_outage_does_not_wait_behind_lesser_alerts()
+    {
+        var troubles = new PlacementState();
+        foreach (var service in new[] { "a1", "b1", "c1" })
+        {
+            troubles.Troubles.Add(Short(service, _ => { }).State.Troubles);
+            Run(130, new(troubles));
+        }
+        foreach (var service in new[] { "db1", "db2", "db3" })
+        {
+            troubles.Troubles.Add(Down(service).State.Troubles);
+            Run(14, new(troubles));
+            Assert.StartsWith($"{service} is short.", _texts[^1]);
+            Run(20, new(troubles));
+        }
+    }
+
+    [Fact]
     public void A_service_that_is_short_is_told_again_when_nothing_of_it_serves()
     {
         Run(200, Short("web1", _ => { }));
@@ -231,6 +263,23 @@ public sealed class AlertMachineTests
         Run(600, Down("db1"));
 
         Assert.StartsWith("Over: n1 is lost.", Assert.Single(_texts));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void What_a_node_without_a_leader_could_not_send_counts_only_if_no_leader_has_watched(bool hasWatched)
+    {
+        Run(45, hasWatched ? Well with { OutOfView = ["n2"] } : Well);
+        var ofLeader = _machine.Ledger;
+        (_machine, _answer) = (new(new()), new("It can't be reached."));
+        Run(45, new(new PlacementState { Unavailable = "No leader." }) { OutOfView = ["n1"] });
+        _machine.Ledger.WithoutLeader = true;
+
+        (_machine, _answer) = (new(Ledgers.Merge(ofLeader, _machine.Ledger)), Delivery.Done);
+        Run(600, Well);
+
+        Assert.Equal(!hasWatched, _texts.Exists(it => it.Contains("n1 is lost")));
     }
 
     [Fact]

@@ -81,6 +81,10 @@ public sealed class AlertAndLogTests
         Assert.Equal("web1.0 node3 | second", await LogsAsync("shop", "--grep", "sec"));
         Assert.Equal("web1.0 node2 | first", await LogsAsync("web1", "--node", "node2"));
 
+        await flock.PowerOffAsync(flock.Nodes[1]);
+        await flock.UntilAsync(["hold"], text => text.Contains("node2", StringComparison.Ordinal));
+        Assert.Contains("node2 is missing, and so are the logs", await LogsAsync("shop", "--since", "1h"));
+
         async Task<string> LogsAsync(params string[] arguments) =>
             (await flock.CruxAsync(["logs", .. arguments])).Trim();
 

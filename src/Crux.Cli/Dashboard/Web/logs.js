@@ -15,7 +15,8 @@ const pathOf = service => `/services/${encodeURIComponent(service)}/logs`;
 
 export function logView(visit, service, { state }) {
   const { grep = '', syntax, frozen, depth = grep ? 1 : 0, saving } = visit.state;
-  const search = grep && { grep: syntax ? grep : `(?i)${grep.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}` };
+  // A search also covers the instances that were replaced.
+  const search = grep && { all: true, grep: syntax ? grep : `(?i)${grep.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}` };
   // A run may begin and end between two looks of the node, so each run of a job gets a new stream.
   const run = state.services[0]?.job?.record?.runs[0];
   // A hidden tab closes its stream, because a browser opens only six connections to one server.
@@ -49,7 +50,7 @@ export function logView(visit, service, { state }) {
 function standing(visit, warnings, state) {
   const members = warnings.size > 0 && visit.watch('members', {}, 3000).data;
   const isOver = text => {
-    const node = text.match(/^(\S+) can't be reached/)?.[1];
+    const node = text.match(/^(\S+) (can't be reached|is missing)/)?.[1];
     return node ? members?.some(it => it.name === node && !it.unreachable) : text.startsWith("Only this node's") && !state.unavailable;
   };
   return [...warnings].filter(([text, at]) => Date.now() - at < warningMs || !isOver(text)).map(([text]) => text).slice(-maxWarnings);

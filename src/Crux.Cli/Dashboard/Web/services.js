@@ -19,6 +19,7 @@ export const isTroubled = service => ['down', 'crashing', 'degraded', 'stalled',
 
 /** The one word for a service's state, on every page. */
 export function conditionOf(service) {
+  if (service.isUnknown) return 'unknown';
   if (service.job) {
     const run = service.job.record?.runs[0];
     return service.job.problem || run?.failure ? 'failed' : run && !run.endedUnixMs ? 'running' : service.job.nextUnixMs ? 'scheduled' : run ? 'done' : 'pending';
@@ -37,15 +38,15 @@ export function servicesPage(visit) {
     placementNotice(overview.data),
     card('Placed and registered', filterBox(visit, 'Find a service or state'), loaded(overview, ({ state }) => {
       const placed = new Set(state.services.map(it => it.name));
-      const others = visit.watch('health', {}, 5000).data?.filter(line => !placed.has(line.name)).map(registered) ?? [];
+      const others = visit.watch('health', {}, 5000).data?.filter(line => !placed.has(line.name)).map(line => registered(line, state)) ?? [];
       return serviceTable(visit, [...servicesOf(overview.data), ...others].filter(it => matches(visit, it.name, it.list, conditionOf(it))),
         visit.state.filter ? 'No service matches.' : "No service is known. Start one with 'crux run PATH --as NAME'.");
     })),
   ];
 }
 
-/** A service that only the registry knows. */
-const registered = line => ({ name: line.name, list: '', ready: line.up, wanted: line.expected });
+/** A service that only the registry knows. Without a leader, that is only its last record. */
+const registered = (line, state) => ({ name: line.name, list: '', ready: line.up, wanted: line.expected, isUnknown: Boolean(state?.unavailable) });
 
 export function serviceTable(visit, services, whenEmpty, { withList = true } = {}) {
   const { data, error } = visit.watch('health', {}, 5000);
@@ -53,7 +54,7 @@ export function serviceTable(visit, services, whenEmpty, { withList = true } = {
   return table(services.toSorted((a, b) => byName(a.name, b.name)), {
     Service: it => link('services', it.name),
     State: it => badge(conditionOf(it)),
-    Ready: it => it.job ? h('span.faint', 'a job') : h('span.inline', bar(it.ready, it.wanted, toneOf(conditionOf(it))), `${number(it.ready)} of ${number(it.wanted)}`),
+    Ready: it => it.isUnknown ? '–' : it.job ? h('span.faint', 'a job') : h('span.inline', bar(it.ready, it.wanted, toneOf(conditionOf(it))), `${number(it.ready)} of ${number(it.wanted)}`),
     Version: it => versionOf(it) ?? '–',
     ...withList && { List: it => link('lists', it.list) || '–' },
     'Availability, last hour': it => h('span.inline', timeline(health.get(it.name)), percent(health.get(it.name))),
@@ -72,7 +73,7 @@ export function servicePage(visit, { name, status }) {
   if (overview.data?.instances === 0 && !service && !unavailable && !holding && !unplanned && isUnrecorded) {
     return notFound(`No list runs a service '${name}', and none has registered in the last hour. See 'crux lists'.`);
   }
-  const shown = service ?? (health && registered(health));
+  const shown = service ?? (health && registered(health, overview.data?.state));
   const total = key => usage.instances.reduce((sum, it) => sum + it[key], 0);
   const scope = usage?.truncated ? 'of the 2,000 busiest instances' : 'of all instances';
   const access = accessOf(visit);
@@ -83,7 +84,7 @@ export function servicePage(visit, { name, status }) {
     h('div.stats',
       service?.job ? stat('Job', conditionOf(service), service.job.problem || service.job.record?.runs[0]?.failure || service.job.record?.schedule)
         : stat('State', shown && conditionOf(shown), service && link('lists', service.list)),
-      !service?.job && stat('Ready', shown && `${number(shown.ready)} of ${number(shown.wanted)}`, service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
+      !service?.job && stat('Ready', shown && (shown.isUnknown ? '–' : `${number(shown.ready)} of ${number(shown.wanted)}`), service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
       stat('Availability, last hour', percent(health), timeline(health)),
       stat('CPU', usage && `${total('cpu').toFixed(2)} cores`, scope),
       stat('Memory', usage && size(total('memoryBytes')), scope)),

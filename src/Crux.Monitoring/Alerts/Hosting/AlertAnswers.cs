@@ -28,6 +28,8 @@ internal sealed class AlertAnswers(
         var alerts = receivers.Count == 0 ? [] : ledger.Alerts.Values;
         foreach (var log in ledger.Receivers.Values)
             log.Told.Clear();
+        foreach (var alert in alerts.Where(it => it.EndedUnixMs == 0))
+            alert.EndedUnixMs = alert.HealedUnixMs;
         return new()
         {
             Receivers =

@@ -95,10 +95,16 @@ public sealed class AlertMachine(AlertLedger ledger)
         var key = alert.Problem.Key;
         if (seen.Find(key) is not { } problem)
         {
-            if (_graces.AbsenceOf(key) is { } away && away >= (alert.Flaps ? FlapClearance : GraceBook.Clearance))
-                End(alert, unixMs - (long)away.TotalMilliseconds);
+            if (_graces.AbsenceOf(key) is not { } away || away < GraceBook.Clearance)
+                return;
+            if (alert.HealedUnixMs == 0)
+                SetHealed(alert, Math.Max(unixMs - (long)away.TotalMilliseconds, alert.RaisedUnixMs));
+            if (!alert.Flaps || away >= FlapClearance)
+                End(alert);
             return;
         }
+        if (alert.HealedUnixMs > 0)
+            SetHealed(alert, 0);
         if (!alert.Problem.Critical && _graces.IsCritical(key))
         {
             alert.Problem = problem;
@@ -111,9 +117,15 @@ public sealed class AlertMachine(AlertLedger ledger)
         }
     }
 
-    private void End(Alert alert, long unixMs)
+    private void SetHealed(Alert alert, long unixMs)
     {
-        alert.EndedUnixMs = Math.Max(unixMs, alert.RaisedUnixMs);
+        alert.HealedUnixMs = unixMs;
+        Ledger.Revision++;
+    }
+
+    private void End(Alert alert)
+    {
+        alert.EndedUnixMs = alert.HealedUnixMs;
         Ledger.Revision++;
     }
 

@@ -32,7 +32,8 @@ public static class AlertText
             var end = DateTimeOffset.FromUnixTimeMilliseconds(message.Ended.Max(it => it.EndedUnixMs));
             var rest =
                 message.Open.Count > 0 ? "Other alerts are still open. See 'crux alert ls'." : "No alert is open.";
-            lines.Add($"That lasted from {began:yyyy-MM-dd HH:mm:ss} to {end:HH:mm:ss} UTC. {rest}");
+            var subject = ended.Count > 1 ? "Together, they" : "That";
+            lines.Add($"{subject} lasted from {began:yyyy-MM-dd HH:mm:ss} to {end:HH:mm:ss} UTC. {rest}");
         }
         return string.Join('\n', lines);
     }

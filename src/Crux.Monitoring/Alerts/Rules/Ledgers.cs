@@ -18,8 +18,12 @@ public static class Ledgers
         if (!own.WithoutLeader && !returned.WithoutLeader)
             return returned.Revision > own.Revision ? returned : own;
         var (merged, other) = returned.WithoutLeader ? (own.Clone(), returned) : (returned.Clone(), own);
+        var wasCutOff = !merged.WithoutLeader && HasWatchedMeanwhile(merged, other);
         foreach (var (key, alert) in other.Alerts)
         {
+            // To a node that is cut off, all others seem lost. Only what it has told must be taken back.
+            if (wasCutOff && other.Receivers.Values.All(it => it.Told.GetValueOrDefault(key) == Told.Nothing))
+                continue;
             var known = merged.Alerts.GetValueOrDefault(key);
             if (known is { EndedUnixMs: > 0 } && alert.RaisedUnixMs <= known.EndedUnixMs)
                 continue;
@@ -38,4 +42,8 @@ public static class Ledgers
         merged.WithoutLeader = own.WithoutLeader;
         return merged;
     }
+
+    // The ledger of a leader that was dead has nothing that the other lacks.
+    private static bool HasWatchedMeanwhile(AlertLedger led, AlertLedger other) =>
+        led.Alerts.Any(it => it.Value.RaisedUnixMs > (other.Alerts.GetValueOrDefault(it.Key)?.RaisedUnixMs ?? 0));
 }

@@ -16,7 +16,7 @@ internal sealed class ReceiverNews(AlertLedger ledger, Receiver receiver, Receiv
             .OrderBy(it => it.Problem.Key, StringComparer.Ordinal)
             .Select(it => it.Clone())
             .ToList();
-        var open = visible.FindAll(it => it.EndedUnixMs == 0);
+        var open = visible.FindAll(it => it is { EndedUnixMs: 0, HealedUnixMs: 0 });
         // One that has gone for now waits until it is back or has ended. Otherwise the end of its cause would send it.
         var untold = open.FindAll(it => ToldOf(it) < LevelOf(it) && !isAway(it.Problem.Key));
         var raised = untold.FindAll(it => !IsSideEffect(it, cause => cause.EndedUnixMs == 0 && ToldOf(cause) > 0));

@@ -17,6 +17,9 @@ internal sealed class ReceiverPace
         TimeSpan.FromMinutes(5),
     ];
 
+    /// <summary>Urgent news waits only for this time after the last urgent message, and never for a lesser one.</summary>
+    private static readonly TimeSpan UrgentSpacing = TimeSpan.FromSeconds(30);
+
     /// <summary>After so long without a message, the spacings begin anew.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromMinutes(10);
 
@@ -30,6 +33,7 @@ internal sealed class ReceiverPace
     private TimeSpan _retryPause;
     private Instant _retryAt,
         _newsAt,
+        _urgentAt,
         _repeatAt,
         _calmAt;
     private Instant? _newsSince;
@@ -46,7 +50,7 @@ internal sealed class ReceiverPace
             ReceiverType.Heartbeat => now >= _repeatAt && (isMuted || message.Open.Count == 0),
             // It groups and spaces by its own rules, and ends an alert that it is not told of again.
             ReceiverType.Alertmanager => hasNews || (!isMuted && message.Open.Count > 0 && now >= _repeatAt),
-            _ => hasNews && now >= _newsAt,
+            _ => hasNews && (now >= _newsAt || (message.IsUrgent && now >= _urgentAt)),
         };
     }
 
@@ -64,6 +68,8 @@ internal sealed class ReceiverPace
         _retryPause = TimeSpan.Zero;
         _newsSince = null;
         _repeatAt = now + RepeatPeriod;
+        if (message.IsUrgent)
+            _urgentAt = now + UrgentSpacing;
         if (now >= _calmAt)
             _streak = 0;
         // When all is over, the next failure is a new one, and is told at once.

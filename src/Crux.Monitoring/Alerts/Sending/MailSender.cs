@@ -8,6 +8,8 @@ namespace Crux.Monitoring.Alerts.Sending;
 /// <summary>Hands one message to a mail server.</summary>
 internal static class MailSender
 {
+    private const int ImplicitTlsPort = 465;
+
     /// <summary>Returns what the server has refused. It throws if the connection fails.</summary>
     public static async Task<Delivery> SendAsync(
         AlertMessage message,
@@ -20,7 +22,7 @@ internal static class MailSender
         // As for a webhook. A private authority often has no list of revocations.
         using var client = new SmtpClient { CheckCertificateRevocation = false };
         var security =
-            url.Scheme == "smtps" ? SecureSocketOptions.SslOnConnect
+            url is { Scheme: "smtps" } or { Port: ImplicitTlsPort } ? SecureSocketOptions.SslOnConnect
             : ReceiverUrls.UsesTls(url) ? SecureSocketOptions.StartTls
             : SecureSocketOptions.None;
         try
