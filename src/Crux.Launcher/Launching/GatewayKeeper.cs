@@ -205,7 +205,8 @@ public sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime ru
                 $"DOTNET_ROOT={runtime.Root}",
                 "DOTNET_EnableDiagnostics=0",
                 "DOTNET_gcConcurrent=0",
-                "DOTNET_GCgen0size=400000",
+                // 16 MiB. With less, a busy ingress collects its garbage many times a second.
+                "DOTNET_GCgen0size=1000000",
                 "MALLOC_ARENA_MAX=2",
                 "SSL_CERT_FILE=/dev/null",
                 "SSL_CERT_DIR=/dev/null",
