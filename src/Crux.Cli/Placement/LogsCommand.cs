@@ -35,7 +35,8 @@ internal static class LogsCommand
         };
         var tail = new Option<uint>("--tail")
         {
-            Description = "How many earlier lines of each instance, or matches of --grep. With --since the default is all",
+            Description =
+                "How many earlier lines of each instance, or matches of --grep. With --since the default is all",
             HelpName = "N",
             DefaultValueFactory = _ => DefaultTail,
         };
