@@ -17,7 +17,7 @@ internal sealed class SharedFile<T>(string path)
         {
             var bytes = File.Exists(path) ? File.ReadAllBytes(path) : [];
             if (!bytes.AsSpan().SequenceEqual(_bytes))
-                _value = bytes.Length == 0 ? null : JsonSerializer.Deserialize<T>(bytes);
+                _value = bytes.Length == 0 ? null : (T?)JsonSerializer.Deserialize(bytes, typeof(T), SiteJson.Default);
             _bytes = bytes;
             return _value;
         }
@@ -28,7 +28,7 @@ internal sealed class SharedFile<T>(string path)
     public void Write(T value)
     {
         var temporary = $"{path}.{Environment.ProcessId}";
-        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(value));
+        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(value, typeof(T), SiteJson.Default));
         File.Move(temporary, path, overwrite: true);
     }
 }

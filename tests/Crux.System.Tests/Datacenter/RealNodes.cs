@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Crux.Hollow.Site;
 using Crux.System.Tests.Lab;
@@ -33,9 +32,8 @@ internal sealed class RealNodes(LabFlock flock, SiteFiles files, string[] flags,
 
     public async Task StartAndSealAsync(bool hasKeepers)
     {
-        var program = WriteProgram();
         foreach (var node in All)
-            node.Program = program;
+            node.Program = Programs.Hollow;
         await StartAllAsync();
         await DemandAsync(StartCrux(All[0], "flock", "seal", "--expect", $"{Count}", "--timeout", "2m"));
         await Eventually.HoldsAsync(Limit, () => files.Flock.Read() is null ? Stories : null, cancellationToken);
@@ -90,20 +88,6 @@ internal sealed class RealNodes(LabFlock flock, SiteFiles files, string[] flags,
         JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
 
     public string Stories => string.Join('\n', All.Select(node => node.Process.Story));
-
-    // With fulcrum's own settings of the runtime, so that memory and CPU are what fulcrum's would be.
-    private string WriteProgram()
-    {
-        var path = flock.Lab.Directory.In("real-node");
-        var dotnet = Path.Join(RuntimeEnvironment.GetRuntimeDirectory(), "../../../dotnet");
-        var settings = Programs.Built("src/Crux.Daemon", "fulcrum.runtimeconfig.json");
-        File.WriteAllText(
-            path,
-            $"#!/bin/sh\nexec '{dotnet}' exec --runtimeconfig '{settings}' '{Programs.Hollow}.dll' \"$@\"\n"
-        );
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        return path;
-    }
 
     private async Task<string> DemandAsync(LabProcess crux) =>
         await crux.WaitForExitAsync(Limit, cancellationToken) == 0

@@ -27,7 +27,8 @@ internal static class Programs
 
     public static string Load => Installed("tests/Crux.System.Load", "Crux.System.Load");
 
-    public static string Hollow => Installed("tests/Crux.Hollow", "Crux.Hollow");
+    public static string Hollow =>
+        Environment.GetEnvironmentVariable("CRUX_HOLLOW") is { Length: > 0 } chosen ? chosen : Installed("tests/Crux.Hollow", "Crux.Hollow");
 
     /// <summary>The folder with a build of the Galumph sample, such as version <c>2_3</c>.</summary>
     public static string Galumph(string version) => Path.GetDirectoryName(Built($"samples/Galumph/Galumph.Server{version}", $"Galumph.Server{version}"))!;
