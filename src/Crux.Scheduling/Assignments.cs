@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Machines.Registry;
 
 namespace Crux.Scheduling;
@@ -18,6 +19,16 @@ public static class Assignments
     /// <summary>Active if nothing is said, and staged for a stage of a later version.</summary>
     public static TrafficStage StageOf(Traffic? traffic) =>
         (TrafficStage)(traffic?.Stage ?? 0) is var stage && Enum.IsDefined(stage) ? stage : TrafficStage.Staged;
+
+    /// <summary>Whether two assignments reserve the same on their nodes.</summary>
+    public static bool HoldsTheSameAs(this Assignment one, Assignment other) =>
+        (one.CpuMillis, one.MemoryBytes, one.DiskBytes) == (other.CpuMillis, other.MemoryBytes, other.DiskBytes)
+        && one.FixedPorts.Equals(other.FixedPorts);
+
+    /// <summary>Whether an instance of a node's share is on its way to its first check, without any trouble so far.</summary>
+    public static bool IsComing(this InstanceReport report) =>
+        report is { Assignment: not null, Refusal: "" }
+        && (!report.Started || report.Status is { Phase: InstancePhase.Starting, Restarts: 0 });
 
     /// <summary>Whether two reports differ only in when they were sent.</summary>
     public static bool SaysTheSameAs(this DeanReport report, DeanReport other) =>

@@ -18,7 +18,13 @@ public interface IPeers
     /// </summary>
     CallInvoker Connect(Member member);
 
-    /// <summary>The same on a connection of its own, for a call that may stop reading and must not hold up others. The caller disposes it.</summary>
+    /// <summary>Whether a call to this node would need no handshake now.</summary>
+    bool IsConnected(NodeId node) => false;
+
+    /// <summary>Whether nothing at all answers at a node's address for a second and a half, not even its kernel.</summary>
+    Task<bool> IsSilentAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromResult(false);
+
+    /// <summary>An invoker on a connection of its own, for a call that may stop reading and must not hold up others. The caller disposes it.</summary>
     (CallInvoker Invoker, IDisposable Connection) OpenSeparate(Member member) => throw new NotSupportedException("These peers have no separate connections.");
 
     /// <summary>Opens a separate connection that speaks HTTP/1.1, for bulk data. The other node sends on it at low priority. The caller disposes it.</summary>

@@ -8,7 +8,7 @@ namespace Crux.Bench.Datacenter;
 /// </summary>
 internal static class DatacenterBench
 {
-    /// <summary>The larger size, for a machine with less memory or for a look beyond. A multiple of 500.</summary>
+    /// <summary>The only size of 'datacenter', and the larger one of the others. A multiple of 500.</summary>
     private const string NodesVariable = "CRUX_HOLLOW_NODES";
 
     private const int SmallNodes = 500,
@@ -23,7 +23,7 @@ internal static class DatacenterBench
         "Then a service of 1,000 is rolled out, a rack is lost and returns, and all power is lost. ";
 
     private const string WhatIsReal =
-        " Real: the leader and three more nodes, as processes with all of fulcrum's systems and a real flock among them; and on each "
+        " Real: the leader and three more nodes, as native programs with all of fulcrum's systems and a real flock among them; and on each "
         + "hollow node the dean, the checks of signatures, the reeve, the registration of instances, the report of files, and TLS. "
         + "One hollow node in five watches the store. "
         + "Not real: no instance has a process; the hollow nodes share three processes and the leader's cores, take turns for handshakes "
@@ -55,9 +55,20 @@ internal static class DatacenterBench
 
     private static async Task<IReadOnlyList<Row>> RunChangesAsync(bool usesEtcd, CancellationToken cancellationToken)
     {
+        if (ChosenNodes is { } chosen)
+        {
+            var only = await RunAsync(chosen);
+            return [.. DayRows.OfAims(only), .. DayRows.OfParts(only)];
+        }
         var small = await RunAsync(SmallNodes);
-        var large = await RunAsync(ChosenNodes ?? LargeNodes);
-        return [.. DayRows.OfAims(small, large), .. DayRows.OfParts(small), .. DayRows.OfParts(large)];
+        var large = await RunAsync(LargeNodes);
+        return
+        [
+            .. DayRows.OfAims(large),
+            .. DayRows.OfGrowth(small, large),
+            .. DayRows.OfParts(small),
+            .. DayRows.OfParts(large),
+        ];
 
         async Task<DayRun> RunAsync(int nodes)
         {

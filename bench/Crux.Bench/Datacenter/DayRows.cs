@@ -8,18 +8,19 @@ internal static class DayRows
 {
     private const double RateAim = 7_500,
         GrowthAim = 12,
-        MemoryAimBytes = 2e9,
+        MemoryAimBytes = 0.8e9,
         OneLineAim = 1.5,
         RestAim = 0.25,
         QuestionAim = 5;
 
-    private static readonly TimeSpan FailoverAim = TimeSpan.FromSeconds(30);
+    /// <summary>A pause of 1.7 s can cost the leader its lease.</summary>
+    private const double PauseAim = 1;
 
-    public static IEnumerable<Row> OfAims(DayRun small, DayRun large)
+    private static readonly TimeSpan FailoverAim = TimeSpan.FromSeconds(10);
+
+    public static IEnumerable<Row> OfGrowth(DayRun small, DayRun large)
     {
-        var size = Invariant($"{large.Nodes:N0} nodes");
-        var against = Invariant($"{size} against {small.Nodes:N0}");
-        yield return Rate(large);
+        var against = Invariant($"{large.Nodes:N0} nodes against {small.Nodes:N0}");
         yield return Ratio(
             $"the leader's CPU until it is killed, {against}",
             large.LeaderCpuSeconds,
@@ -33,12 +34,6 @@ internal static class DayRows
             small.LeaderPeakBytes / 1e6,
             "MB",
             GrowthAim
-        );
-        yield return OfLimit(
-            $"the leader's peak memory at {size}",
-            large.LeaderPeakBytes / 1e9,
-            MemoryAimBytes / 1e9,
-            "GB"
         );
         yield return Ratio(
             $"one changed line: the leader's CPU, {against}",
@@ -61,6 +56,19 @@ internal static class DayRows
             "B",
             OneLineAim
         );
+    }
+
+    public static IEnumerable<Row> OfAims(DayRun large)
+    {
+        var size = Invariant($"{large.Nodes:N0} nodes");
+        yield return Rate(large);
+        yield return OfLimit(
+            $"the leader's peak memory at {size}",
+            large.LeaderPeakBytes / 1e9,
+            MemoryAimBytes / 1e9,
+            "GB"
+        );
+        yield return OfLimit($"its longest garbage collection, {size}", large.LongestPause.TotalSeconds, PauseAim, "s");
         yield return OfLimit(
             $"leader killed, until the next one plans, {size}",
             large.Failover.TotalSeconds,
@@ -87,8 +95,10 @@ internal static class DayRows
             .Concat(Parts(run))
             .Append(
                 Row.OfCount(
-                    Invariant($"{run.Nodes:N0} nodes: the store; the leader's peak memory"),
-                    Invariant($"{run.StoreBytes / 1048576.0:0.0} MiB; {run.LeaderPeakBytes / 1e9:0.00} GB")
+                    Invariant($"{run.Nodes:N0} nodes: the store; the peak memory of the leader, and of another voter"),
+                    Invariant(
+                        $"{run.StoreBytes / 1048576.0:0.0} MiB; {run.LeaderPeakBytes / 1e9:0.00} GB; {run.VoterPeakBytes / 1e9:0.00} GB"
+                    )
                 )
             );
 

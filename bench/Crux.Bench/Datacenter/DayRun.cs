@@ -50,6 +50,12 @@ internal sealed class DayRun : IAsyncDisposable
     /// <summary>The most that any leader has had resident.</summary>
     public long LeaderPeakBytes { get; private set; }
 
+    /// <summary>The longest garbage collection of any leader.</summary>
+    public TimeSpan LongestPause { get; private set; }
+
+    /// <summary>The most that a voter has had resident while it did not lead.</summary>
+    public long VoterPeakBytes { get; private set; }
+
     public long StoreBytes { get; private set; }
 
     public TimeSpan Failover { get; private set; }
@@ -80,6 +86,7 @@ internal sealed class DayRun : IAsyncDisposable
     {
         var leader = _site.Real.Leader.Process;
         LeaderCpuSeconds = leader.CpuSeconds;
+        VoterPeakBytes = _site.Real.All.Where(node => node.Process != leader).Max(node => PeakOf(node.Process));
         NotePeak();
         Failover = await Watch.DuringAsync("the leader is killed", () =>
             _day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill))
@@ -113,22 +120,29 @@ internal sealed class DayRun : IAsyncDisposable
 
     private Usage Note(string part, Usage usage)
     {
+        NotePeak();
         Console.WriteLine(
-            Invariant(
-                $"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, {usage.SentBytes / 1e6:0.0} MB sent"
-            )
+            Invariant($"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, ")
+                + Invariant($"{usage.SentBytes / 1e6:0.0} MB sent, {LeaderPeakBytes / 1e6:0} MB of memory")
         );
         return Parts[part] = usage;
     }
 
     private void NotePeak()
     {
-        var line = File.ReadLines($"/proc/{_site.Real.Leader.Process.Pid}/status")
+        LeaderPeakBytes = Math.Max(LeaderPeakBytes, PeakOf(_site.Real.Leader.Process));
+        var pause = TimeSpan.FromMilliseconds(_site.Files.Pause.Read()?[0] ?? 0);
+        LongestPause = pause > LongestPause ? pause : LongestPause;
+    }
+
+    private static long PeakOf(LabProcess process)
+    {
+        var line = File.ReadLines($"/proc/{process.Pid}/status")
             .Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
         var kilobytes = long.Parse(
             line.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
             CultureInfo.InvariantCulture
         );
-        LeaderPeakBytes = Math.Max(LeaderPeakBytes, kilobytes * 1_024);
+        return kilobytes * 1_024;
     }
 }

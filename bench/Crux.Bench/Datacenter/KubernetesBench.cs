@@ -17,7 +17,7 @@ internal static class KubernetesBench
         new(
             "kubernetes",
             "500 nodes without processes get 10,001 instances with spreading, until all are reported as serving. Crux has a leader and three "
-                + "keepers on the machine's runtime, and hollow nodes. Kubernetes has one etcd, kube-apiserver and kube-scheduler without rate "
+                + "keepers, and hollow nodes. Kubernetes has one etcd, kube-apiserver and kube-scheduler without rate "
                 + "limits, and one client that creates the pods and reports them ready. Only the control planes' CPU counts.",
             RunAsync
         );

@@ -192,6 +192,7 @@ internal sealed class NodeParts : IAsyncDisposable
             HeedAsync(news.Alarms, AlarmAsync),
             _banned.RunAsync(_stopping.Token),
             FollowViewAsync(),
+            KeepVoterLinksAsync(),
         ];
         _watchingAddress = _addressWatch.RunAsync(_stopping.Token);
         _watchingSocket = _socketWatch.RunAsync(_closing.Token);
@@ -273,6 +274,19 @@ internal sealed class NodeParts : IAsyncDisposable
         await Steward.DisposeAsync();
         await Healthminder.DisposeAsync();
         await Heartbeater.DisposeAsync();
+    }
+
+    private async Task KeepVoterLinksAsync()
+    {
+        var links = new VoterLinks(View, _channels, () => Unheeded(Flock.SeekVotersAsync()), Systems.Context.Clock.Time);
+        try
+        {
+            await links.RunAsync(_stopping.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The node stops.
+        }
     }
 
     // Who has left the view has no business here: neither its connections nor ours to it outlive the news.

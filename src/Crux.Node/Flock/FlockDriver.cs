@@ -162,6 +162,9 @@ public sealed class FlockDriver : IGroupView, IMembership, IAsyncDisposable
         return missing;
     });
 
+    /// <summary>The same for the voters.</summary>
+    public Task<int> SeekVotersAsync() => AskAsync((machine, now, outbox) => machine.Election.Voters.Sum(voter => machine.WantHost(now, voter.Address, outbox)));
+
     /// <summary>Has another node lead, as <see cref="FlockMachine.StepDown"/> says.</summary>
     /// <exception cref="InvalidOperationException">The node stops, or 64 questions wait already.</exception>
     public Task<bool> StepDownAsync() => AskAsync((machine, now, outbox) => machine.StepDown(now, outbox));

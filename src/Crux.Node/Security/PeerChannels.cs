@@ -2,8 +2,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Crux.Contracts;
 using Crux.Node.Confab;
+using Crux.Plumbing;
 using Crux.Services;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
 namespace Crux.Node.Security;
@@ -14,7 +16,7 @@ namespace Crux.Node.Security;
 /// </summary>
 internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnlyList<NetAddress>, bool> seek, INodeNetwork network) : IPeers, IDisposable
 {
-    /// <summary>More channels than this at once are not kept: the one used longest ago is closed, and never the leader's, whose one stream lasts.</summary>
+    /// <summary>More channels than this at once are not kept: the one used longest ago is closed, and never a voter's, whose connection lasts.</summary>
     public const int MaxChannels = 64;
 
     /// <summary>The largest message taken from a peer. All that is long comes in parts of a few megabytes at most; what is made of one may take a hundred times as much.</summary>
@@ -65,7 +67,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
                 }
                 if (_peers.Count >= MaxChannels)
                 {
-                    var oldest = _peers.Where(pair => pair.Key != _view?.Leader).MinBy(pair => pair.Value.LastUse);
+                    var oldest = _peers.Where(pair => pair.Key != _view?.Leader && _view?.Voters.Contains(pair.Key) != true).MinBy(pair => pair.Value.LastUse);
                     evicted = oldest.Value;
                     _peers.Remove(oldest.Key);
                 }
@@ -81,6 +83,17 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             evicted?.Channel.Dispose();
         }
     }
+
+    /// <inheritdoc/>
+    public bool IsConnected(NodeId node)
+    {
+        lock (_gate)
+            return _peers.GetValueOrDefault(node)?.Socket?.Connected == true;
+    }
+
+    /// <inheritdoc/>
+    public Task<bool> IsSilentAsync(NetAddress address, CancellationToken cancellationToken) =>
+        new SilenceProbe(network, own, TimeProvider.System).IsSilentAsync(address, cancellationToken);
 
     /// <inheritdoc/>
     public void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => seek(hosts, everybody);
@@ -146,6 +159,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
     private Peer Open(Member member)
     {
         var pace = new DialPace();
+        Peer? peer = null;
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
@@ -156,7 +170,12 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             KeepAlivePingTimeout = KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = tls.ClientFor(member.Id),
-            ConnectCallback = (_, cancellation) => DialAsync(member, pace, cancellation),
+            ConnectCallback = async (_, cancellation) =>
+            {
+                var stream = await DialAsync(member, pace, cancellation);
+                peer!.Socket = stream.Socket;
+                return stream;
+            },
         };
         var channel = GrpcChannel.ForAddress($"https://{member.Address}", new GrpcChannelOptions
         {
@@ -164,10 +183,10 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MaxMessageBytes,
         });
-        return new Peer(member.Id, member.Incarnation, member.Address, channel, channel.CreateCallInvoker());
+        return peer = new Peer(member.Id, member.Incarnation, member.Address, channel, channel.Intercept(WriteFaultInterceptor.Instance));
     }
 
-    private async ValueTask<Stream> DialAsync(Member member, DialPace pace, CancellationToken cancellation)
+    private async ValueTask<NetworkStream> DialAsync(Member member, DialPace pace, CancellationToken cancellation)
     {
         TimeSpan wait;
         lock (_gate)
@@ -176,7 +195,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
         return await ReachAsync(member, cancellation);
     }
 
-    private async ValueTask<Stream> ReachAsync(Member member, CancellationToken cancellation)
+    private async ValueTask<NetworkStream> ReachAsync(Member member, CancellationToken cancellation)
     {
         if (ProtocolVersion.FindRefusal(member) is { } refusal)
             throw new IOException(refusal);
@@ -205,5 +224,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
         public CallInvoker Invoker { get; } = invoker;
 
         public long LastUse { get; set; }
+
+        public Socket? Socket { get; set; }
     }
 }

@@ -51,6 +51,16 @@ public sealed class DeanDriver(
     /// <summary>Whether the node's share has an instance that needs a lease.</summary>
     public bool HasExclusive => machine.Share?.Stored.Assignments.Any(it => it.Assignment.Exclusive) == true;
 
+    /// <summary>Whether an instance of the share is on its way to its first check.</summary>
+    public bool IsStarting
+    {
+        get
+        {
+            lock (_gate)
+                return machine.Report().Exists(instance => instance.IsComing());
+        }
+    }
+
     public string? ListOf(string id) =>
         machine.Share?.Stored.Assignments.FirstOrDefault(it => it.Assignment.Id == id)?.Assignment.List;
 

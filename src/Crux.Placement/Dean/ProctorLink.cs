@@ -56,7 +56,8 @@ public sealed class ProctorLink(
         for (var isFirstLeader = true; ; isFirstLeader = false)
         {
             var view = await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
-            var turn = Stagger.TurnOf(view, isFirstLeader);
+            var isConnected = node.Peers.IsConnected(view.Leader!.Value);
+            var turn = isConnected ? Stagger.ConnectedTurnOf(view) : Stagger.TurnOf(view, isFirstLeader);
             await Loops.UntilFirstEndsAsync(
                 cancellationToken,
                 token => FollowAsync(turn, token),
@@ -182,8 +183,18 @@ public sealed class ProctorLink(
             await Task.Delay(pause.Next(), node.Clock.Time, cancellationToken);
             var idleFrom = node.Clock.Now();
             await WhenDueAsync(report, needsLease, cancellationToken);
+            if (!needsLease)
+                await WhenStartedAsync(cancellationToken);
             pause.NoteIdle(node.Clock.Now() - idleFrom);
         }
+    }
+
+    // In a large flock one report tells of the starts that overlap. A report costs the leader more than all that it says.
+    private async Task WhenStartedAsync(CancellationToken cancellationToken)
+    {
+        var until = node.Clock.Now() + Stagger.GatherTimeOf(node.View.Current);
+        while (until - node.Clock.Now() is var left && left > TimeSpan.Zero && dean.IsStarting && !dean.HasExclusive)
+            await dean.Changed.WaitAsync(left, cancellationToken);
     }
 
     // To make a report goes through all instances, so a node at rest mostly looks only at what changes without a signal.

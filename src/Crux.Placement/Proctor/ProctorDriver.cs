@@ -8,6 +8,7 @@ using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Leases;
+using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Proctor;
 using Crux.Store;
 
@@ -83,6 +84,7 @@ public sealed class ProctorDriver
     public async Task<TermEnd> RunAsync(CancellationToken cancellationToken)
     {
         _node.Operators.Changed += NoteOperators;
+        _proctor.Machines.Changed += _wakeup.Set;
         try
         {
             await Loops.UntilFirstEndsAsync(cancellationToken, FollowIntentAsync, PlanAsync, StoreAsync);
@@ -91,6 +93,7 @@ public sealed class ProctorDriver
         finally
         {
             _node.Operators.Changed -= NoteOperators;
+            _proctor.Machines.Changed -= _wakeup.Set;
             _inbox.Writer.TryComplete();
             _ended.SetResult();
             Deans.Close();
@@ -193,11 +196,16 @@ public sealed class ProctorDriver
         // A node whose daemon is being updated gets the longer grace of a member.
         var restarting = _proctor.FindRestarting();
         var members = _members.Alive + (restarting is { } updated && !_members.IsAlive(updated) ? 1 : 0);
-        var step = _machine.Step(_node.Clock.Now(), members, id => id == restarting || _members.IsAlive(id));
+        var step = _machine.Step(_node.Clock.Now(), members, PresenceOf);
         Volatile.Write(ref _lastLookTicks, _node.Clock.Now().Ticks);
         if (step is not null)
             Publish(step);
         return step is not null;
+
+        Presence PresenceOf(NodeId id) =>
+            id == restarting || _members.IsAlive(id) ? Presence.Member
+            : _proctor.Machines.IsDown(id) ? Presence.Down
+            : Presence.Gone;
     }
 
     private void Publish(ProctorStep step)

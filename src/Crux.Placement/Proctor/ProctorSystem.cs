@@ -53,6 +53,8 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     /// <summary>Names the node whose daemon is being replaced. Its instances still run, although it may be missing from the view.</summary>
     public Func<NodeId?> FindRestarting { get; set; } = () => null;
 
+    internal MachineWatch Machines { get; } = new(node.View, node.Peers.IsSilentAsync, node.Clock.Time);
+
     public PlacementView View => new(info, dean, this, _queries);
 
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
@@ -113,7 +115,12 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
     public async Task RunAsync(CancellationToken stopping)
     {
         await info.WhenCreatedAsync(stopping);
-        await Loops.UntilFirstEndsAsync(stopping, LeadAsync, new CopyHolderWatch(node, info).RunAsync);
+        await Loops.UntilFirstEndsAsync(
+            stopping,
+            LeadAsync,
+            Machines.RunAsync,
+            new CopyHolderWatch(node, info).RunAsync
+        );
     }
 
     private async Task LeadAsync(CancellationToken stopping)

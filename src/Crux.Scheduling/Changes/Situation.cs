@@ -62,13 +62,19 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     private HordeMap Hordes => (TriedHordes ?? Intent.Hordes).Map;
 
     /// <summary>What instances hold, one for each index.</summary>
-    public static IEnumerable<Reservation> ReservedBy(IEnumerable<PlacedInstance> instances) =>
-        instances
-            .DistinctBy(instance => instance.Assignment.Index)
-            .Select(instance => new Reservation(instance.Node, instance.Reserved)
-            {
-                Index = instance.Assignment.Index,
-            });
+    public static IEnumerable<Reservation> ReservedBy(IEnumerable<PlacedInstance> instances)
+    {
+        // The instances of one version hold the same, and mostly follow each other.
+        var last = default(Assignment);
+        var program = default(ProgramSettings);
+        foreach (var instance in instances.DistinctBy(instance => instance.Assignment.Index))
+        {
+            if (program is null || !instance.Assignment.HoldsTheSameAs(last!))
+                program = instance.Reserved;
+            last = instance.Assignment;
+            yield return new Reservation(instance.Node, program) { Index = instance.Assignment.Index };
+        }
+    }
 
     public List<PlanNode> PlanNodes() =>
         [.. Book.Nodes.Values.Select(node => node.ForPlanner(IsDraining(node.Id), Hordes.AttributesOf(node.Id)))];

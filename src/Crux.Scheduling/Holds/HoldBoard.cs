@@ -1,5 +1,6 @@
 using Crux.Contracts.Info;
 using Crux.Contracts.Instances;
+using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Replication;
@@ -56,15 +57,23 @@ internal sealed class HoldBoard
     }
 
     /// <param name="members">How many nodes the flock sees alive.</param>
-    public void Update(IntentSnapshot intent, NodeBook book, int members, Instant now, long nowUnixMs)
+    public void Update(
+        IntentSnapshot intent,
+        NodeBook book,
+        int members,
+        Func<NodeId, Presence> presenceOf,
+        Instant now,
+        long nowUnixMs
+    )
     {
         var haveAllReported = book.Nodes.Count >= members;
         Expected.Update(intent, book, now);
-        _startEnds = Instant.Min(
-            Instant.Max(EndOfStart(haveAllReported, intent, book), EndOfPowerUp(haveAllReported)),
-            _began + LongestStart
-        );
-        _isStarting &= now < _startEnds;
+        if (_isStarting)
+        {
+            var start = EndOfStart(haveAllReported, () => MayBeRestarting(intent, book, presenceOf));
+            _startEnds = Instant.Min(Instant.Max(start, EndOfPowerUp(haveAllReported)), _began + LongestStart);
+            _isStarting = now < _startEnds;
+        }
         if (!_isStarting)
         {
             _nodes.Update(intent, book, now, nowUnixMs);
@@ -110,26 +119,32 @@ internal sealed class HoldBoard
             ? _lastArrival + (haveAllReported ? Graces.Lost : Graces.Member)
             : _began;
 
-    // The copies of a folder stay connected while a daemon restarts. So the machine is down if the other copy goes on alone.
-    private bool AreAwaitedDown(IntentSnapshot intent, NodeBook book)
+    // Whether a node that has work may be missing only because its daemon restarts.
+    private bool MayBeRestarting(IntentSnapshot intent, NodeBook book, Func<NodeId, Presence> presenceOf)
     {
+        // Records that lack a node which is here, or that come from a backup, may lack one that is not here too.
+        var areRecordsComplete = book.Nodes.Keys.All(node =>
+            intent.Nodes.ContainsKey(node) && !intent.IsRestored(IntentKeys.Nodes + node)
+        );
         if (Expected.Awaited.Count == 0)
-            return false;
+            return !areRecordsComplete;
+
+        // The copies of a folder stay connected while a daemon restarts. So the machine is down if the other copy goes on alone.
         var down =
             from it in intent.Replicas
             where it.Value is { IsLive: true, Mirrored: false, Restored: false, IsNew: false }
             from copy in book.Nodes.GetValueOrDefault(it.Value.PrimaryNode)?.Report.Replicas ?? []
             where copy.Owner == it.Key && copy.Link != CopyLink.Connected
             select it.Value.SecondaryNode;
-        return down.ToHashSet().IsSupersetOf(Expected.Awaited.Select(it => it.Node));
+        return Expected.Awaited.Select(it => it.Node).Except(down).Any(node => presenceOf(node) != Presence.Down);
     }
 
-    // Otherwise a later proctor waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
+    // A later proctor may have to wait the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.
-    private Instant EndOfStart(bool haveAllReported, IntentSnapshot intent, NodeBook book)
+    private Instant EndOfStart(bool haveAllReported, Func<bool> mayBeRestarting)
     {
         if (haveAllReported)
-            return _epoch > 1 && !AreAwaitedDown(intent, book) ? _began + Graces.Lost : _began;
+            return _epoch > 1 && mayBeRestarting() ? _began + Graces.Lost : _began;
         return Instant.Max(_began + (_epoch > 1 ? Graces.Member : Graces.Lost), _lastArrival + (Graces.Lost / 2));
     }
 }

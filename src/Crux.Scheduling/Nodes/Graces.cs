@@ -8,4 +8,13 @@ internal static class Graces
 
     /// <summary>For a node that the flock sees alive: its daemon is probably still starting.</summary>
     public static readonly TimeSpan Member = TimeSpan.FromSeconds(30);
+
+    /// <summary>A machine that is down has no daemon that could be restarting, so it gets none.</summary>
+    public static TimeSpan For(Presence presence) =>
+        presence switch
+        {
+            Presence.Member => Member,
+            Presence.Gone => Lost,
+            _ => TimeSpan.Zero,
+        };
 }

@@ -17,6 +17,9 @@ public sealed record InstanceRecord(NodeId Node, string Id, string Service)
 
     public bool HasExited => InstanceStates.Of(Report) == InstanceStates.Stopped;
 
+    /// <summary>Whether it is assigned and on its way to its first check, without any trouble so far.</summary>
+    public bool IsComing => Assignment is not null && (Report is null || Report.IsComing());
+
     /// <summary>Whether it is no longer assigned, and the dean has not reported it as stopped.</summary>
     public bool IsLeaving => Assignment is null && Report is { Local: false, Refusal: "" } && !HasExited;
 }

@@ -22,6 +22,12 @@ public sealed class NodeBook
     private Dictionary<string, InstanceRecord[]>? _recordsOf = [];
     private Dictionary<string, PlacedInstance[]>? _instancesOf = [];
 
+    /// <summary>How many instances of each service are <see cref="InstanceRecord.IsComing"/>. A copy has no counts either.</summary>
+    private Dictionary<string, int>? _coming = [];
+
+    /// <summary>The sum of those counts.</summary>
+    public int Coming { get; private set; }
+
     public ImmutableSortedDictionary<NodeId, NodeRecord> Nodes { get; private set; } = Maps.ByNode<NodeRecord>();
 
     /// <summary>The nodes whose dean is not connected, and whose grace has not ended.</summary>
@@ -36,6 +42,7 @@ public sealed class NodeBook
         var copy = (NodeBook)MemberwiseClone();
         copy._recordsOf = null;
         copy._instancesOf = null;
+        copy._coming = null;
         return copy;
     }
 
@@ -87,11 +94,14 @@ public sealed class NodeBook
     /// <summary>The nodes that may have a client of a service.</summary>
     public IEnumerable<NodeId> CallersOf(string service) => _callers[service];
 
+    public bool HasComing(string service) => _coming?.ContainsKey(service) == true;
+
     public bool Runs(NodeId node, string service) =>
         Nodes.GetValueOrDefault(node)?.Assigned.Any(it => it.Service == service) == true;
 
     /// <summary>Takes a dean's report, and adds the services about which it says something new to <paramref name="touched"/>.</summary>
-    public void Take(NodeId id, DeanReport report, ISet<string> touched)
+    /// <param name="progressed">Gets instead the services whose only news is that a start goes well.</param>
+    public void Take(NodeId id, DeanReport report, ISet<string> touched, ISet<string>? progressed = null)
     {
         var before = Nodes.GetValueOrDefault(id);
         Nodes = Nodes.SetItem(id, (before ?? new NodeRecord(id, report)) with { Report = report, AwaySince = null });
@@ -103,6 +113,10 @@ public sealed class NodeBook
             var known = before?.Instances.GetValueOrDefault(instance.Status.Id);
             if (instance.Equals(known?.Report))
                 continue;
+            // One object for both, since a large flock has a hundred thousand.
+            if (known?.Assignment is { } assigned && assigned.Equals(instance.Assignment))
+                instance.Assignment = assigned;
+            var isProgress = known is { IsComing: true } && (instance.IsComing() || IsFirstServing(instance));
             var record = (known ?? new InstanceRecord(id, instance.Status.Id, ServiceOf(instance))) with
             {
                 Report = instance,
@@ -111,7 +125,7 @@ public sealed class NodeBook
             // What a new node runs stays assigned to it. The next step decides about what was replaced meanwhile.
             Put(
                 before is null ? record with { Assignment = instance.Assignment, Traffic = instance.Traffic } : record,
-                touched
+                isProgress ? progressed ?? touched : touched
             );
         }
         foreach (
@@ -176,6 +190,9 @@ public sealed class NodeBook
             known?.Add(service, items);
         return items;
     }
+
+    private static bool IsFirstServing(InstanceReport report) =>
+        report is { Started: true, Refusal: "", Status: { Phase: InstancePhase.Serving, Restarts: 0 } };
 
     private static string ServiceOf(InstanceReport report) =>
         report.Local ? "" : report.Assignment?.Service ?? ServiceNames.ApiOf(report.Status.Instance);
@@ -253,6 +270,8 @@ public sealed class NodeBook
             _recordsOf?.Remove(service);
             _instancesOf?.Remove(service);
         }
+        CountComing(known, -1);
+        CountComing(record, 1);
         if (known?.Service != record.Service || !exists)
         {
             _instances = known is null ? _instances : _instances.Remove(known.Service, key);
@@ -271,6 +290,18 @@ public sealed class NodeBook
         Nodes = Nodes.SetItem(node.Id, node with { Instances = instances });
         if (record.Service.Length > 0)
             touched?.Add(record.Service);
+    }
+
+    private void CountComing(InstanceRecord? record, int change)
+    {
+        if (_coming is null || record is not { IsComing: true })
+            return;
+        Coming += change;
+        var count = _coming.GetValueOrDefault(record.Service) + change;
+        if (count == 0)
+            _coming.Remove(record.Service);
+        else
+            _coming[record.Service] = count;
     }
 
     private void TakeRest(NodeId node, DeanReport? before, DeanReport? after, ISet<string> touched)

@@ -14,6 +14,9 @@ internal static class Pace
     /// <summary>Well below the time after the last node's arrival at which a new proctor begins to act.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
+    /// <summary>Far below the deadline of a rollout.</summary>
+    private static readonly TimeSpan LongestAfterProgress = TimeSpan.FromSeconds(8);
+
     /// <summary>When reports may have a service planned again. Each of its nodes reports, and each plan reads all of its instances.</summary>
     public static Instant AfterPlan(Instant now, int instances, int nodes) =>
         After(now, TimeSpan.FromMicroseconds(200) * instances * Math.Min(instances, nodes));
@@ -22,7 +25,12 @@ internal static class Pace
     public static Instant AfterPlanInRollout(Instant now, int instances) =>
         After(now, TimeSpan.FromMicroseconds(300) * instances);
 
-    /// <summary>The same while proctor only waits for the nodes, and its plans are merely shown.</summary>
+    /// <summary>When a service is planned of which some instances have started well, and others are still starting.</summary>
+    /// <param name="coming">The instances of all services that are starting.</param>
+    public static Instant AfterProgress(Instant now, int coming) =>
+        After(now, TimeSpan.FromMicroseconds(200) * coming, LongestAfterProgress);
+
+    /// <summary>The same as <see cref="AfterPlan"/> while proctor only waits for the nodes, and its plans are merely shown.</summary>
     /// <param name="nodes">All that it knows or expects. A plan for the few that have come would place the instances of all the others.</param>
     public static Instant AfterPlanAtStart(Instant now, int nodes) =>
         nodes < MinNodesToSkipPlans ? Instant.Zero : now + (TimeSpan.FromMilliseconds(40) * nodes);
@@ -33,6 +41,8 @@ internal static class Pace
     /// <summary>When the next shares may be sent. Each costs a node a write to its disk.</summary>
     public static Instant AfterShares(Instant now, int shares) => After(now, TimeSpan.FromMicroseconds(400) * shares);
 
-    private static Instant After(Instant now, TimeSpan wait) =>
-        wait < Shortest ? Instant.Zero : now + (wait < Longest ? wait : Longest);
+    private static Instant After(Instant now, TimeSpan wait) => After(now, wait, Longest);
+
+    private static Instant After(Instant now, TimeSpan wait, TimeSpan longest) =>
+        wait < Shortest ? Instant.Zero : now + (wait < longest ? wait : longest);
 }

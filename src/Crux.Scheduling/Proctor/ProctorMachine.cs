@@ -101,7 +101,17 @@ public sealed class ProctorMachine
 
         _haveNodesChanged |= before is null;
         var touched = new SortedSet<string>(StringComparer.Ordinal);
-        _book.Take(from, report, touched);
+        var progressed = new SortedSet<string>(StringComparer.Ordinal);
+        _book.Take(from, report, touched, progressed);
+        var later = Pace.AfterProgress(now, _book.Coming);
+        foreach (var name in progressed)
+        {
+            // The last of its starts has it planned at once, so nothing ends later for this wait.
+            if (later != Instant.Zero && _book.HasComing(name))
+                _services.Queue.WakeBy(name, later);
+            else
+                touched.Add(name);
+        }
         if (before is null)
             _holds.Meet(report, Intent, now, _unixMsOf(now));
         if (before is null || ChangesPlans(before, _book.Nodes[from]))
@@ -156,18 +166,18 @@ public sealed class ProctorMachine
 
     /// <summary>Plans what has been touched, up to a budget. Null if there is nothing to do, or the term has ended.</summary>
     /// <param name="members">How many nodes the flock sees alive.</param>
-    public ProctorStep? Step(Instant now, int members, Func<NodeId, bool> isAlive)
+    public ProctorStep? Step(Instant now, int members, Func<NodeId, Presence> presenceOf)
     {
         // The number of members ends the start, and no event tells of it.
         if (End is not null || (now < NextStep && _holds.Restraint != Restraint.Starting && _book.Away.IsEmpty))
             return null;
         foreach (var (node, report) in _arrivals.ListDue(now))
             Receive(node, report, isFirst: true, now);
-        LoseNodes(now, isAlive);
+        LoseNodes(now, presenceOf);
         if (_haveNodesChanged)
             _arrivals.NoteBatch(now, _book.Nodes.Count);
         _hasNews = _haveNodesChanged = false;
-        UpdateHolds(members, now);
+        UpdateHolds(members, presenceOf, now);
         if (now >= _envoysDue)
             _services.Queue.Touch(_envoys.Services);
 
@@ -233,15 +243,12 @@ public sealed class ProctorMachine
         _services.TakeRequests(touched, Catalog);
     }
 
-    private void LoseNodes(Instant now, Func<NodeId, bool> isAlive)
+    private void LoseNodes(Instant now, Func<NodeId, Presence> presenceOf)
     {
         _nextLoss = Instant.Never;
         foreach (var node in _book.Away.Select(id => _book.Nodes[id]).ToList())
         {
-            var lostAt = Instant.Max(
-                node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost),
-                _arrivals.NextBatch
-            );
+            var lostAt = Instant.Max(node.AwaySince!.Value + Graces.For(presenceOf(node.Id)), _arrivals.NextBatch);
             if (now < lostAt)
             {
                 _nextLoss = Instant.Min(_nextLoss, lostAt);
@@ -256,11 +263,11 @@ public sealed class ProctorMachine
         }
     }
 
-    private void UpdateHolds(int members, Instant now)
+    private void UpdateHolds(int members, Func<NodeId, Presence> presenceOf, Instant now)
     {
         var restraint = _holds.Restraint;
         var absent = _holds.Expected.Absent;
-        _holds.Update(Intent, _book, members, now, _unixMsOf(now));
+        _holds.Update(Intent, _book, members, presenceOf, now, _unixMsOf(now));
         if (_holds.Restraint != restraint)
         {
             _shares.ReviewAll(_book);

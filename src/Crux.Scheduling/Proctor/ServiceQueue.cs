@@ -66,6 +66,13 @@ internal sealed class ServiceQueue
         _timers.Add((due, name));
     }
 
+    /// <summary>The same, unless it is due sooner.</summary>
+    public void WakeBy(string name, Instant due)
+    {
+        if (due < _due.GetValueOrDefault(name, Instant.Never))
+            WakeAt(name, due);
+    }
+
     /// <summary>Until then only a change of the intent has the service planned. Other events wait.</summary>
     public void Pause(string name, Instant until)
     {

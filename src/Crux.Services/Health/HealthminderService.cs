@@ -20,8 +20,12 @@ internal sealed class HealthminderService(HealthminderDriver driver, IGroupView 
                 await responseStream.WriteAsync(new HealthUpdate { Unchanged = new HealthUnchanged { Edition = edition } }, life.Token);
             else
                 await WriteAsync(book, responseStream, life.Token);
+            var writer = new BurstWriter<HealthUpdate>(responseStream);
             await foreach (var record in records.ReadAllAsync(life.Token))
-                await responseStream.WriteAsync(HealthBookShape.ToProto(record), life.Token);
+            {
+                await writer.GatherAsync(life.Token);
+                await writer.WriteAsync(HealthBookShape.ToProto(record), hasMore: records.TryPeek(out _), life.Token);
+            }
         }
         catch (OperationCanceledException) when (life.IsOver)
         {

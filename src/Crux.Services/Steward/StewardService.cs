@@ -16,17 +16,19 @@ internal sealed class StewardService(StewardDriver driver, IGroupView view, IPee
         using var life = new StreamLife(context, lifetime);
         var stream = await driver.OpenAsync(caller, life.Token) ?? throw NotHere(caller);
         var reading = ReadAsync(requestStream, stream);
+        var writer = new BurstWriter<Protos.StewardPush>(responseStream);
         try
         {
             await foreach (var push in stream.Pushes.ReadAllAsync(stream.Life))
             {
+                await writer.GatherAsync(stream.Life);
                 // It may have waited here for longer than the lease ran.
                 if (!driver.MayWrite)
                 {
                     stream.End(new StreamEnd(stream.Id, "This node's lease has run out.", IsFault: false));
                     break;
                 }
-                await responseStream.WriteAsync(push.Message, stream.Life);
+                await writer.WriteAsync(push.Message, hasMore: stream.Pushes.TryPeek(out _), stream.Life);
             }
         }
         catch (Exception) when (stream.Life.IsCancellationRequested)

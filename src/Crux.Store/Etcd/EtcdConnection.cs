@@ -3,8 +3,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Store.Discovery;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
 namespace Crux.Store.Etcd;
@@ -61,7 +63,7 @@ internal sealed class EtcdConnection(EtcdOptions options) : IDisposable
         {
             lock (_gate)
                 channel = _channel ??= Open(_endpoints[_turn = (_turn + 1) % _endpoints.Length]);
-            return await call(channel.CreateCallInvoker());
+            return await call(channel.Intercept(WriteFaultInterceptor.Instance));
         }
         catch (Exception problem)
             when (problem is RpcException failure

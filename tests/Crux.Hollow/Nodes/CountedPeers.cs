@@ -14,6 +14,8 @@ internal sealed class CountedPeers(IPeers peers, WorkLimit work) : Interceptor, 
 
     public CallInvoker Connect(Member member) => peers.Connect(member).Intercept(this);
 
+    public bool IsConnected(NodeId node) => peers.IsConnected(node);
+
     public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation

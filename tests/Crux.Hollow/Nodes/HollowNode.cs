@@ -100,6 +100,7 @@ internal sealed class HollowNode : IDisposable
         {
             On = 1,
             Connected = Context.Reeve.Current.Steward == StewardPhase.Ready ? 1 : 0,
+            Linked = _view.Current.Voters.All(_peers.IsConnected) ? 1 : 0,
             ReceivedBytes = _peers.Bytes,
         };
 
@@ -140,9 +141,10 @@ internal sealed class HollowNode : IDisposable
         var isWatcher = SiteLayout.NumberOf(Address) % NodesPerWatcher == 0;
         if (isWatcher)
             manifests.Mirror.Find("any1");
+        var links = new VoterLinks(_view, _peers, () => { }, Context.Clock.Time);
         await Loops.UntilFirstEndsAsync(
             off,
-            systems.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync)
+            systems.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync).Append(links.RunAsync)
         );
     }
 }

@@ -67,6 +67,7 @@ internal static class RealNode
     {
         var published = default(GroupSnapshot);
         var plans = 0L;
+        var longestPause = TimeSpan.Zero;
         using var timer = new PeriodicTimer(PollPeriod);
         while (await timer.WaitForNextTickAsync())
         {
@@ -80,8 +81,14 @@ internal static class RealNode
                 files.Flock.Write(Describe(published = view, uuid));
             if (proctor.FindDriver()?.Plans is { } now && now != plans)
                 files.Plans.Write([plans = now]);
+            if (FindLastPause() is var pause && pause > longestPause)
+                files.Pause.Write([(long)(longestPause = pause).TotalMilliseconds]);
         }
     }
+
+    // This loop's timer is due during any long pause, so it looks before the next collection of that kind.
+    private static TimeSpan FindLastPause() =>
+        Enum.GetValues<GCKind>().SelectMany(kind => GC.GetGCMemoryInfo(kind).PauseDurations.ToArray()).Max();
 
     private static RealFlock Describe(GroupSnapshot view, Id128 uuid) =>
         new(

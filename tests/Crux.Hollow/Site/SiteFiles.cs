@@ -17,6 +17,9 @@ internal sealed class SiteFiles(string folder)
     /// <summary>How many times the present proctor has planned a service.</summary>
     public SharedFile<long[]> Plans { get; } = new(Path.Join(folder, "site.plans"));
 
+    /// <summary>The longest time for which a garbage collection has stopped the present leader, in milliseconds.</summary>
+    public SharedFile<long[]> Pause { get; } = new(Path.Join(folder, "site.pause"));
+
     /// <summary>Where each process keeps its hollow nodes' state directories.</summary>
     public string States => Path.Join(folder, "hollow");
 

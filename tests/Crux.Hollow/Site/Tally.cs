@@ -9,6 +9,9 @@ internal sealed record Tally
     /// <summary>Those whose reeve has the whole registry from the steward.</summary>
     public int Connected { get; init; }
 
+    /// <summary>Those that have a connection to each voter.</summary>
+    public int Linked { get; init; }
+
     /// <summary>The instances that are not stopped.</summary>
     public int Live { get; init; }
 
@@ -33,6 +36,7 @@ internal sealed record Tally
         {
             On = On + other.On,
             Connected = Connected + other.Connected,
+            Linked = Linked + other.Linked,
             Live = Live + other.Live,
             Serving = Serving + other.Serving,
             Placement = Placement + other.Placement,

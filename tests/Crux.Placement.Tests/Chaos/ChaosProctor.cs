@@ -3,6 +3,7 @@ using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Leases;
+using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests.Chaos;
@@ -87,7 +88,10 @@ internal sealed class ChaosProctor
             .Nodes.Where(node => node is { IsPowered: true, IsConnected: true })
             .Select(node => node.Id)
             .ToList();
-        _unpublished = Machine.Step(now, alive.Count, alive.Contains);
+        // A machine that is only cut off is as silent as a dead one, so every second node counts as down whenever it is away.
+        _unpublished = Machine.Step(now, alive.Count, id => alive.Contains(id) ? Presence.Member
+            : id.Low % 2 == 0 ? Presence.Down
+            : Presence.Gone);
         _busyUntil = _unpublished is null ? now : _world.EndOfStep();
         if (_busyUntil <= now)
             Publish();

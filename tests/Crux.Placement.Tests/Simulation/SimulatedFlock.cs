@@ -10,6 +10,7 @@ using Crux.Node.Security;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Leases;
+using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Proctor;
 using Google.Protobuf;
 
@@ -44,6 +45,9 @@ internal sealed class SimulatedFlock
 
     /// <summary>While false, proctor's last write is delayed, and its later ones are lost.</summary>
     public bool IsStoreUp { get; set; } = true;
+
+    /// <summary>Whether proctor finds out that a node without power is down. If not, it looks like a daemon that restarts.</summary>
+    public bool ProbesMachines { get; set; }
 
     public List<SimulatedNode> Nodes { get; }
 
@@ -293,7 +297,7 @@ internal sealed class SimulatedFlock
             .ToList();
         if (Proctor.End is { } end)
             Begin(end);
-        if (Proctor.Step(Now, members.Count, members.Contains) is not { } step)
+        if (Proctor.Step(Now, members.Count, PresenceOf) is not { } step)
             return;
         _wanted = step.Transaction;
         if (step.Snapshot.IsFirstProctor)
@@ -312,6 +316,11 @@ internal sealed class SimulatedFlock
                 "A dean refused a current share."
             );
         }
+
+        Presence PresenceOf(NodeId id) =>
+            members.Contains(id) ? Presence.Member
+            : ProbesMachines && Nodes.Exists(node => node.Id == id && !node.IsPowered) ? Presence.Down
+            : Presence.Gone;
     }
 
     private void Disconnect(NodeId node)

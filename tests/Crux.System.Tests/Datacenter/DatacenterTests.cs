@@ -28,7 +28,8 @@ public sealed class DatacenterTests
         await day.ApplyAsync();
         var onFew = await ChangeLinesAsync(day);
         await day.ConnectAsync(AllNodes);
-        await watch.DuringAsync("the lists are applied", day.ApplyAsync);
+        var applied = await watch.DuringAsync("the lists are applied", day.ApplyAsync);
+        Assert.InRange(applied.Plans, 1, day.Instances);
         var onAll = await ChangeLinesAsync(day);
         Assert.InRange(onAll.Plans, Lines, MaxGrowth * onFew.Plans);
         Assert.InRange(onAll.MessageBytes, Lines, MaxGrowth * onFew.MessageBytes);
