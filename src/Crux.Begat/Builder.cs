@@ -243,7 +243,7 @@ public sealed class Builder
             .. rule.Tools.Select(tool =>
                 _tools.GetOrAdd($"{rule.SearchPath}\0{tool}", _ =>
                     _files.DigestOfFile(
-                        Sandbox.FindProgram(tool, rule.SearchPath)
+                        _files.FindTool(tool, rule.SearchPath)
                             ?? throw new BuildException($"the tool '{tool}' is not on PATH. Install it")
                     )!
                 )

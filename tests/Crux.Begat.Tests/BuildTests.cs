@@ -13,6 +13,8 @@ public sealed class BuildTests : IDisposable
         build "all" "out/" from replace(sources, "%.txt", "%.up") { run "cat ${in} > all; cp all out/run; chmod +x all out/run" }
         """;
 
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(200);
+
     private readonly string _root = Directory.CreateTempSubdirectory("crux-").FullName;
 
     public void Dispose() => Workspace.Delete(_root);
@@ -251,6 +253,69 @@ public sealed class BuildTests : IDisposable
             (result.State, result.Reason.Contains("not valid UTF-8", StringComparison.Ordinal))
         );
         Assert.Equal("Built", await BuildAsync("build \"next\" { run \"touch next\" }"));
+    }
+
+    [Fact]
+    public async Task A_build_with_nothing_to_do_is_skipped_only_until_anything_that_it_looked_at_changes()
+    {
+        string[] changes =
+        [
+            "",
+            "touch -r a.txt then; echo A >a.txt; touch -r then a.txt",
+            "echo new >new.txt",
+            "rm all",
+            "echo edited >a.up",
+            "mv b.up gone",
+            "chmod +x b.txt",
+            "touch a.alt",
+            "echo >>second/tool",
+            "cp second/tool first/tool",
+        ];
+        const string Rules = """
+            build "%.up" from "%.txt" { run "tr a-z A-Z < ${in} > ${out}" }
+            build "%.up" from "%.alt" { run "touch ${out}" }
+            let sources = glob("*.txt")
+            build "all" from replace(sources, "%.txt", "%.up") {
+              run "cat ${in} > all"
+              env PATH = "ROOT/first:ROOT/second:/usr/bin:/bin"
+              tool "tool"
+            }
+            """;
+
+        await Task.WhenAll(changes.Select((change, index) => CheckAsync(In($"{index}"), change)));
+
+        static async Task CheckAsync(string root, string change)
+        {
+            var cancel = TestContext.Current.CancellationToken;
+            var text = Rules.Replace("ROOT", Directory.CreateDirectory(root).FullName);
+            await ShellAsync("mkdir first second; touch second/tool; echo a >a.txt; echo b >b.txt");
+            // Until the files are old enough for their stamps to be trusted.
+            for (var watch = Stopwatch.StartNew(); IdleRecord.CountCurrent(root, text, []) is null; )
+            {
+                Assert.True(watch.Elapsed < TimeSpan.FromMinutes(1));
+                using var files = new Workspace(root);
+                var graph = BuildGraph.Read(text, [], files.Glob, files.Exists);
+                files.NoteIdle(
+                    text,
+                    [],
+                    await Builder.RunAsync(graph, files, new(new Sandbox(root, false).RunAsync), cancel)
+                );
+                await Task.Delay(LookPeriod, cancel);
+            }
+            Assert.Null(IdleRecord.CountCurrent(root, text + " ", []));
+            Assert.Null(IdleRecord.CountCurrent(root, text, ["a.up"]));
+
+            await ShellAsync(change);
+
+            Assert.Equal((change, change.Length == 0 ? 3 : null), (change, IdleRecord.CountCurrent(root, text, [])));
+
+            async Task ShellAsync(string script)
+            {
+                using var shell = Process.Start("sh", ["-ec", $"cd {root}; {script}"]);
+                await shell.WaitForExitAsync(cancel);
+                Assert.Equal(0, shell.ExitCode);
+            }
+        }
     }
 
     private void AssertOnly(params string[] names) =>

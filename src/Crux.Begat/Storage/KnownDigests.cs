@@ -16,6 +16,7 @@ internal sealed class KnownDigests
     private readonly ConcurrentDictionary<string, Entry> _new = new();
     private readonly Dictionary<string, Entry> _stored = [];
     private volatile bool _trustsFirstLook = true;
+    private volatile bool _hasUnsettled;
 
     /// <summary>Reads the file, and looks at every file that it names.</summary>
     /// <param name="openedNs">When the build began, on the file system's clock.</param>
@@ -55,8 +56,16 @@ internal sealed class KnownDigests
         var digest = Digests.OfFile(Path.Combine(_root, name));
         if (stamp.ChangedNs < _openedNs - SettledNs)
             _new[name] = new Entry(stamp, digest);
+        else
+            _hasUnsettled = true;
         return digest;
     }
+
+    /// <summary>The stamps of at least all files that the build has read; null if one was too new to trust, or has changed meanwhile.</summary>
+    public Dictionary<string, FileStamp>? ListStamps() =>
+        _hasUnsettled || !_trustsFirstLook
+            ? null
+            : _stored.Concat(_new).ToDictionary(entry => entry.Key, entry => entry.Value.Stamp);
 
     /// <summary>Writes the file, if anything was learnt.</summary>
     public void Save()

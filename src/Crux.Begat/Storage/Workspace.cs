@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Crux.Begat.Rules;
 using Crux.Linux;
-using Microsoft.Extensions.FileSystemGlobbing;
 
 namespace Crux.Begat.Storage;
 
@@ -13,6 +13,7 @@ public sealed class Workspace : IDisposable
     private readonly Task<KnownDigests> _digests;
     private readonly Task<LocalCache> _cache;
     private readonly string _scratch;
+    private readonly ConcurrentQueue<Lookup> _lookups = [];
 
     /// <exception cref="BuildException">Another build runs in this folder.</exception>
     public Workspace(string root)
@@ -47,18 +48,33 @@ public sealed class Workspace : IDisposable
     /// <summary>See <see cref="BuildGraph.Read"/>.</summary>
     public IEnumerable<string> Glob(IEnumerable<string> patterns)
     {
-        var matcher = new Matcher(StringComparison.Ordinal)
-            .AddExclude($"**/{FileNames.CacheFolder}")
-            .AddExclude("**/.git");
-        foreach (var pattern in patterns)
-            _ = pattern.StartsWith('!') ? matcher.AddExclude(pattern[1..]) : matcher.AddInclude(pattern);
-        var matches = matcher.Execute(new GlobFolder(Root)).Files.Select(file => GlobFolder.DemandText(file.Path));
-        return matches.Where(Exists).Order(StringComparer.Ordinal);
+        var asked = patterns.ToList();
+        var matches = GlobFolder.Match(Root, asked, IsFile);
+        _lookups.Enqueue(Lookup.OfGlob(asked, matches));
+        return matches;
     }
 
     /// <summary>Whether a name leads to a regular file.</summary>
-    public bool Exists(string name) =>
-        (_digests.IsCompletedSuccessfully && _digests.Result.HasSeen(name)) || FileStamp.Of(Root, name) is not null;
+    public bool Exists(string name)
+    {
+        var exists = IsFile(name);
+        _lookups.Enqueue(Lookup.OfFile(name, exists));
+        return exists;
+    }
+
+    /// <summary>Writes an <see cref="IdleRecord"/>, if the build has had nothing to do and stamps can prove that again.</summary>
+    /// <param name="results">Those of a build without a shared cache that was no dry run.</param>
+    public void NoteIdle(string text, IReadOnlyList<string> targets, List<StepResult> results)
+    {
+        // A folder has no stamp, and a step that publishes has a warning to print.
+        var isIdle = results.TrueForAll(it =>
+            it is { State: StepState.Current, Step.PublishAs: null } && !it.Step.Outputs.Any(name => name.EndsWith('/'))
+        );
+        if (!isIdle || _digests.Result.ListStamps() is not { } stamps)
+            return;
+        var lookups = _lookups.Where(it => it.Kind != LookupKind.File || !stamps.ContainsKey(it.Answer)).Distinct();
+        IdleRecord.Save(Root, text, targets, results.Count, stamps, [.. lookups]);
+    }
 
     /// <summary>The full path of a name.</summary>
     public string PathOf(string name) => Path.Combine(Root, name);
@@ -99,6 +115,9 @@ public sealed class Workspace : IDisposable
         }
     }
 
+    private bool IsFile(string name) =>
+        (_digests.IsCompletedSuccessfully && _digests.Result.HasSeen(name)) || FileStamp.Of(Root, name) is not null;
+
     private static void DeleteNamedAsText(string folder)
     {
         if (new DirectoryInfo(folder) is not { Exists: true } found)
@@ -119,7 +138,21 @@ public sealed class Workspace : IDisposable
     }
 
     /// <summary>Null if there is no such file. Not before <see cref="OpenCacheAsync"/> has returned.</summary>
-    internal string? DigestOfFile(string name) => _digests.Result.DigestOf(name);
+    internal string? DigestOfFile(string name)
+    {
+        var digest = _digests.Result.DigestOf(name);
+        if (digest is null)
+            _lookups.Enqueue(Lookup.OfFile(name, exists: false));
+        return digest;
+    }
+
+    /// <summary>The path of a program; null if there is none.</summary>
+    internal string? FindTool(string tool, string? searchPath)
+    {
+        var lookup = Lookup.OfTool(tool, searchPath);
+        _lookups.Enqueue(lookup);
+        return lookup.Answer.Length > 0 ? lookup.Answer : null;
+    }
 
     internal async ValueTask<string?> DigestOfAsync(string name, CancellationToken cancellationToken)
     {

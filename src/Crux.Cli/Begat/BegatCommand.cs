@@ -151,17 +151,19 @@ internal sealed class BegatCommand(GlobalOptions options)
         try
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
+            var targets = parsed.GetValue(_why) is { } asked ? [asked] : parsed.GetValue(_targets) ?? [];
+            if (
+                session is null
+                && OnlySumsUp(run)
+                && IdleRecord.CountCurrent(parsed.GetValue(_directory)!, text, targets) is { } current
+            )
+                return BuildReport.AnswerIdle(run, current);
             var quiet = session?.For(
                 new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed)
             );
             using var shared = quiet is null ? null : await FlockCache.OpenAsync(session!, quiet, cancellationToken);
             using var files = new Workspace(parsed.GetValue(_directory)!);
-            var graph = BuildGraph.Read(
-                text,
-                parsed.GetValue(_why) is { } asked ? [asked] : parsed.GetValue(_targets) ?? [],
-                files.Glob,
-                files.Exists
-            );
+            var graph = BuildGraph.Read(text, targets, files.Glob, files.Exists);
             await using var remote = !parsed.GetValue(_remote)
                 ? null
                 : new RemoteWorkers(
@@ -174,7 +176,7 @@ internal sealed class BegatCommand(GlobalOptions options)
                 );
             return parsed.GetValue(_graph)
                 ? BuildReport.AnswerGraph(run, graph)
-                : await BuildAsync(run, graph, files, shared, remote, cancellationToken);
+                : await BuildAsync(run, text, graph, files, shared, remote, cancellationToken);
         }
         catch (BuildException problem) when (problem.Errors.Count > 0)
         {
@@ -193,8 +195,16 @@ internal sealed class BegatCommand(GlobalOptions options)
         }
     }
 
+    // Whether a build with nothing to do prints only its last line.
+    private bool OnlySumsUp(CommandRun run) =>
+        !run.IsJson
+        && !run.Parsed.GetValue(_graph)
+        && !run.Parsed.GetValue(_dryRun)
+        && run.Parsed.GetValue(_why) is null;
+
     private async Task<int> BuildAsync(
         CommandRun run,
+        string text,
         BuildGraph graph,
         Workspace files,
         FlockCache? shared,
@@ -222,6 +232,8 @@ internal sealed class BegatCommand(GlobalOptions options)
             Report = report.Show,
         };
         var results = await Builder.RunAsync(graph, files, settings, cancellationToken);
+        if (shared is null && OnlySumsUp(run))
+            files.NoteIdle(text, run.Parsed.GetValue(_targets) ?? [], results);
         var failed = results.Find(result => result.State == StepState.Failed);
         var publisher = shared?.CreatePublisher(files.Root, run.Parsed.GetValue(_publishOlder));
         foreach (var step in graph.Steps.Where(step => step.PublishAs is not null && failed is null && !isDryRun))

@@ -42,6 +42,13 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
             $"\"{Words.Printable(name).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
     }
 
+    /// <summary>Not for JSON, which names each step.</summary>
+    public static int AnswerIdle(CommandRun run, int steps)
+    {
+        run.Terminal.Out.WriteLine(SumUp(built: 0, fetched: 0, steps));
+        return ExitCode.Ok;
+    }
+
     public Func<BuildStep, string, CancellationToken, Task<T>> Announcing<T>(
         Func<BuildStep, string, CancellationToken, Task<T>> runRecipe
     ) =>
@@ -100,12 +107,16 @@ internal sealed class BuildReport(CommandRun run, int steps, bool isDryRun, bool
                 screen.Out.WriteLine(
                     isDryRun
                         ? $"{built} to build, {fetched} to fetch, {current} current."
-                        : $"{built} built, {fetched} fetched, {current} current.{string.Concat(published.Select(instance => $" Published {instance}."))}"
+                        : SumUp(built, fetched, current)
+                            + string.Concat(published.Select(instance => $" Published {instance}."))
                 )
         );
 
         int Count(StepState state) => results.Count(result => result.State == state);
     }
+
+    private static string SumUp(int built, int fetched, int current) =>
+        $"{built} built, {fetched} fetched, {current} current.";
 
     private static string NameOf(StepState state) => state.ToString().ToLowerInvariant();
 
