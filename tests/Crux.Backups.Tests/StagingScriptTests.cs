@@ -19,6 +19,7 @@ public sealed class StagingScriptTests : IDisposable
         "ln -f A B",
         "rm -rf A; ln -s ../b A; touch -h -d @5000 A",
         "chmod 750 A",
+        "touch -h -d @NUMBER A",
     ];
 
     private static readonly string[] Paths =
@@ -51,11 +52,13 @@ public sealed class StagingScriptTests : IDisposable
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task After_any_changes_a_frozen_pass_leaves_an_equal_copy(int seed)
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    public async Task After_any_changes_a_frozen_pass_leaves_an_equal_copy(int seed, bool hasHardLinks)
     {
+        var changes = Array.FindAll(Changes, it => hasHardLinks || !it.StartsWith("ln -f", StringComparison.Ordinal));
         var random = new Random(seed);
         using var stage = StartStage();
         await stage.StandardOutput.ReadLineAsync(Cancel);
@@ -64,7 +67,7 @@ public sealed class StagingScriptTests : IDisposable
             var steps = Enumerable
                 .Range(0, 8)
                 .Select(_ =>
-                    Changes[random.Next(Changes.Length)]
+                    changes[random.Next(changes.Length)]
                         .Replace("NUMBER", $"{random.Next(10_000)}")
                         .Replace("A", Paths[random.Next(Paths.Length)])
                         .Replace("B", Paths[random.Next(Paths.Length)])
@@ -84,6 +87,13 @@ public sealed class StagingScriptTests : IDisposable
             await RunAsync("", $"set -- .; {VolumeScripts.Flush} && echo yes") == "yes\n",
             "It needs ext4, XFS or Btrfs."
         );
+        // The running pass fails to copy one file, and the frozen one must not walk the trees.
+        const string Cp = """
+            #!/bin/sh
+            /bin/cp "$@" || exit
+            [ "$2" != -u ] || : >../copy/data/cut
+            """;
+        await RunAsync("", $"mkdir bin; cat >bin/cp <<'END'\n{Cp}\nEND\nchmod +x bin/cp");
         using var stage = StartStage();
         await stage.StandardOutput.ReadLineAsync(Cancel);
         await PassAsync(
@@ -91,7 +101,8 @@ public sealed class StagingScriptTests : IDisposable
             isFrozen: false,
             await RunAsync("source/data", $"echo 1 | tee same changed >cut; truncate -s 1G holes\n{Tick}")
         );
-        var before = await RunAsync("copy/data", "stat -c %.9Z same; : >cut");
+        var before = await RunAsync("copy/data", "stat -c %.9Z same");
+        Assert.Equal("", await RunAsync("copy/data", "cat cut"));
 
         await PassAsync(stage, isFrozen: true, await RunAsync("source/data", $"echo 2 >changed\n{Tick}"));
 
@@ -132,7 +143,11 @@ public sealed class StagingScriptTests : IDisposable
             new ProcessStartInfo(command[0], command[1..])
             {
                 WorkingDirectory = Path.Combine(_folder, folder),
-                Environment = { ["SOURCE"] = Path.Combine(_folder, "source") },
+                Environment =
+                {
+                    ["SOURCE"] = Path.Combine(_folder, "source"),
+                    ["PATH"] = $"{_folder}/bin:/usr/bin:/bin",
+                },
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
             }

@@ -65,6 +65,12 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         chown -R --reference=. new; find new -type f -exec mv -t files {} +; rmdir new; sync -f .
         """;
 
+    private const string FillMany = """
+        mkdir new idle; head -c 100K /dev/urandom | split -b 1K - new/
+        for folder in $(seq 1999); do mkdir idle/$folder; head -c 10000 /dev/urandom | split -b 100 - idle/$folder/; done
+        touch scatter; chown -R --reference=. .; mv new/* files; rmdir new; sync -f .
+        """;
+
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(3),
         Limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan SamplePeriod = TimeSpan.FromMilliseconds(100);
@@ -73,14 +79,25 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
 
     private FulcrumHost Other => flock.Nodes.Single(node => node != _home);
 
-    public static async Task<IReadOnlyList<Row>> MeasureAsync(int mebibytes, CancellationToken cancellationToken)
+    public static Task<IReadOnlyList<Row>> MeasureAsync(int mebibytes, CancellationToken cancellationToken) =>
+        MeasureAsync(costs => costs.RunAsync(mebibytes), cancellationToken);
+
+    public static Task<IReadOnlyList<Row>> MeasureManyFilesAsync(CancellationToken cancellationToken) =>
+        MeasureAsync(costs => costs.RunManyFilesAsync(), cancellationToken);
+
+    private static async Task<IReadOnlyList<Row>> MeasureAsync(
+        Func<MoveCosts, Task<IReadOnlyList<Row>>> run,
+        CancellationToken cancellationToken
+    )
     {
         await using var flock = await LabFlock.CreateAsync(2, cancellationToken);
         var crux = new CruxScheduler(flock);
         try
         {
             await crux.StartAsync(cancellationToken);
-            return await new MoveCosts(flock, crux, cancellationToken).RunAsync(mebibytes);
+            var costs = new MoveCosts(flock, crux, cancellationToken);
+            await costs.ApplyAsync();
+            return await run(costs);
         }
         finally
         {
@@ -103,13 +120,34 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
             aim is null || own / other <= aim
         );
 
-    private async Task<IReadOnlyList<Row>> RunAsync(int mebibytes)
+    private async Task ApplyAsync()
     {
         foreach (var (name, text) in new[] { ("server.py", Server), ("client.py", Client), ("store.khan", List) })
             await File.WriteAllTextAsync(flock.Lab.Directory.In(name), text + "\n", cancellationToken);
         await crux.CruxAsync(["apply", flock.Lab.Directory.In("store.khan"), "--wait"], cancellationToken);
         _home = flock.Nodes.Single(node => Directory.Exists(VolumeOn(node)));
+    }
 
+    private async Task<IReadOnlyList<Row>> RunManyFilesAsync()
+    {
+        await ShellAsync(_home, VolumeOn(_home), FillMany);
+        await crux.CruxAsync(["backup", "target", "set", flock.Lab.Directory.In("repository")], cancellationToken);
+        var restart = await TimeAsync(() => crux.CruxAsync(["restart", "store1", "--wait"], cancellationToken));
+        var snapshot = await TimeAsync(() => crux.CruxAsync(["volume", "snapshot", "store1.0"], cancellationToken));
+        var move = await TimeAsync(MoveAsync);
+        return [RowOf("a move", move), RowOf("a snapshot", snapshot)];
+
+        Row RowOf(string what, (double Gap, double Whole) seconds) =>
+            new(
+                $"the client's gap in {what} of 200,000 files of which 100 change, in one run",
+                Invariant($"{seconds.Gap:0.00} s of {seconds.Whole:0} s in all; {restart.Gap:0.00} s in a restart"),
+                "<= 3 s",
+                seconds.Gap <= 3
+            );
+    }
+
+    private async Task<IReadOnlyList<Row>> RunAsync(int mebibytes)
+    {
         await ShellAsync(_home, VolumeOn(_home), Fill, $"{mebibytes / 10}");
         var small = await MeasureMemoryAsync();
         await ShellAsync(_home, VolumeOn(_home), Fill, $"{mebibytes - (mebibytes / 10)}");

@@ -28,7 +28,9 @@ internal static class VolumeScripts
     /// <remarks>
     /// A program can set a file's size and time back, but not its inode and its ctime. So a pass deletes all but the files for which
     /// those are as before the last pass, and <c>cp</c> adds what is missing. Size and time must match too, because a copy may have failed.
-    /// Paths that are too long are left out, and a <see cref="TreeSurvey"/> names them.
+    /// That is checked after each running pass, so a frozen one walks only the source, and names to <c>cp</c> what is missing.
+    /// <c>tar</c> gives folders their attributes, which <c>cp</c> can't without their content. If a missing file has several names,
+    /// or anything fails, <c>cp</c> walks both trees. Paths that are too long are left out, and a <see cref="TreeSurvey"/> names them.
     /// </remarks>
     public const string Stage = $$"""
         set -e
@@ -38,28 +40,51 @@ internal static class VolumeScripts
         sample=$(find "$SOURCE/$1" -type f -size +0 -print -quit) || true
         if cp --reflink=always "$sample" "$1/sample" 2>/dev/null; then echo clones; else echo copies; fi
         rm -f "$1/sample"
-        : >"$work/copied"
+        cd "$work"
+        : >copied; : >lacking; : >extra
+        pass=0 is_compared=yes
+        shapes() { cut -z -d ' ' -f 3- | sort -z; }
+        paths() { grep -z "$1" | cut -z -d ' ' -f 4- | sort -z -u; }
+        compare() {
+          (cd "$copy"; find "$@" {{Shape}}) >held
+          sort -z -o held held
+          shapes <copied >expected
+          comm -z -23 expected held >lacking
+          comm -z -13 expected held >extra
+        }
+        copy_missing() {
+          [ "$(wc -c <"$work/missing")" -le {{MaxMissingBytes}} ] &&
+            [ -z "$(xargs -0 -r sh -c 'find "$@" -maxdepth 0 -links +1' sh <"$work/files")" ] &&
+            xargs -0 -r cp -a --parents -t "$copy" <"$work/files" &&
+            tar -c -f "$work/folders.tar" {{TarOptions}} --no-recursion --null -T "$work/folders" &&
+            tar -x -f "$work/folders.tar" {{TarOptions}} -p --delay-directory-restore -C "$copy"
+        }
         while read -r state since; do
+          pass=$((pass + 1))
+          [ -n "$is_compared" ] || compare "$@"
+          [ "$state" = frozen ] || (cd "$SOURCE"; {{Flush}}) || since=0
+          (cd "$SOURCE"; find "$@" \( -newerct "@$since" -printf "new $pass " -o -printf '%i %C@ ' \) {{Shape}}) 2>/dev/null |
+            sort -z >listed
+          comm -z -23 copied listed | shapes >old
+          { comm -z -23 old lacking; cat extra; } >stale
+          { comm -z -23 lacking old; comm -z -13 copied listed | shapes; } >missing
+          paths '^[^d]' <missing >files
+          { paths '^d' <missing; sed -z 's,/[^/]*$,,' files; } | sort -z -u >folders
+          { paths '^[^d]' <stale; paths '^d' <stale | comm -z -23 - folders; } >doomed
+          (cd "$copy"; xargs -0 -r rm -rf --) <doomed
+          mv listed copied
           cd "$SOURCE"
-          [ "$state" = frozen ] || ({{Flush}}) || since=0
-          find "$@" -type d -printf '0 0 d 0 0 %p\0' -o ! -newerct "@$since" -printf '%i %C@ %y %s %T@ %p\0' 2>/dev/null |
-            sort -z >"$work/listed"
-          comm -z -12 "$work/copied" "$work/listed" | cut -z -d ' ' -f 3- | sort -z >"$work/same"
-          cd "$copy"
-          find "$@" -mindepth 1 -type d -printf 'd 0 0 %p\0' -o -printf '%y %s %T@ %p\0' >"$work/held"
-          sort -z -o "$work/held" "$work/held"
-          comm -z -23 "$work/held" "$work/same" >"$work/stale"
-          cut -z -d ' ' -f 4- "$work/stale" >"$work/paths"
-          xargs -0 -r rm -rf -- <"$work/paths"
-          cd "$SOURCE"
-          if [ "$state" = frozen ]; then
+          if [ "$state" != frozen ]; then
+            cp -a -u --remove-destination -t "$copy" "$@" 2>/dev/null || true
+          elif ! copy_missing 2>/dev/null; then
+            (cd "$copy"; xargs -0 -r rm -f -- 2>/dev/null || true) <"$work/files"
             cp -a -u --remove-destination -t "$copy" "$@" 2>"$work/errors" || {
               [ $? = 1 ] && [ -s "$work/errors" ] && ! grep -v ': File name too long$' "$work/errors" >&2 || exit 1
             }
-          else
-            cp -a -u --remove-destination -t "$copy" "$@" 2>/dev/null || true
           fi
-          mv "$work/listed" "$work/copied"
+          cd "$work"
+          is_compared=
+          [ "$state" = frozen ] || { compare "$@"; is_compared=yes; }
           echo done
         done
         """;
@@ -86,6 +111,14 @@ internal static class VolumeScripts
           touch -h -m -d "@$time" "$1"
           touch -m -d "@$folder_time" "$folder"' sh
         """;
+
+    /// <summary>For <c>find</c>: an entry's type, size, time and path.</summary>
+    private const string Shape = @"\( -type d -printf 'd 0 %T@ %p\0' -o -printf '%y %s %T@ %p\0' \)";
+
+    private const string TarOptions = "--format=posix --numeric-owner --acls --xattrs --xattrs-include='*'";
+
+    /// <summary>If the list of what is missing is longer, one walk of both trees is faster.</summary>
+    private const string MaxMissingBytes = "2000000";
 
     /// <summary>Gives a new ctime to each file that has changed after a time.</summary>
     public static string MarkChanged(long sinceUnixSeconds) =>

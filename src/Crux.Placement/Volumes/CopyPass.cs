@@ -10,6 +10,7 @@ namespace Crux.Placement.Volumes;
 
 /// <summary>
 /// Brings an incoming copy up to date once. The old node lists its files, this one marks those that may differ, and rsync copies.
+/// If few entries differ, rsync gets their paths, and does not walk the volumes.
 /// </summary>
 /// <param name="received">Gets the size of each piece that arrives.</param>
 /// <param name="watch">Ends the pass when no program and no node has sent anything for its limit.</param>
@@ -27,7 +28,10 @@ internal sealed class CopyPass(
         Vanished = 24;
 
     private const int MaxLineBytes = 8 << 10,
+        BufferBytes = 64 << 10,
         MaxReasonLength = 300;
+
+    private bool _hasOwners;
 
     /// <exception cref="CopyException">A program has failed or stalled, or the last pass has left a difference.</exception>
     /// <exception cref="RpcException">The old node refuses, or can't be reached.</exception>
@@ -46,26 +50,54 @@ internal sealed class CopyPass(
 
     private async Task CopyAsync(bool isLast, CancellationToken cancellationToken)
     {
-        var hasOwners = await ListAsync(isLast, cancellationToken) && access.HasOwners;
+        var listing = await ListAsync(isLast, cancellationToken);
+        _hasOwners = listing.HasOwners && access.HasOwners;
         await MarkAsync(cancellationToken);
-        var copied = await SyncAsync(isLast ? CopyKind.Last : CopyKind.Early, hasOwners, cancellationToken);
+        // What a list that was cut short lacks would count as deleted.
+        var plan = listing is { TakesPaths: true, End.ExitCode: 0 } ? ledger.Plan : null;
+        var isClean =
+            (plan is { IsUsable: true } && await TryPlanAsync(plan, isLast, cancellationToken))
+            || await CopyAllAsync(isLast, cancellationToken);
+        ledger.EndPass(isClean && !isLast ? await SurveyAsync(cancellationToken) : null);
+    }
+
+    // False if anything goes wrong. The walk of all entries then mends it, or names the cause.
+    private async Task<bool> TryPlanAsync(CopyPlan plan, bool isLast, CancellationToken cancellationToken)
+    {
+        if (!plan.Surplus.IsEmpty && !await TryRemoveAsync(plan.Surplus, cancellationToken))
+            return false;
+        if (plan.Changed.IsEmpty)
+            return true;
+        var copied = await SyncAsync(isLast ? CopyKind.Last : CopyKind.Early, plan.Changed, cancellationToken);
+        if (!isLast)
+            return copied.ExitCode is 0 or Vanished;
+        if (copied.ExitCode != 0)
+            return false;
+        var compared = await SyncAsync(CopyKind.Comparison, plan.Changed, cancellationToken);
+        return compared.ExitCode == 0 && FindDifference(compared) is null;
+    }
+
+    // Returns whether rsync has copied all that it found.
+    private async Task<bool> CopyAllAsync(bool isLast, CancellationToken cancellationToken)
+    {
+        var copied = await SyncAsync(isLast ? CopyKind.Last : CopyKind.Early, paths: default, cancellationToken);
         // rsync gives no file its time that it has failed to copy, so the next pass copies that again.
         var isOvertaken = !isLast && copied.ExitCode is Partial or Vanished && !CopyCommands.WillRecur(copied.Messages);
         if (!isOvertaken)
             Demand(copied);
-        ledger.EndPass();
         if (!isLast)
-            return;
-        var compared = await SyncAsync(CopyKind.Comparison, hasOwners, cancellationToken);
+            return copied.ExitCode != Partial;
+        var compared = await SyncAsync(CopyKind.Comparison, paths: default, cancellationToken);
         Demand(compared);
-        if (
-            compared
-                .Messages.Split('\n')
-                .FirstOrDefault(line => line.StartsWith(CopyCommands.Difference, StringComparison.Ordinal)) is
-            { } first
-        )
+        if (FindDifference(compared) is { } first)
             throw new CopyException($"The copy {Shorten(first)}.", willRecur: true);
+        return true;
     }
+
+    private static string? FindDifference(VolumeRunEnd compared) =>
+        compared
+            .Messages.Split('\n')
+            .FirstOrDefault(line => line.StartsWith(CopyCommands.Difference, StringComparison.Ordinal));
 
     private static void Demand(VolumeRunEnd end)
     {
@@ -104,20 +136,45 @@ internal sealed class CopyPass(
             IsLast = isLast,
         };
 
-    // A file that is missing from the list counts as changed, so a failure of the program does no harm. Returns CopyPart.HasOwners.
-    private async Task<bool> ListAsync(bool isLast, CancellationToken cancellationToken)
+    // A file that is missing from the list counts as changed, so a failure of the program does no harm. Returns the last reply.
+    private async Task<CopyPart> ListAsync(bool isLast, CancellationToken cancellationToken)
     {
         ledger.BeginPass();
         var entries = new EntrySplitter(ledger.Add);
-        var hasOwners = false;
+        var last = new CopyPart();
         using var call = peer.ListFiles(RequestOf(isLast), cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             watch.Note();
             entries.Add(part.Data.Span);
-            hasOwners = part.HasOwners;
+            last = part;
         }
-        return hasOwners;
+        return last;
+    }
+
+    // Now, so that the last pass need not. Nothing else changes the copy. Null if it fails.
+    private async Task<HashList?> SurveyAsync(CancellationToken cancellationToken)
+    {
+        await using var process = await access.StartAsync(CopyCommands.Survey(duty), cancellationToken);
+        var held = new HashList();
+        var entries = new EntrySplitter(entry => held.Add(entry));
+        var buffer = new byte[BufferBytes];
+        while (await CopyStreams.ReadAsync(process, buffer, cancellationToken) is > 0 and var count)
+        {
+            watch.Note();
+            entries.Add(buffer.AsSpan(0, count));
+        }
+        return (await process.WaitAsync(cancellationToken)).ExitCode == 0 ? held : null;
+    }
+
+    private async Task<bool> TryRemoveAsync(ReadOnlyMemory<byte> paths, CancellationToken cancellationToken)
+    {
+        await using var process = await access.StartAsync(CopyCommands.Remove(duty), cancellationToken);
+        var isSent = await CopyStreams.TryWriteAsync(process, paths, cancellationToken);
+        process.EndInput();
+        var end = await process.WaitAsync(cancellationToken);
+        watch.Note();
+        return isSent && end.ExitCode == 0;
     }
 
     private async Task MarkAsync(CancellationToken cancellationToken)
@@ -128,15 +185,18 @@ internal sealed class CopyPass(
         );
         var changed = new ArrayBufferWriter<byte>();
         var isListed = false;
-        var paths = new EntrySplitter(path =>
+        var paths = new EntrySplitter(entry =>
         {
-            isListed = path.IsEmpty;
-            if (isListed || ledger.IsUnchanged(path))
+            isListed = entry.IsEmpty;
+            if (entry is not [var type, _, .. var path])
+                return;
+            ledger.Plan?.AddHeld(type, path);
+            if (type != 'f' || ledger.IsUnchanged(path))
                 return;
             changed.Write(path);
             changed.Write("\0"u8);
         });
-        var buffer = new byte[64 << 10];
+        var buffer = new byte[BufferBytes];
         while (!isListed && await CopyStreams.ReadAsync(process, buffer, cancellationToken) is > 0 and var count)
         {
             watch.Note();
@@ -148,9 +208,17 @@ internal sealed class CopyPass(
         Demand(await process.WaitAsync(cancellationToken));
     }
 
-    private async Task<VolumeRunEnd> SyncAsync(CopyKind kind, bool hasOwners, CancellationToken cancellationToken)
+    // Without paths, it copies all.
+    private async Task<VolumeRunEnd> SyncAsync(
+        CopyKind kind,
+        ReadOnlyMemory<byte> paths,
+        CancellationToken cancellationToken
+    )
     {
-        await using var client = await access.StartAsync(CopyCommands.Client(duty, kind, hasOwners), cancellationToken);
+        var run = CopyCommands.Client(duty, kind, _hasOwners, paths.Length);
+        await using var client = await access.StartAsync(run, cancellationToken);
+        if (!paths.IsEmpty)
+            await CopyStreams.TryWriteAsync(client, paths, cancellationToken);
         VolumeRunEnd? server = null;
         if (await ReadLineAsync(client, cancellationToken) is { } line)
         {

@@ -46,7 +46,7 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             var token = context.CancellationToken;
             if (!await requestStream.MoveNext(token) || requestStream.Current.Request is not { } request)
                 throw CallFault.Refused("The request names no move.");
-            var run = CopyCommands.Server(await FindDutyAsync(request, context), request)
+            var run = CopyCommands.Server(await FindDutyAsync(request, context), request, driver.Access!.HasOwners)
                 ?? throw CallFault.Refused(
                     $"It does not allow these options of rsync: {string.Join(' ', request.Options)}."
                 );
@@ -96,7 +96,17 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
     {
         await CopyStreams.SendAsync(process, replies, () => { }, cancellationToken);
         var end = await process.WaitAsync(cancellationToken);
-        await replies.WriteAsync(new CopyPart { End = end, HasOwners = driver.Access!.HasOwners }, cancellationToken);
+        // A launcher that gives volumes uids of their own also confines these programs.
+        var hasOwners = driver.Access!.HasOwners;
+        await replies.WriteAsync(
+            new CopyPart
+            {
+                End = end,
+                HasOwners = hasOwners,
+                TakesPaths = hasOwners,
+            },
+            cancellationToken
+        );
     }
 
     private async Task<MoveDuty> FindDutyAsync(CopyRequest request, ServerCallContext context)

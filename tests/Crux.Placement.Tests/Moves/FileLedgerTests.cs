@@ -34,6 +34,31 @@ public sealed class FileLedgerTests
     }
 
     [Fact]
+    public void A_plan_names_what_has_changed_has_several_names_or_was_not_copied_as_listed()
+    {
+        string[] shapes = ["d 1 0 755 1 ./v", "f 1 2 644 1 ./v/same", "f 2 2 644 1 ./v/linked", "f 1 2 644 1 ./v/cut"];
+        var listed = shapes.Select(shape => $"T 1 5.0 {shape}").ToArray();
+        var ledger = new FileLedger();
+        Unchanged(ledger, [.. listed, "T 2 5.0 f 1 2 644 1 ./v/edited", "T 3 5.0 f 1 2 644 1 ./v/kind"]);
+        Assert.Null(ledger.Plan);
+        var held = new HashList();
+        foreach (var shape in shapes[..3].Append("f 1 0 644 1 ./v/cut").Append("f 1 2 644 1 ./v/edited"))
+            held.Add(Encoding.UTF8.GetBytes(shape));
+        ledger.EndPass(held);
+
+        Unchanged(ledger, [.. listed, "T 2 5.1 f 1 2 644 1 ./v/edited", "U 3 5.1 d 1 0 755 1 ./v/kind"]);
+        var plan = ledger.Plan!;
+        foreach (var name in new[] { "same", "edited", "kind", "deleted" })
+            plan.AddHeld((byte)'f', Encoding.UTF8.GetBytes($"./v/{name}"));
+
+        Assert.Equal("v/linked\0v/cut\0v/edited\0v/kind\0", Encoding.UTF8.GetString(plan.Changed.Span));
+        Assert.Equal("./v/kind\0./v/deleted\0", Encoding.UTF8.GetString(plan.Surplus.Span));
+        // That pass has failed, so what the copy holds is unknown.
+        ledger.BeginPass();
+        Assert.Null(ledger.Plan);
+    }
+
+    [Fact]
     public void Entries_are_the_same_however_their_bytes_are_cut()
     {
         for (var seed = 0; seed < 100; seed++)
@@ -60,6 +85,7 @@ public sealed class FileLedgerTests
     [InlineData("-lLre.iLsfxCIvu", false)]
     [InlineData("--remove-source-files", false)]
     [InlineData("--files-from=/etc/passwd", false)]
+    [InlineData("--files-from=-", false)]
     [InlineData("../other", false)]
     public void The_old_node_allows_no_option_that_follows_a_link_names_a_path_or_changes_a_file(
         string option,
@@ -67,7 +93,7 @@ public sealed class FileLedgerTests
     ) =>
         Assert.Equal(
             isAllowed,
-            CopyCommands.Server(new MoveDuty(), new CopyRequest { Options = { option } }) is not null
+            CopyCommands.Server(new MoveDuty(), new CopyRequest { Options = { option } }, isConfined: false) is not null
         );
 
     private static string Unchanged(FileLedger ledger, params string[] entries)

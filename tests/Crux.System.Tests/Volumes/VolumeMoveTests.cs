@@ -17,6 +17,31 @@ public sealed class VolumeMoveTests
         while :; do mv -T real swap; mv -T other real; mv -T real other; mv -T swap real; sleep 0.02; done
         """;
 
+    // It makes all its changes when it is stopped, and sets back every time that it can.
+    private const string Sly = """
+        import mmap, os, signal, subprocess, sys
+        os.chdir(sys.argv[1])
+        def shell(script): subprocess.run(['sh', '-ec', script], check=True)
+        while os.path.exists('stopped'): signal.pause()
+        shell('''mkdir -p left/in right/in gone/deep was-folder quiet linked
+          for name in same left/in/a right/in/a gone/deep/b was-folder/c was-file mode marked unmarked linked/d single e f; do
+            echo $name | md5sum >$name; touch -d @5000 $name
+          done
+          echo first >mapped; ln linked/d quiet/d; ln e parted; ln -s same link''')
+        os.setxattr('unmarked', 'user.colour', b'red')
+        mapping = mmap.mmap(os.open('mapped', os.O_RDWR), 0)
+        mapping[:5] = b'again'
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+        shell('touch ready')
+        signal.sigwait([signal.SIGTERM])
+        mapping[:5] = b'third'
+        os.removexattr('unmarked', 'user.colour')
+        for name in 'marked', 'quiet': os.setxattr(name, 'user.colour', b'blue')
+        shell('''echo other | md5sum >same; mv left swap; mv right left; mv swap right; rm -r gone was-folder was-file
+          touch was-folder; mkdir -p was-file/empty; chmod 600 mode; mv linked renamed; ln single twin
+          rm parted; cp -p f parted; ln -sfn mode link; touch -d @5000 same; touch stopped''')
+        """;
+
     private const string Fill = """
         owner=$(stat -c %u .)
         mkdir -p tree/empty tree/closed; cd tree
@@ -85,6 +110,48 @@ public sealed class VolumeMoveTests
             "0 MiB free",
             await flock.CruxAsync(1, "volume", "move", BusyDatabase.Volume, "--to", target.Name, "--wait")
         );
+    }
+
+    [Fact, Trait("Length", "Long")]
+    public async Task The_last_pass_walks_no_tree_and_misses_no_change_that_was_made_after_the_pass_before_it()
+    {
+        await using var flock = await StartAsync();
+        var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
+        flock.Write("sly.py.in", Sly);
+        flock.Write(
+            "sly.khan",
+            """
+            run sly1 where name != "node3" {
+              exec "/usr/bin/python3" "sly.py" "${volume.data}"
+              file "sly.py" from "sly.py.in"
+              volume data
+            }
+            """
+        );
+        await shell.RunAsync("crux apply sly.khan --wait");
+        await shell.UntilAsync("find */launcher/volumes/sly1.0/data/ready ! -newerct '4 seconds ago' | grep ready");
+        var source = flock.Nodes.Single(node => Directory.Exists(PathOn(node)));
+        var target = flock.Nodes.First(node => node != source);
+        // Once the instance has stopped, the old node refuses to walk the volume.
+        flock.Write(
+            "rsync",
+            "#!/bin/sh\n[ ! -e data/stopped ] || echo \"$*\" | grep -q files-from || exit 9\nexec /usr/bin/rsync \"$@\"\n"
+        );
+        await new OperatorShell(flock, source, flock.Flock.Lab.Directory.FullName).RunAsync(
+            "mount -t tmpfs -o mode=755 programs /usr/local/bin; install rsync /usr/local/bin"
+        );
+
+        await shell.RunAsync("crux volume move sly1.0.data --wait");
+
+        const string All = """
+            find . -printf '%p %y %m %n %T@ %l\n' | sort; find . -type f -exec md5sum {} + | sort -k2
+            python3 -c 'import os; print([os.listxattr(name) for name in ("marked", "unmarked", "quiet")])'
+            """;
+        var moved = await shell.RunAsync($"cd {PathOn(target)}; cat mapped; {All}");
+        Assert.StartsWith("third", moved);
+        Assert.Equal(await shell.RunAsync($"cd {PathOn(source)}; cat mapped; {All}"), moved);
+
+        static string PathOn(FulcrumHost node) => Path.Combine(node.StateDirectory, "launcher/volumes/sly1.0/data");
     }
 
     // It waits for two minutes. CopyStallTests checks the same in virtual time.
