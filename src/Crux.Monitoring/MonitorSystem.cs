@@ -13,6 +13,7 @@ using Crux.Pastiche.Hosting;
 using Crux.Picket.Hosting;
 using Crux.Placement.Dean;
 using Crux.Placement.Proctor;
+using Crux.Scheduling.Proctor;
 using Crux.Services.Operator;
 using Crux.Store;
 using Microsoft.AspNetCore.Builder;
@@ -56,6 +57,8 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
         _levels = new(node.Clock);
         _overviews = new(node, placement);
         _log = log;
+        var gaps = new ServiceGaps();
+        node.Healthminder?.PlacedServices = () => gaps.Read(placement.FindSnapshot());
         _history = new(node, picket);
         _surveys = new(
             node,

@@ -34,7 +34,12 @@ public static class NodeErrors
             ),
             StatusCode.DeadlineExceeded => (
                 ExitCode.Timeout,
-                $"The node accepted the call but did not answer within {SpanText.Brief(options.Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
+                $"The node accepted the call but did not answer within {SpanText.Brief(options.Timeout)}. "
+                    + (
+                        facts.HasCommandLine
+                            ? "Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
+                            : "It may be overloaded or switched off. See 'journalctl -u fulcrum' there."
+                    )
                     + TimeoutAdvice.For(facts.Command, facts.CheckWith, facts.GivesOrders)
             ),
             StatusCode.InvalidArgument => (ExitCode.Usage, problem.Status.Detail),

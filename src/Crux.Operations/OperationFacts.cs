@@ -8,4 +8,8 @@ public sealed record OperationFacts(
     string? CheckWith = null,
     bool GivesOrders = false,
     bool TakesHorde = false
-);
+)
+{
+    /// <summary>False for a request of the API or the dashboard, whose reader can't add an option.</summary>
+    public bool HasCommandLine { get; init; } = true;
+}

@@ -50,7 +50,10 @@ internal sealed class ApiCall(HttpContext context, ApiTarget target, ApiRoute ro
             FailureGuard.RunAsync(
                 reply,
                 options,
-                setup.Facts,
+                setup.Facts with
+                {
+                    HasCommandLine = false,
+                },
                 token =>
                     route.Kind == RouteKind.View
                         ? ViewAsync(setup, reply, token)

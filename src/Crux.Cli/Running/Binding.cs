@@ -158,7 +158,11 @@ internal sealed class Binding<TRequest>(Func<Values, TRequest> read) : IBinding
                 }
                 catch (RpcException problem) when (IsSilence(problem) && !cancellationToken.IsCancellationRequested)
                 {
-                    var (code, message) = NodeErrors.Explain(problem, session.Options, new(Command: ""));
+                    var (code, message) = NodeErrors.Explain(
+                        problem,
+                        session.Options,
+                        new(Command: "") { HasCommandLine = reply is CommandRun }
+                    );
                     draft = reply.StartDraft();
                     draft.Fail(code, message);
                 }

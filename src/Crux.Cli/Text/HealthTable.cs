@@ -27,8 +27,8 @@ internal static class HealthTable
         foreach (var line in lines)
         {
             Cell[] first = isPlace
-                ? [new(line.Name, Tone.Strong), line.Node, Painted(line.State)]
-                : [new(line.Name, Tone.Strong), Painted(line.State), string.Create(CultureInfo.InvariantCulture, $"{line.Up}/{line.Expected}")];
+                ? [new(line.Name, Tone.Strong), line.Node, Painted(line.State, line.Up < line.Expected)]
+                : [new(line.Name, Tone.Strong), line.Condition.Length > 0 ? new(line.Condition, Tone.Warn) : Painted(line.State), Count(line)];
             table.Add([.. first, Percent(line), line.Timeline, line.Reason]);
         }
         table.Write(terminal);
@@ -51,7 +51,7 @@ internal static class HealthTable
         foreach (var (line, change) in changes)
         {
             var at = DateTimeOffset.FromUnixTimeMilliseconds(change.AtUnixMs).LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-            table.Add(at, line.Name, line.Node, Painted(change.State), change.Reason);
+            table.Add(at, line.Name, line.Node, Painted(change.State, change.FurtherDown > 0), change.Reason);
         }
         table.Write(terminal);
     }
@@ -59,6 +59,11 @@ internal static class HealthTable
     // Rounded down: 99.999 % is not all of it.
     private static string Percent(HealthLine line) =>
         HealthWords.Available(line.Tally) is { } part ? string.Create(CultureInfo.InvariantCulture, $"{Math.Floor(part * 10_000) / 100:0.00}%") : "";
+
+    private static string Count(HealthLine line) =>
+        line.State == HealthState.Unknown ? $"?/{line.Expected}" : string.Create(CultureInfo.InvariantCulture, $"{line.Up}/{line.Expected}");
+
+    private static Cell Painted(HealthState state, bool lacksSome) => state == HealthState.Up && lacksSome ? new("degraded", Tone.Warn) : Painted(state);
 
     private static Cell Painted(HealthState state) => new(
         HealthWords.Of(state), state switch { HealthState.Up => Tone.Good, HealthState.Down => Tone.Bad, HealthState.Left => Tone.Faint, _ => Tone.Warn });

@@ -17,6 +17,9 @@ public sealed record HealthLine
     /// <summary>How it stands now; of many the best that one of them does.</summary>
     public HealthState State { get; init; }
 
+    /// <summary>"crashing" or "degraded" where proctor says so of a service; otherwise empty.</summary>
+    public string Condition { get; init; } = "";
+
     /// <summary>Why, in words; empty where it is up or the line is about many.</summary>
     public string Reason { get; init; } = "";
 
@@ -37,4 +40,16 @@ public sealed record HealthLine
 
     /// <summary>The changes in the window and the one before it, where the line is about one place.</summary>
     public ImmutableArray<HealthChange> Changes { get; init; } = [];
+
+    /// <summary>The same line from a node that no leader keeps informed.</summary>
+    public HealthLine Unconfirmed() => State == HealthState.Left ? this : this with { State = HealthState.Unknown, Reason = "" };
+
+    /// <summary>A service's line with proctor's counts, in which an instance and its replacement are one.</summary>
+    internal HealthLine CountedBy(PlacedService? service) => service is not { Wanted: > 0 } ? this : this with
+    {
+        State = service.Serving > 0 ? HealthState.Up : HealthState.Down,
+        Condition = service.Condition,
+        Up = service.Serving,
+        Expected = service.Wanted,
+    };
 }

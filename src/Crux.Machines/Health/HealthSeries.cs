@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Crux.Machines.Registry;
 
 namespace Crux.Machines.Health;
 
@@ -23,6 +24,17 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
     /// <summary>The points that are there.</summary>
     public IEnumerable<string> PointIds => _points.Select(point => point.Key);
 
+    /// <summary>The point that stands for the instances that proctor misses here; null if there is none.</summary>
+    public string? GapId => _points.Find(IsGap).Key;
+
+    /// <summary>How many instances it has or should have now.</summary>
+    public int Expected => Last.State switch
+    {
+        HealthState.Left => 0,
+        HealthState.Unknown => Math.Max(1, _points.Count(point => !IsGap(point))),
+        _ => 1 + Last.FurtherUp + Last.FurtherDown,
+    };
+
     /// <summary>How it stands, and since when.</summary>
     public HealthChange Last => _changes.Count > 0 ? _changes[^1] : default;
 
@@ -41,6 +53,10 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
     public int Take(HealthRecord record, int maxChanges)
     {
         NodeName = record.NodeName;
+        var isGap = PlaceGap.CountOf(record.InstanceId) > 0;
+        // A place has one gap. The loss of its node ends that too, so that the loss is on record with its own reason.
+        if (isGap || record is { Kind: HealthRecordKind.Gone, Reason: GoneEntry.LeftView })
+            _points.RemoveAll(IsGap);
         var index = Find(record.InstanceId);
         if (record.Kind == HealthRecordKind.There && index < 0)
             _points.Add(new(record.InstanceId, record.State));
@@ -50,10 +66,14 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
             _points.RemoveAt(index);
         IsOutOfSight = record.Kind switch { HealthRecordKind.OutOfSight => true, HealthRecordKind.InSight => false, _ => IsOutOfSight && HasPoints };
         var state = HasPoints ? IsOutOfSight ? HealthState.Unknown : _points.Max(point => Rank(point.Value)).State : record.State;
-        if (_changes.Count > 0 && _changes[^1].State == state)
+        var up = state == HealthState.Up ? _points.Count(point => point.Value == HealthState.Up) : 0;
+        var down = state == HealthState.Unknown ? 0 : PlaceGap.CountOf(GapId ?? "");
+        var reason = down > 0 && !isGap ? Last.Reason : state == HealthState.Up && down == 0 ? "" : record.Reason;
+        var change = new HealthChange(record.AtUnixMs, state, reason, Math.Max(0, up - 1), state == HealthState.Down ? Math.Max(0, down - 1) : down);
+        if (_changes.Count > 0 && _changes[^1].StandsLike(change))
             return 0;
         SetBack(record.AtUnixMs);
-        _changes.Add(new(record.AtUnixMs, state, state == HealthState.Up ? "" : record.Reason));
+        _changes.Add(change);
         return 1 - Fold(maxChanges);
     }
 
@@ -66,7 +86,7 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
         if (_rolled is not null || (older.Count == 0 && (earlier.Rolled is null || earlier.Rolled.UntilUnixMs > from)))
             return 0;
         var before = _changes.Count;
-        if (older.Count > 0 && _changes.Count > 0 && older[^1].State == _changes[0].State)
+        if (older.Count > 0 && _changes.Count > 0 && older[^1].StandsLike(_changes[0]))
             _changes.RemoveAt(0);
         _changes.InsertRange(0, older);
         _rolled = earlier.Rolled;
@@ -123,12 +143,13 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
     /// <summary>The changes after <paramref name="from"/>, and the one that was in force then.</summary>
     public ImmutableArray<HealthChange> Since(long from)
     {
-        var first = _changes.FindLastIndex(change => change.AtUnixMs <= from);
-        return [.. _changes.Skip(Math.Max(0, first))];
+        var told = Told().ToList();
+        var first = told.FindLastIndex(change => change.AtUnixMs <= from);
+        return [.. told.Skip(Math.Max(0, first))];
     }
 
     /// <summary>How many changes fell into the time from <paramref name="from"/> on, those included that were rolled up.</summary>
-    public int CountSince(long from) => _changes.Count(change => change.AtUnixMs > from) + (_rolled is { } rolled && rolled.UntilUnixMs > from ? rolled.Changes : 0);
+    public int CountSince(long from) => Told().Count(change => change.AtUnixMs > from) + (_rolled is { } rolled && rolled.UntilUnixMs > from ? rolled.Changes : 0);
 
     /// <summary>Marks each of the equal pieces of a window with the states that occur in it, and tallies the window.</summary>
     public HealthTally Survey(long from, long until, Span<HealthMarks> pieces)
@@ -137,7 +158,7 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
         if (_rolled is { } rolled && rolled.UntilUnixMs > from)
         {
             var begin = Math.Max(from, rolled.FromUnixMs);
-            tally += rolled.Tally.Share(rolled.UntilUnixMs - begin);
+            tally += rolled.Tally.Share(rolled.UntilUnixMs - begin, rolled.UntilUnixMs - rolled.FromUnixMs);
             Mark(begin, rolled.UntilUnixMs, rolled.Tally.Marks, from, until, pieces);
         }
         for (var i = 0; i < _changes.Count; i++)
@@ -146,8 +167,9 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
             var end = i + 1 < _changes.Count ? Math.Min(until, _changes[i + 1].AtUnixMs) : until;
             if (end <= begin)
                 continue;
-            tally = tally.Plus(_changes[i].State, end - begin);
-            Mark(begin, end, default(HealthMarks).With(_changes[i].State), from, until, pieces);
+            var part = _changes[i].TallyOver(end - begin);
+            tally += part;
+            Mark(begin, end, part.Marks, from, until, pieces);
         }
         return tally;
     }
@@ -172,7 +194,7 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
         if (_rolled is not { } rolled || rolled.UntilUnixMs <= at)
             return;
         var from = Math.Min(rolled.FromUnixMs, at);
-        _rolled = new(from, at, rolled.Tally.Share(at - from), rolled.Changes);
+        _rolled = new(from, at, rolled.Tally.Share(at - from, rolled.UntilUnixMs - rolled.FromUnixMs), rolled.Changes);
     }
 
     // The oldest change and the time until the next one go into what is rolled up.
@@ -185,12 +207,18 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
             _rolled ??= new(oldest.AtUnixMs, oldest.AtUnixMs, default, 0);
             _rolled = _rolled with
             {
-                UntilUnixMs = next.AtUnixMs, Tally = _rolled.Tally.Plus(oldest.State, next.AtUnixMs - oldest.AtUnixMs), Changes = _rolled.Changes + 1,
+                UntilUnixMs = next.AtUnixMs, Tally = _rolled.Tally + oldest.TallyOver(next.AtUnixMs - oldest.AtUnixMs), Changes = _rolled.Changes + 1,
             };
             _changes.RemoveAt(0);
         }
         return folded;
     }
+
+    // That one more instance serves beside others is no news.
+    private IEnumerable<HealthChange> Told() =>
+        _changes.Where((change, i) => i == 0 || (change.State, change.FurtherDown) != (_changes[i - 1].State, _changes[i - 1].FurtherDown));
+
+    private static bool IsGap(KeyValuePair<string, HealthState> point) => PlaceGap.CountOf(point.Key) > 0;
 
     private int Find(string instanceId) => _points.FindIndex(point => point.Key == instanceId);
 

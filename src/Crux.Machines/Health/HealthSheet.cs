@@ -11,6 +11,8 @@ internal sealed class HealthSheet(HealthQuestion question, string group)
     /// <summary>One history more. Of those of one place, the present one comes last.</summary>
     public void Add(HealthSeries series)
     {
+        if (question.Level == HealthLevel.Node && series.Subject.Node == default)
+            return;
         Array.Clear(_pieces);
         var tally = series.Survey(question.FromUnixMs, question.UntilUnixMs, _pieces);
         // Where a clock that was ahead said how it stands, it has no time in a window that ends now, and is there all the same.
@@ -49,10 +51,10 @@ internal sealed class HealthSheet(HealthQuestion question, string group)
             for (var i = 0; i < marks.Length; i++)
                 _marks[i] |= marks[i];
             var state = series.Last.State;
-            _up += state == HealthState.Up ? 1 : 0;
+            _up += state == HealthState.Up ? 1 + series.Last.FurtherUp : 0;
             _draining += state == HealthState.Draining ? 1 : 0;
             _unknown += state == HealthState.Unknown ? 1 : 0;
-            _expected += state == HealthState.Left ? 0 : 1;
+            _expected += series.Expected;
             _changes += series.CountSince(from);
             _last = series;
             _count++;

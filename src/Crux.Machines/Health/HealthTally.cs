@@ -21,9 +21,8 @@ public readonly record struct HealthTally(long UnknownMs, long UpMs, long Draini
     });
 
     /// <summary>The part of it that fell into a part of its time, as if it had been spread evenly.</summary>
-    public HealthTally Share(long ms)
+    public HealthTally Share(long ms, long total)
     {
-        var total = TotalMs;
         return ms >= total || total <= 0 ? this : new(Part(UnknownMs), Part(UpMs), Part(DrainingMs), Part(DownMs), Part(LeftMs));
 
         long Part(long of) => (long)((Int128)of * ms / total);

@@ -13,6 +13,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     private readonly SortedDictionary<HealthSubject, HealthSeries> _series = [];
     private readonly SortedSet<NodeId> _outOfSight = [];
     private readonly MissingPlaces _missing = new();
+    private readonly GapPlan _gaps = new();
     private (ulong Edition, ulong Sequence)? _former;
     // What an earlier run of this node kept, while this run has to ask first whether others know what came after.
     private HealthBook? _earlier;
@@ -91,11 +92,23 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
         foreach (var series in _series.Values.Where(series => !registry.Unheard.Contains(series.Subject.Node)))
         {
             var reason = registry.View.Find(series.Subject.Node) is null ? GoneEntry.LeftView : Missed;
-            foreach (var id in series.PointIds.Where(id => !there.Contains((new EntryKey(series.Subject.Node, id), series.Subject.Instance)) && !IsAwaited(series.Subject, id)).ToList())
+            foreach (var id in series.PointIds.Where(id => id != series.GapId && !there.Contains((new EntryKey(series.Subject.Node, id), series.Subject.Instance)) && !IsAwaited(series.Subject, id)).ToList())
                 Record(atUnixMs, series.Subject, series.NodeName, id, HealthRecordKind.Gone, HealthState.Down, reason, records);
         }
         foreach (var entry in further)
             Replace(atUnixMs, entry, records);
+    }
+
+    /// <summary>Brings the record into line with proctor: an instance that it misses is down, also if it has never registered, and no other is.</summary>
+    public void Expect(long atUnixMs, IReadOnlyDictionary<string, PlacedService> services, List<HealthRecord> records)
+    {
+        var gaps = _gaps.ListGaps(atUnixMs, services, _missing);
+        foreach (var gap in gaps)
+            Record(atUnixMs, gap.Subject, gap.NodeName, gap.PointId, HealthRecordKind.There, HealthState.Down, gap.Reason, records);
+        foreach (var subject in _missing.WithGap.Except(gaps.Select(gap => gap.Subject)).ToList())
+            Record(atUnixMs, subject, _series[subject].NodeName, _series[subject].GapId!, HealthRecordKind.Gone, HealthState.Left, NotExpected, records);
+        foreach (var subject in _gaps.ListVacated(atUnixMs, services, _missing))
+            Vacate(atUnixMs, subject, NotExpected, records);
     }
 
     /// <summary>This node leads from now on: the records that follow are of a new edition, since nobody else's can be.</summary>
@@ -264,15 +277,17 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     }
 
     /// <summary>What a window of the past looked like. Lines are ordered by name; nothing on record in it means no line.</summary>
-    public ImmutableArray<HealthLine> Report(HealthQuestion question)
+    public ImmutableArray<HealthLine> Report(HealthQuestion question, IReadOnlyDictionary<string, PlacedService>? services = null)
     {
         var sheet = new HealthSheet(question, group);
         foreach (var series in FormerNodes.Merge(_series.Values, question))
             sheet.Add(series);
-        return [.. sheet.Lines()];
+        var isOfServices = question is { Level: HealthLevel.Service, Version: "", Node: "" };
+        return [.. sheet.Lines().Select(line => line.CountedBy(isOfServices ? services?.GetValueOrDefault(line.Name) : null))];
     }
 
     internal const string OutOfSight = "its node can't be reached";
+    internal const string NotExpected = "it is no longer expected here";
     internal const string NotKept = "nobody kept the record";
     internal const string NotBack = "it did not come back";
     internal const string Missed = "it went while the leader changed";
@@ -292,9 +307,12 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     // Otherwise each node on which a service has crashed would count as down for as long as the record lasts.
     private void Replace(long at, ServiceEntry successor, List<HealthRecord> records)
     {
-        if (_missing.FindOldest(successor.Instance.Api) is not { } subject)
-            return;
-        var reason = $"replaced on {successor.NodeName}";
+        if (_missing.FindOldest(successor.Instance.Api) is { } subject)
+            Vacate(at, subject, $"replaced on {successor.NodeName}", records);
+    }
+
+    private void Vacate(long at, HealthSubject subject, string reason, List<HealthRecord> records)
+    {
         var record = new HealthRecord(Sequence + 1, at, subject, _series[subject].NodeName, "", HealthRecordKind.Gone, HealthState.Left, reason);
         Apply(record);
         records.Add(record);

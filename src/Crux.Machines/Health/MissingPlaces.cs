@@ -6,6 +6,15 @@ internal sealed class MissingPlaces
 {
     private readonly Dictionary<HealthSubject, long> _since = [];
     private readonly Dictionary<string, SortedSet<(long SinceUnixMs, HealthSubject Subject)>> _byApi = [];
+    private readonly SortedSet<HealthSubject> _withGap = [];
+
+    /// <summary>In a fixed order.</summary>
+    public IEnumerable<HealthSubject> All => _since.Keys.Order();
+
+    /// <summary>The places that have a <see cref="PlaceGap"/>. They are not among the others: proctor says when their outage ends.</summary>
+    public IReadOnlyCollection<HealthSubject> WithGap => _withGap;
+
+    public long SinceOf(HealthSubject subject) => _since[subject];
 
     public bool Contains(HealthSubject subject) => _since.ContainsKey(subject);
 
@@ -16,6 +25,8 @@ internal sealed class MissingPlaces
     public void Note(HealthSeries series)
     {
         Remove(series.Subject);
+        if (series.GapId is not null)
+            _withGap.Add(series.Subject);
         if (series is not { HasPoints: false, Last.State: HealthState.Down })
             return;
         var api = series.Subject.Instance.Api;
@@ -26,6 +37,7 @@ internal sealed class MissingPlaces
 
     public void Remove(HealthSubject subject)
     {
+        _withGap.Remove(subject);
         if (!_since.Remove(subject, out var since))
             return;
         var places = _byApi[subject.Instance.Api];
@@ -36,6 +48,7 @@ internal sealed class MissingPlaces
 
     public void Clear()
     {
+        _withGap.Clear();
         _since.Clear();
         _byApi.Clear();
     }

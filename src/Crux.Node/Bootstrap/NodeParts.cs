@@ -96,6 +96,7 @@ internal sealed class NodeParts : IAsyncDisposable
             Orders = _desk,
             Operators = _operators,
             Heartbeater = Heartbeater,
+            Healthminder = Healthminder,
             Reeve = Reeve,
             Rules = board,
             Calls = new CallLog(clock.Time),

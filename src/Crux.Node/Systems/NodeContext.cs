@@ -39,6 +39,9 @@ public sealed class NodeContext
     /// <summary>Registers this node's services.</summary>
     public required HeartbeaterDriver Heartbeater { get; init; }
 
+    /// <summary>Keeps the availability history; null on a node without one.</summary>
+    public HealthminderDriver? Healthminder { get; init; }
+
     /// <summary>This node's part of the registry.</summary>
     public required ReeveDriver Reeve { get; init; }
 

@@ -1,4 +1,5 @@
 using Crux.Monitoring.Alerts;
+using Crux.Operations.Services;
 
 namespace Crux.Operations.Alerts;
 
@@ -12,4 +13,14 @@ public sealed record AlertChoice(IReadOnlyList<string> Lists, IReadOnlyList<stri
             Lists = { Lists.Select(node.Qualify) },
             Kinds = { Kinds },
         };
+
+    /// <summary>It is no error, because a list may be applied later.</summary>
+    public async Task WarnOfUnknownListsAsync(Session session, CancellationToken cancellationToken)
+    {
+        if (Lists.Count == 0)
+            return;
+        var known = await new PlacementClient(session).GetListsAsync("", cancellationToken);
+        foreach (var name in Lists.Where(name => !known.Exists(list => list.Name == session.Node.Qualify(name))))
+            session.Warn($"No list is called '{name}', so that filter matches nothing now. See 'crux lists'.");
+    }
 }

@@ -43,7 +43,11 @@ public static class AlertReceivers
             Url = url,
             Salt = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(SaltBytes)),
         };
-        return ReceiverJson.Of(await DeskOf(session).AddAsync(request, node.WithinElection(cancellationToken)));
+        var added = await DeskOf(session).AddAsync(request, node.WithinElection(cancellationToken));
+        if (added.Replaced)
+            session.Warn($"This has replaced the receiver {entry.Name}, with its URL, its filter and any mute.");
+        await entry.Choice.WarnOfUnknownListsAsync(session, cancellationToken);
+        return ReceiverJson.Of(added);
     }
 
     public static async Task<Outcome<AlertsJson>> ListAsync(

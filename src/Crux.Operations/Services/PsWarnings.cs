@@ -74,7 +74,9 @@ internal sealed class PsWarnings
         if (service.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
             yield return $"The last update of {service.Name} was reverted. See 'crux update status {service.Name}'.";
         if (service.Crashing)
-            yield return $"{service.Name} keeps crashing. {why}";
+            yield return service.Serving >= service.Wanted
+                ? $"{service.Name} has served for under a minute since repeated crashes. {why}"
+                : $"{service.Name} keeps crashing. {why}";
         if (service.Unplaced > 0)
             yield return $"No node can take {service.Unplaced} of the {wanted} of {service.Name}. {why}";
         else if (service.WaitsFor.Length > 0)

@@ -3,6 +3,7 @@ using Crux.Intent.Snapshots;
 using Crux.Placement.Dean;
 using Crux.Placement.Operations;
 using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 using Crux.Store;
 
 namespace Crux.Placement.Proctor;
@@ -29,6 +30,9 @@ public sealed class PlacementView
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken) =>
         FindState(request) ?? await _queries.GetStateAsync(request, cancellationToken);
+
+    /// <summary>Proctor's last step if it runs on this node, and else null.</summary>
+    public ProctorSnapshot? FindSnapshot() => _proctor.FindDriver()?.Deans.Snapshot;
 
     /// <summary>This node's instances.</summary>
     public IEnumerable<InstanceState> ListOwn(StateRequest request) =>

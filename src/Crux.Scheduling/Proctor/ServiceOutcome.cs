@@ -98,6 +98,9 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     public bool ReadsAbsentNodes =>
         Plan is null or { Service.Program: { IsJob: true } or { HasStorage: true } or { NamedVolumes.Count: > 0 } };
 
+    /// <summary>Whether an instance counts in <see cref="ServingIndexes"/>.</summary>
+    public bool Serves(PlacedInstance instance) => IsServer ? instance.IsServing : instance.IsReady;
+
     /// <summary>Whether it could use room that another service frees.</summary>
     public bool LacksRoom => Plan is { Unplaced: > 0 } or { Misplaced.Count: > 0 };
 }

@@ -80,10 +80,7 @@ internal sealed class ServiceStepper(
                 situation.Now
             ),
             ReadyIndexes = ready,
-            ServingIndexes = assigned
-                .Where(it => outcome.IsServer ? it.IsServing : it.IsReady)
-                .DistinctBy(it => it.Assignment.Index)
-                .Count(),
+            ServingIndexes = assigned.Where(outcome.Serves).DistinctBy(it => it.Assignment.Index).Count(),
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,

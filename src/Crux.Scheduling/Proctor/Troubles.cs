@@ -201,6 +201,7 @@ internal static class Troubles
             Subject = name,
             Service = name,
             Down = outcome.ServingIndexes == 0,
+            Recovering = outcome.ServingIndexes >= wanted,
             Changing = !HasFailure(outcome, situation),
             Text =
                 $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
@@ -211,13 +212,12 @@ internal static class Troubles
     private static bool HasFailure(ServiceOutcome outcome, Situation situation) =>
         outcome.Plan!.Unplaced > 0
         || situation.Health[outcome.Name].Crashing.Count > 0
-        || situation
-            .Book.InstancesOf(outcome.Name)
-            .Any(it =>
-                InstanceStates.IsTroubled(it.State)
-                || it is { State: InstanceStates.Starting, Report.Status.Restarts: > 0 }
-                || (it.State == InstanceStates.Exited && outcome.IsServer)
-            );
+        || situation.Book.InstancesOf(outcome.Name).Any(it => HasFailed(it, outcome));
+
+    public static bool HasFailed(PlacedInstance instance, ServiceOutcome outcome) =>
+        InstanceStates.IsTroubled(instance.State)
+        || instance is { State: InstanceStates.Starting, Report.Status.Restarts: > 0 }
+        || (instance.State == InstanceStates.Exited && outcome.IsServer);
 
     private static Trouble OfKernel(PlacedInstance instance, Situation situation) =>
         new()
@@ -234,7 +234,7 @@ internal static class Troubles
     {
         var instances = situation.Book.InstancesOf(outcome.Name);
         var crashing = situation.Health[outcome.Name].Crashing;
-        if (instances.FirstOrDefault(instance => crashing.Contains(instance.Assignment.Id)) is { } worst)
+        if (instances.Where(it => crashing.Contains(it.Assignment.Id)).MinBy(it => it.IsServing) is { } worst)
             return DescribeCrashing(worst, situation);
         if (instances.FirstOrDefault(instance => InstanceStates.IsTroubled(instance.State)) is { } troubled)
             return Describe(troubled, situation);
@@ -263,9 +263,12 @@ internal static class Troubles
         + (situation.Book.Nodes.GetValueOrDefault(instance.Node)?.Inventory.Name ?? "a lost node");
 
     private static string DescribeCrashing(PlacedInstance instance, Situation situation) =>
-        $"{LabelOf(instance, situation)} keeps crashing: {instance.Report?.Status.LastExit}".TrimEnd(' ', ':');
+        (
+            $"{LabelOf(instance, situation)} {(instance.IsServing ? "has served for under a minute since repeated crashes" : "keeps crashing")}: "
+            + instance.Report?.Status.LastExit
+        ).TrimEnd(' ', ':');
 
-    private static string Describe(PlacedInstance instance, Situation situation)
+    public static string Describe(PlacedInstance instance, Situation situation)
     {
         var state = instance.State switch
         {

@@ -85,7 +85,10 @@ internal static class HealthBookShape
         UnknownMs = tally.UnknownMs, UpMs = tally.UpMs, DrainingMs = tally.DrainingMs, DownMs = tally.DownMs, LeftMs = tally.LeftMs,
     };
 
-    public static Protos.HealthChange ToProto(HealthChange change) => new() { AtUnixMs = change.AtUnixMs, State = (Protos.HealthState)change.State, Reason = change.Reason };
+    public static Protos.HealthChange ToProto(HealthChange change) => new()
+    {
+        AtUnixMs = change.AtUnixMs, State = (Protos.HealthState)change.State, Reason = change.Reason, FurtherUp = (uint)change.FurtherUp, FurtherDown = (uint)change.FurtherDown,
+    };
 
     private static Protos.HealthHistory ToProto(HealthHistory history)
     {
@@ -112,7 +115,7 @@ internal static class HealthBookShape
         var last = 0L;
         foreach (var change in message.Changes)
         {
-            if (change.AtUnixMs < last || change.AtUnixMs > LastUnixMs)
+            if (change.AtUnixMs < last || change.AtUnixMs > LastUnixMs || Math.Max(change.FurtherUp, change.FurtherDown) > int.MaxValue)
                 return false;
             last = change.AtUnixMs;
         }
@@ -131,7 +134,7 @@ internal static class HealthBookShape
             [.. message.Points.OrderBy(point => point.Key, StringComparer.Ordinal).Select(point => KeyValuePair.Create(point.Key, ReadState(point.Value)))],
             message.OutOfSight,
             message.Rolled is { } rolled ? new RolledHistory(rolled.FromUnixMs, rolled.UntilUnixMs, Read(rolled.Tally), (int)Math.Min(rolled.Changes, int.MaxValue)) : null,
-            [.. message.Changes.Select(change => new HealthChange(change.AtUnixMs, ReadState(change.State), Cut(change.Reason, words)))]);
+            [.. message.Changes.Select(change => new HealthChange(change.AtUnixMs, ReadState(change.State), Cut(change.Reason, words), (int)change.FurtherUp, (int)change.FurtherDown))]);
 
     private static HealthTally Read(Protos.HealthTally? tally) =>
         tally is null ? default : new HealthTally(tally.UnknownMs, tally.UpMs, tally.DrainingMs, tally.DownMs, tally.LeftMs);

@@ -24,7 +24,7 @@ internal sealed class HealthDeskService(HealthminderDriver driver, IGroupView vi
             var note = leads ? driver.NotKept ?? "" : since == long.MaxValue
                 ? $"nobody leads who could answer, and {name} keeps no copy of the history: ask again in a moment, or on a node that votes"
                 : $"nobody leads who could answer; this is what {name} has on record";
-            parts = [.. HealthQuestionShape.ToParts(question, lines, since, name, note)];
+            parts = [.. HealthQuestionShape.ToParts(question, leads ? lines : [.. lines.Select(line => line.Unconfirmed())], since, name, note)];
         }
         // This node's own disk is told of as well: whoever asks here may be the one to make room.
         if (parts[0].Note.Length == 0 && driver.NotKept is { } notKept)

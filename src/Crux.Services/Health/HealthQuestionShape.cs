@@ -70,6 +70,7 @@ internal static class HealthQuestionShape
             Name = line.Name,
             Node = line.Node,
             State = (Protos.HealthState)line.State,
+            Condition = line.Condition,
             Reason = line.Reason,
             Up = (uint)line.Up,
             Expected = (uint)line.Expected,

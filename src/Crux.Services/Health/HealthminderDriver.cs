@@ -25,6 +25,9 @@ public sealed class HealthminderDriver : IAsyncDisposable
     /// <summary>Time between two looks for what is too old to be told.</summary>
     public static readonly TimeSpan ForgetPeriod = TimeSpan.FromMinutes(10);
 
+    /// <summary>Time between two looks at <see cref="PlacedServices"/>.</summary>
+    private static readonly TimeSpan ExpectPeriod = TimeSpan.FromMilliseconds(500);
+
     /// <summary>A smaller step of the wall clock is ignored.</summary>
     private const long SmallestStepMs = 1000;
 
@@ -41,7 +44,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
     private readonly CautiousDate _date;
     private readonly MachineLoop _loop;
     private Task _following = Task.CompletedTask;
-    private Instant _forgetDue, _missDue = Instant.Never;
+    private Instant _forgetDue, _missDue = Instant.Never, _expectDue = Instant.Never;
     private volatile bool _leads, _follows;
     private (Instant At, long UnixMs)? _apart;
     private (Instant At, long UnixMs) _dated;
@@ -63,7 +66,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
         // After that long, what came before a jump is too old by either clock.
         _date = new CautiousDate(clock, options.Retention);
         _forgetDue = clock.Now() + ForgetPeriod;
-        _loop = new MachineLoop(clock, Tick, () => Instant.Min(_forgetDue, _missDue));
+        _loop = new MachineLoop(clock, Tick, () => Instant.Min(_forgetDue, Instant.Min(_missDue, _expectDue)));
         _link = new HealthminderLink(view, peers, clock, _reporter, this);
         if (journal is null)
             return;
@@ -73,6 +76,9 @@ public sealed class HealthminderDriver : IAsyncDisposable
 
     /// <summary>Ends when the driver stops; faults where an invariant broke, which should stop the host.</summary>
     public Task Completion => _loop.Completion;
+
+    /// <summary>Reads proctor's counts by api, or null while it has none. Set it before <see cref="Start"/>. Only the loop calls it.</summary>
+    public Func<IReadOnlyDictionary<string, PlacedService>?>? PlacedServices { get; set; }
 
     /// <summary>Starts to follow the flock's leader.</summary>
     public void Start()
@@ -89,7 +95,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
             _ =>
             {
                 FollowClock();
-                return (_machine.Report(question), _machine.SinceUnixMs, _leads);
+                return (_machine.Report(question, _leads ? Expect() : null), _machine.SinceUnixMs, _leads);
             },
             cancellationToken);
 
@@ -278,6 +284,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
         if (_apart is { } apart && _clock.Now() - apart.At > ComeBackLimit)
             _machine.Remember(apart.UnixMs);
         (_leads, _apart, _dated) = (true, null, (_clock.Now(), NowUnixMs));
+        _expectDue = PlacedServices is null ? Instant.Never : _clock.Now() + ExpectPeriod;
         _led.TrySetResult();
         _machine.Lead(NewEdition());
         _reporter.Leads(_machine.Count);
@@ -311,8 +318,22 @@ public sealed class HealthminderDriver : IAsyncDisposable
     private void See(GroupSnapshot view) =>
         _machine.See(NowUnixMs, [.. view.Members.Where(member => member.Status == MemberStatus.Unreachable).Select(member => member.Id)], _records);
 
+    private IReadOnlyDictionary<string, PlacedService>? Expect()
+    {
+        var services = PlacedServices?.Invoke();
+        if (services is not null)
+            Step(() => _machine.Expect(NowUnixMs, services, _records));
+        return services;
+    }
+
     private void Tick(Instant now)
     {
+        if (now >= _expectDue)
+        {
+            _expectDue = _leads ? now + ExpectPeriod : Instant.Never;
+            if (_leads)
+                Expect();
+        }
         if (now >= _missDue)
         {
             _missDue = Instant.Never;

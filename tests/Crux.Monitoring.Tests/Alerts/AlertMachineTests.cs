@@ -69,6 +69,24 @@ public sealed class AlertMachineTests
     }
 
     [Fact]
+    public void An_alert_ends_when_the_crashes_did_and_stays_listed_for_a_day_when_it_comes_back()
+    {
+        Run(20, Down("db1"));
+        Run(30, Short("db1", it => it.Recovering = true));
+        Run(20, Down("db1"));
+        var servesSince = _second * 1_000L;
+        Run(60, Short("db1", it => it.Recovering = true));
+        Run(100, Well);
+        Run(20, Down("db1"));
+
+        Assert.Equal(servesSince, Assert.Single(_machine.Ledger.Earlier).EndedUnixMs);
+        Assert.Equal(0, Assert.Single(_machine.Ledger.Alerts.Values).EndedUnixMs);
+        _second += 86_400;
+        Run(1, Well);
+        Assert.Empty(_machine.Ledger.Earlier);
+    }
+
+    [Fact]
     public void An_outage_does_not_wait_behind_lesser_alerts()
     {
         var troubles = new PlacementState();

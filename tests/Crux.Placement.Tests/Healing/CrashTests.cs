@@ -29,6 +29,25 @@ public sealed class CrashTests
     }
 
     [Fact]
+    public void The_history_is_told_where_an_instance_crashes_and_which_have_no_node()
+    {
+        var gaps = new ServiceGaps();
+        _flock.Nodes[0].Crashes.Add("web1");
+        _flock.Apply("run web1 x13 apart node");
+        _flock.Run(15);
+
+        var service = gaps.Read(_flock.Proctor.Snapshot)!["web1"];
+        Assert.Equal((11, 13, true), (service.Serving, service.Wanted, service.IsCrashing));
+        Assert.Equal([("n1", 1)], service.Failed.Select(it => (it.NodeName, it.Count)));
+        Assert.Equal((1, "no node can take it"), (service.Awaited!.Count, service.Awaited.Reason));
+
+        _flock.Nodes[0].Crashes.Clear();
+        _flock.Apply("run web1 x2");
+        _flock.Run(120);
+        Assert.Equal(new(2, 2, IsCrashing: false), gaps.Read(_flock.Proctor.Snapshot)!["web1"]);
+    }
+
+    [Fact]
     public void Neither_a_rebalance_nor_a_higher_count_goes_back_to_that_node()
     {
         _flock.Nodes[0].Crashes.Add("web1");

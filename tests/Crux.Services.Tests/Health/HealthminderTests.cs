@@ -74,7 +74,7 @@ public sealed class HealthminderTests
 
         var reply = await ShowAsync(flock[1], new ShowHealthRequest { Level = HealthLevel.Place, SinceMs = 60_000, Pieces = 10 });
         Assert.Equal("nobody leads who could answer; this is what node2 has on record", reply.Note);
-        Assert.Single(reply.Lines);
+        Assert.Equal(HealthState.Unknown, Assert.Single(reply.Lines).State);
     }
 
     [Theory]

@@ -27,7 +27,9 @@ public sealed class AlertAndLogTests
         await flock.StartAndSealAsync();
         var directory = flock.Flock.Lab.Directory;
         var receiver = flock.Asked.Host.Start("receiver", "python3", ["-c", Receiver]);
-        await flock.CruxAsync("alert", "add", "phone", $"http://{flock.Asked.Host.Address}:8099/");
+        string[] add = ["alert", "add", "phone", $"http://{flock.Asked.Host.Address}:8099/"];
+        Assert.Contains("No list is called 'shpo'", await flock.CruxAsync([.. add, "--list", "shpo"]));
+        Assert.Contains("replaced the receiver phone", await flock.CruxAsync(add));
         const string Shop = "run db1 x1 where name == \"node2\" {\nexec \"/bin/sleep\" \"7120\"\nvolume data\n}";
         await flock.CruxAsync("apply", flock.Write("shop.khan", Shop), "--wait");
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Crux.System.Tests.Lab;
 using Crux.System.Tests.Running;
 
 namespace Crux.System.Tests.Monitoring;
@@ -94,9 +95,12 @@ public sealed class NodePageTests
         await dashboard.OpenAsync("ingress", @"The counts leave out what node3 has served.*node3 \S+ .*lost");
         await dashboard.OpenAsync(
             "flock/node3",
-            @"node3 is lost.*What it ran.*web1_0 web1 \w+ \d+, [\d:]+ down its node has left"
+            @"node3 is lost.*What it ran.*web1_0 web1 \w+ \d+, [\d:]+ left it is no longer expected here"
         );
         await DashboardRun.LookAsync(dashboard.Page, "lost-node");
+        await dashboard.OpenAsync("services", "web1 degraded 2 of 3");
+        Assert.Matches("web1 +degraded +2/3", await flock.CruxAsync("health"));
+        await dashboard.OpenAsync("flock/node3", "node3 is lost");
 
         RunningFlock.Start(flock.Nodes[2]);
         await dashboard.ShowsAsync(@"^(?!.*is lost).*web1.\d serving");
@@ -125,11 +129,12 @@ public sealed class NodePageTests
             await new OperatorShell(flock, flock.Asked, "/").RunAsync($"kill -9 {last}");
         }
 
-        await dashboard.ShowsAsync("1 in trouble.*flaky1 has 1 of 1 serving.*keeps crashing");
+        await dashboard.ShowsAsync("1 in trouble.*flaky1 has 1 of 1 serving.*since repeated crashes");
         await dashboard.OpenAsync("services", "flaky1 crashing 1 of 1");
         await dashboard.OpenAsync("lists", "shop in trouble flaky1");
         await dashboard.OpenAsync("services/flaky1", "State crashing");
-        Assert.Contains("flaky1 keeps crashing", await flock.CruxAsync("ps"));
+        Assert.Contains("flaky1 has served for under a minute since repeated crashes", await flock.CruxAsync("ps"));
+        Assert.Matches("flaky1 +crashing +1/1", await flock.CruxAsync("health"));
 
         // From now on, all time counts as up.
         var before = await HealthAsync(flock);
@@ -137,8 +142,47 @@ public sealed class NodePageTests
         var after = await HealthAsync(flock);
         Assert.Equal(1, after.GetProperty("expected").GetInt32());
         Assert.Equal(before.GetProperty("downSeconds").GetDouble(), after.GetProperty("downSeconds").GetDouble());
-        Assert.Contains("replaced on node", await flock.CruxAsync("health", "flaky1"));
+        Assert.Equal(
+            ["left", "left", "up"],
+            (await flock.JsonAsync("health", "flaky1"))
+                .GetProperty("lines")
+                .EnumerateArray()
+                .Where(it => it.GetProperty("node").GetString() != "(no node)")
+                .Select(it => it.GetProperty("state").GetString())
+                .Order()
+        );
         await DashboardRun.LookAsync(dashboard.Page, "crashing");
+        Assert.Empty(dashboard.Errors);
+    }
+
+    [Fact]
+    public async Task Instances_are_counted_alike_after_a_shutdown_and_are_unknown_without_a_majority()
+    {
+        await using var site = await BrowsedFlock.StartAsync(3);
+        var (flock, dashboard) = await site.OpenAsync(
+            """
+            run agent1 on all { exec "/bin/sleep" "7206" }
+            run web1 x3 where name == "node1" { exec "/bin/sleep" "7207" }
+            """
+        );
+        await dashboard.OpenAsync("services", "agent1 healthy 3 of 3.*web1 healthy 3 of 3");
+        Assert.Matches("(?s)agent1 +up +3/3.*web1 +up +3/3", await flock.CruxAsync("health"));
+
+        flock.Nodes[2].Process.Signal(LabSignal.Terminate);
+        await dashboard.OpenAsync("services/agent1", "State healthy.*Ready 2 of 2.*Node lost 0 Node shut down 1");
+        await flock.UntilAsync(["health", "--node", "node3"], text => text.Contains("no longer expected"));
+        var before = await HealthAsync(flock);
+        Assert.Matches("agent1 +up +2/2", await flock.CruxAsync("health"));
+        var after = await HealthAsync(flock);
+        Assert.Equal(before.GetProperty("downSeconds").GetDouble(), after.GetProperty("downSeconds").GetDouble());
+
+        // A node that says goodbye hands its vote on, so all three must vote again first.
+        RunningFlock.Start(flock.Nodes[2]);
+        await dashboard.ShowsAsync("Ready 3 of 3");
+        await flock.PowerOffAsync(flock.Nodes[1], flock.Nodes[2]);
+        await dashboard.OpenAsync("services", "Only one node's instances are known.*web1 unknown –");
+        await dashboard.OpenAsync("services/web1", "State unknown");
+        await flock.UntilAsync(["health"], text => DashboardRun.Flatten(text).Contains("web1 unknown ?/3"));
         Assert.Empty(dashboard.Errors);
     }
 

@@ -45,6 +45,25 @@ public sealed class ServicePageTests
     }
 
     [Fact]
+    public async Task A_search_finds_the_output_of_replaced_instances_and_a_deleted_service_keeps_its_logs()
+    {
+        const string List = """run web1 { exec "/bin/sh" "-c" "echo word-one; exec sleep 7212" }""";
+        await using var site = await BrowsedFlock.StartAsync(1);
+        var (flock, dashboard) = await site.OpenAsync(List);
+        await flock.CruxAsync("apply", flock.Write("shop.khan", List.Replace("one", "two")), "--wait");
+        await dashboard.OpenAsync("services/web1", "^(?!.*node1 word-one).*node1 word-two 1 line");
+
+        await dashboard.Page.Keyboard.TypeAsync("/WORD-\n");
+        await dashboard.ShowsAsync("node1 word-one .*node1 word-two 2 lines");
+
+        await flock.CruxAsync("delete", "shop", "--wait");
+        await dashboard.Page.EvaluateExpressionAsync("location.hash = '#/lists'");
+        await dashboard.Page.ReloadAsync();
+        await dashboard.OpenAsync("services/web1", "Crux runs no instance here.*node1 word-one .*node1 word-two");
+        Assert.Empty(dashboard.Errors);
+    }
+
+    [Fact]
     public async Task Logs_and_events_are_whole_also_on_a_phone()
     {
         await using var site = await BrowsedFlock.StartAsync(1);

@@ -1,13 +1,13 @@
 // The graph of a service's last hour: four charts on one time axis.
 import { h } from './dom.js';
-import { isLoss, places } from './lost.js';
+import { isLoss, places, wasShutDown } from './lost.js';
 import { card, choice, clock, loaded, size } from './parts.js';
 
 const width = 1000, height = 100, periodMs = 5000, maxListedMarks = 4;
 // In a service with more instances, one lost node does not show in the graph.
 const maxTraced = 200;
 const spans = { '1 hour': 3600000, '10 minutes': 600000 };
-const markKinds = { rollout: ['busy', 'Rollout'], revert: ['warn', 'Reverted'], crash: ['bad', 'Crash'], lost: ['quiet', 'Node lost'] };
+const markKinds = { rollout: ['busy', 'Rollout'], revert: ['warn', 'Reverted'], crash: ['bad', 'Crash'], lost: ['quiet', 'Node lost'], shutdown: ['quiet', 'Node shut down'] };
 
 const rate = value => `${+value.toPrecision(3)}/s`;
 const minute = unixMs => clock(unixMs).slice(0, 5);
@@ -22,8 +22,10 @@ const charts = [
 
 export function historyCard(visit, service, instances) {
   const { span = '1 hour' } = visit.state;
-  const losses = instances > maxTraced ? [] : places(visit, { selector: service, since: '1h' }).data?.lines.flatMap(({ node, changes }) => changes.filter(isLoss).map(({ at }) =>
-    ({ unixMs: Date.parse(at), sinceUnixMs: Date.parse(changes[0].at), kind: 'lost', text: `${node} was lost, and its earlier readings may be missing.` }))) ?? [];
+  const losses = instances > maxTraced ? [] : places(visit, { selector: service, since: '1h' }).data?.lines.flatMap(({ node, changes }) => changes.filter(isLoss).map(({ at }) => {
+    const [kind, how] = wasShutDown(visit, node, Date.parse(at)) ? ['shutdown', 'shut down'] : ['lost', 'lost'];
+    return { unixMs: Date.parse(at), sinceUnixMs: Date.parse(changes[0].at), kind, text: `${node} was ${how}, and its earlier readings may be missing.` };
+  })) ?? [];
   return card('History', choice('Time shown', Object.keys(spans), span, chosen => visit.set({ span: chosen, pointed: null })),
     loaded(visit.watch('history', { service }, periodMs), history => draw(visit, { ...history, marks: [...history.marks, ...losses] }, spans[span])));
 }
@@ -51,7 +53,7 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
   const hasRequests = all.some(it => it.requests > 0);
   // Steps without a reading, and the time before a node was lost: it had its readings in memory.
   const gaps = [
-    ...marks.filter(it => it.kind === 'lost').map(it => [it.sinceUnixMs, it.unixMs]),
+    ...marks.filter(it => it.sinceUnixMs).map(it => [it.sinceUnixMs, it.unixMs]),
     ...all.map((it, index) => [it.unixMs, (all[index + 1]?.unixMs ?? untilUnixMs - stepMs) - stepMs]).filter(([from, to]) => to > from && to > since),
   ];
   const listed = pointed ? marks.filter(it => Math.abs(it.unixMs - pointed + stepMs / 2) <= Math.max(stepMs, spanMs / 120)) : [];

@@ -13,10 +13,13 @@ let nextKey = 0;
 
 const pathOf = service => `/services/${encodeURIComponent(service)}/logs`;
 
-export function logView(visit, service, { state }) {
+export function logView(visit, service, { state, instances }) {
   const { grep = '', syntax, frozen, depth = grep ? 1 : 0, saving } = visit.state;
+  // While proctor is away or starting, no service is listed, and the stream must go on.
+  if (!state.unavailable && !state.holding && !state.unplanned) visit.state.isDeleted = !state.services.length && !instances;
+  const { isDeleted = false } = visit.state;
   // A search also covers the instances that were replaced.
-  const search = grep && { all: true, grep: syntax ? grep : `(?i)${grep.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}` };
+  const search = grep ? { all: true, grep: syntax ? grep : `(?i)${grep.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}` } : isDeleted && { all: true };
   // A run may begin and end between two looks of the node, so each run of a job gets a new stream.
   const run = state.services[0]?.job?.record?.runs[0];
   // A hidden tab closes its stream, because a browser opens only six connections to one server.

@@ -71,7 +71,9 @@ export function servicePage(visit, { name, status }) {
   // The registry refuses a name that no service can have.
   const isUnrecorded = record.error ? record.error.status === 400 : record.data?.length === 0;
   if (overview.data?.instances === 0 && !service && !unavailable && !holding && !unplanned && isUnrecorded) {
-    return notFound(`No list runs a service '${name}', and none has registered in the last hour. See 'crux lists'.`);
+    // Logs are kept for longer than that.
+    const logs = logView(visit, name, overview.data);
+    return [notFound(`No list runs a service '${name}', and none has registered in the last hour. See 'crux lists'.`), visit.state.log.lines.length > 0 && logs];
   }
   const shown = service ?? (health && registered(health, overview.data?.state));
   const total = key => usage.instances.reduce((sum, it) => sum + it[key], 0);
@@ -93,7 +95,7 @@ export function servicePage(visit, { name, status }) {
     service && historyCard(visit, name, overview.data.instances),
     instanceTable(overview, usage, access),
     service && volumeCard(visit, name, access),
-    (service || overview.data?.instances > 0) && logView(visit, name, overview.data),
+    overview.data && logView(visit, name, overview.data),
     h('div.columns', recentEvents(visit, { service: name, limit: 6 }), service && why(service, overview.data.state.nodes)),
     service?.rollout && card('Rollouts', null, rolloutTable(visit,
       [service, ...service.rollout.history.map(summary => ({ name, isPast: true, rollout: { summary, state: summary.phase } }))])),

@@ -25,7 +25,7 @@ internal sealed class AlertAnswers(
         var receivers = await ListReceiversAsync(cancellationToken);
         var ledger = driver.CopyLedger();
         // Without a receiver nobody keeps the ledger current.
-        var alerts = receivers.Count == 0 ? [] : ledger.Alerts.Values;
+        List<Alert> alerts = receivers.Count == 0 ? [] : [.. ledger.Alerts.Values, .. ledger.Earlier];
         foreach (var log in ledger.Receivers.Values)
             log.Told.Clear();
         foreach (var alert in alerts.Where(it => it.EndedUnixMs == 0))

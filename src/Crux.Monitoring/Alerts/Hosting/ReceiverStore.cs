@@ -61,10 +61,11 @@ internal sealed class ReceiverStore(NodeContext node, IGroupInfo info, ManifestS
         receiver.Reference = reference;
         receiver.AddedUnixMs = NowUnixMs;
         receiver.MutedUntilUnixMs = 0;
+        receiver.Replaced = false;
         receiver.FlockUuid = FlockUuid;
         var old = Read(before is null ? [] : [before]).Select(it => Secrets.Delete(it.Reference));
         await CommitAsync(receiver.Name, before, receiver, [secret, .. old], cancellationToken);
-        return receiver;
+        return new(receiver) { Replaced = before is not null };
     }
 
     /// <summary>Makes a restored receiver one of this flock.</summary>

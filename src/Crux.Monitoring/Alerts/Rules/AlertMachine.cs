@@ -12,6 +12,9 @@ public sealed class AlertMachine(AlertLedger ledger)
     /// <summary>Beyond this many, ended alerts are forgotten early, and then no further one is raised until there is room.</summary>
     private const int MaxAlerts = 3_000;
 
+    /// <summary>Beyond this many, the oldest of the alerts that have come back are forgotten early.</summary>
+    private const int MaxEarlier = 500;
+
     /// <summary>A receiver that is away for longer does not learn of an alert that came and went.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
 
@@ -22,6 +25,9 @@ public sealed class AlertMachine(AlertLedger ledger)
     private readonly GraceBook _graces = new();
     private readonly Dictionary<string, ReceiverPace> _paces = [];
 
+    /// <summary>Since when the problem of an open alert has only been recovering. If it then ends, it has ended at that time.</summary>
+    private readonly Dictionary<string, long> _recovering = [];
+
     /// <summary>The machine changes it in place.</summary>
     public AlertLedger Ledger { get; set; } = ledger;
 
@@ -30,6 +36,7 @@ public sealed class AlertMachine(AlertLedger ledger)
     {
         var open = Ledger.Alerts.Where(it => it.Value.EndedUnixMs == 0).Select(it => it.Key).ToHashSet();
         _graces.Advance(seen, open, now);
+        _recovering.Keys.Except(open).ToList().ForEach(ended => _recovering.Remove(ended));
         foreach (var key in open.Order(StringComparer.Ordinal))
             Review(Ledger.Alerts[key], seen, unixMs);
         Forget(unixMs);
@@ -97,14 +104,21 @@ public sealed class AlertMachine(AlertLedger ledger)
         {
             if (_graces.AbsenceOf(key) is not { } away || away < GraceBook.Clearance)
                 return;
+            var healed = _recovering.GetValueOrDefault(key, unixMs - (long)away.TotalMilliseconds);
             if (alert.HealedUnixMs == 0)
-                SetHealed(alert, Math.Max(unixMs - (long)away.TotalMilliseconds, alert.RaisedUnixMs));
+                SetHealed(alert, Math.Max(healed, alert.RaisedUnixMs));
             if (!alert.Flaps || away >= FlapClearance)
                 End(alert);
             return;
         }
         if (alert.HealedUnixMs > 0)
             SetHealed(alert, 0);
+        if (problem.Recovering)
+        {
+            _recovering.TryAdd(key, unixMs);
+            return;
+        }
+        _recovering.Remove(key);
         if (!alert.Problem.Critical && _graces.IsCritical(key))
         {
             alert.Problem = problem;
@@ -155,6 +169,8 @@ public sealed class AlertMachine(AlertLedger ledger)
         var earlier = Ledger.Alerts.GetValueOrDefault(problem.Key);
         if (earlier is null && Ledger.Alerts.Count >= MaxAlerts)
             return;
+        if (earlier is not null)
+            Ledger.Earlier.Add(earlier);
         Ledger.Alerts[problem.Key] = new()
         {
             Problem = problem,
@@ -168,10 +184,17 @@ public sealed class AlertMachine(AlertLedger ledger)
         Ledger.Revision++;
     }
 
+    private static bool IsOld(Alert ended, long unixMs) => unixMs - ended.EndedUnixMs > Memory.TotalMilliseconds;
+
     private void Forget(long unixMs)
     {
+        while (Ledger.Earlier is [var first, ..] && (Ledger.Earlier.Count > MaxEarlier || IsOld(first, unixMs)))
+        {
+            Ledger.Earlier.RemoveAt(0);
+            Ledger.Revision++;
+        }
         var ended = Ledger.Alerts.Values.Where(it => it.EndedUnixMs > 0).OrderBy(it => it.EndedUnixMs).ToList();
-        var old = ended.Count(it => unixMs - it.EndedUnixMs > Memory.TotalMilliseconds);
+        var old = ended.Count(it => IsOld(it, unixMs));
         foreach (var alert in ended.Take(Math.Max(old, Ledger.Alerts.Count - (MaxAlerts * 2 / 3))))
         {
             Ledger.Alerts.Remove(alert.Problem.Key);

@@ -103,6 +103,7 @@ public static partial class Problems
             Service = trouble.Service,
             List = trouble.List,
             Critical = trouble.Down || trouble.Kind == "disk-full",
+            Recovering = trouble.Recovering,
             Excuse = trouble.Changing ? Excuse.Changing : Excuse.None,
             Causes =
             {
