@@ -59,7 +59,7 @@ Bench[] benches =
     ApplicationContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
-    Crux.Bench.Volumes.VolumesBench.Bench, Crux.Bench.Volumes.VolumesBench.ManyFiles,
+    Crux.Bench.Volumes.VolumesBench.Bench,
     StoreContest.Bench, StoreContest.PutsOnly,
     PasticheBench.Bench, SwarmContest.Bench, S3Contest.Bench, ManyObjects.Bench,
     BegatContest.Bench,

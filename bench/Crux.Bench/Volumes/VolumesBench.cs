@@ -35,7 +35,4 @@ internal static class VolumesBench
         {
             NotKept = Mebibytes == FullMebibytes ? null : $"Not kept, because {SizeVariable} is set.",
         };
-
-    /// <summary>The last two rows alone.</summary>
-    public static Bench ManyFiles { get; } = new("volumes-files", ManyFilesMethod, MoveCosts.MeasureManyFilesAsync);
 }
