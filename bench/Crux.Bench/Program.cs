@@ -63,7 +63,7 @@ Bench[] benches =
     StoreContest.Bench, StoreContest.PutsOnly,
     PasticheBench.Bench, SwarmContest.Bench, S3Contest.Bench, ManyObjects.Bench,
     BegatContest.Bench,
-    DatacenterBench.Bench, DatacenterBench.WithOutages, DatacenterBench.WithEtcd, KubernetesBench.Bench,
+    DatacenterBench.Bench, DatacenterBench.WithOutages, DatacenterBench.WithEtcd, KubernetesBench.Bench, CommandsBench.Bench,
 ];
 // The README's figures.
 Bench[] headline = [NomadContest.Bench, UpdateContest.Latency, StoreContest.PutsOnly, S3Contest.Bench];
