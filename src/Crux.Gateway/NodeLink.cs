@@ -63,6 +63,9 @@ public sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
                 _report.Listening = listening;
         });
 
+    /// <summary>Sends what has been counted now, and not at the end of the period.</summary>
+    public void ReportNow() => _due.Writer.TryWrite(true);
+
     public void Refused(string address, string problem)
     {
         lock (_gate)

@@ -61,6 +61,8 @@ public sealed class IngressSystem : INodeSystem, IDisposable
         {
             var report = IngressReport.Parser.ParseFrom(bytes);
             totals.Add(report, _tables.Table, node.Clock.Now());
+            if (report.Demand is { } demand)
+                ingress.RequestsCounted(demand.Gateway, TableLoads.SamplesOf(report));
             addresses.Add(report.Addresses);
             _tables.Addresses.Add(report.Addresses);
             foreach (var route in report.Routes.Where(route => route.Route.Length > 0))
@@ -71,6 +73,7 @@ public sealed class IngressSystem : INodeSystem, IDisposable
                 );
         };
         ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
+        gateway.AwaitsInstance = () => ingress.Duties.Current.Prepare.Count > 0;
         scopes.Include(IngressScopes.AddTo);
 
         // The leader gives the private keys and the DNS provider's secrets only to the nodes that proctor has chosen.

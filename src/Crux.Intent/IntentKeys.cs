@@ -38,6 +38,9 @@ public static class IntentKeys
     /// <summary>Followed by the name of a service that no list runs; the value is a <see cref="RevertRecord"/>.</summary>
     public const string Reverts = Prefix + "reverts/";
 
+    /// <summary>Followed by a service's name; the value is a <see cref="CountRecord"/>.</summary>
+    public const string Counts = Prefix + "counts/";
+
     /// <summary>Followed by a job's name; the value is a <see cref="JobRecord"/>.</summary>
     public const string Jobs = Prefix + "jobs/";
 

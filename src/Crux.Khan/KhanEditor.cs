@@ -6,11 +6,13 @@ namespace Crux.Khan;
 /// <summary>Changes one statement of a valid list, and keeps all other text as it is.</summary>
 public static class KhanEditor
 {
-    /// <summary>Gives a service a fixed count, in place of its count, <c>min</c> and <c>max</c>.</summary>
+    /// <summary>Gives a service a fixed count, in place of its count, <c>min</c>, <c>max</c> and <c>scale</c> lines.</summary>
     /// <param name="service">From <paramref name="text"/>. It has neither <c>on</c> nor <c>beside</c>.</param>
     public static string SetCount(string text, Service service, int count)
     {
         var lines = KhanText.Normalize(text).Split('\n');
+        if (service.Program.Load.Scales)
+            RemoveScaleLines(lines, service);
         var line = lines[service.Line - 1];
         var tokens = Lexer
             .Split(line)
@@ -33,6 +35,25 @@ public static class KhanEditor
         var (line, start) = (lines[service.Line - 1], service.Column - 1);
         lines[service.Line - 1] = line[..start] + instance + line[(start + service.Instance!.ToString().Length)..];
         return string.Join('\n', lines);
+    }
+
+    // It leaves the lines empty, because a brace or a comment may share one.
+    private static void RemoveScaleLines(string[] lines, Service service)
+    {
+        var tokens = Lexer
+            .Split(string.Join('\n', lines))
+            .SkipWhile(token => (token.Line, token.Column).CompareTo((service.Line, service.Column)) < 0)
+            .SkipWhile(token => !token.Is("{"))
+            .ToList();
+        for (var at = 0; at < ClosingOf(tokens, 0, "{", "}"); at++)
+        {
+            var startsSetting = at > 0 && (tokens[at - 1].Kind == TokenKind.LineEnd || tokens[at - 1].Is("{"));
+            if (!startsSetting || !tokens[at].Is("scale"))
+                continue;
+            var (first, line) = (tokens[at], lines[tokens[at].Line - 1]);
+            var last = tokens.Skip(at).TakeWhile(it => it.Kind != TokenKind.LineEnd && !it.Is("}")).Last();
+            lines[first.Line - 1] = (line[..(first.Column - 1)] + line[EndOf(last)..]).TrimEnd();
+        }
     }
 
     private static int EndOf(Token token) => token.Column - 1 + token.Text.Length;
@@ -70,15 +91,15 @@ public static class KhanEditor
                 before.Is
             );
 
-    private static int ClosingOf(List<Token> tokens, int open)
+    private static int ClosingOf(List<Token> tokens, int open, string opening = "(", string closing = ")")
     {
         var (at, depth) = (open, 1);
         while (depth > 0 && at + 1 < tokens.Count)
         {
             at++;
             depth +=
-                tokens[at].Is("(") ? 1
-                : tokens[at].Is(")") ? -1
+                tokens[at].Is(opening) ? 1
+                : tokens[at].Is(closing) ? -1
                 : 0;
         }
         return at;

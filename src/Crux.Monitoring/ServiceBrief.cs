@@ -24,6 +24,7 @@ internal static class ServiceBrief
             Unplaced = service.Unplaced,
             Ready = service.Ready,
             Crashing = service.Crashing,
+            Load = service.Load is { } load ? new() { Asleep = load.Asleep, Limit = load.Limit } : null,
             Rollout = service.Rollout is { } rollout ? Of(rollout) : null,
             Job = service.Job is { } job ? Of(job) : null,
         };

@@ -96,4 +96,7 @@ public interface IPicket
 
     /// <summary>What each running instance uses now.</summary>
     IReadOnlyList<ResourceUse> ReadUsage();
+
+    /// <summary>The same for some of them.</summary>
+    IReadOnlyList<ResourceUse> ReadUsage(Func<InstanceStatus, bool> isWanted) => [.. ReadUsage().Where(use => isWanted(use.Status))];
 }

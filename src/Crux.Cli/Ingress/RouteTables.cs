@@ -55,7 +55,8 @@ internal static class RouteTables
     public static string DayOf(long unixMs) => Words.At(unixMs)[..10];
 
     private static Cell InstancesOf(RouteState route) =>
-        route.Serving == 0
+        route.Asleep ? "asleep"
+        : route.Serving == 0
             ? new Cell("none serves", Tone.Bad)
             : string.Join(", ", route.Instances.Take(MaxInstancesShown))
                 + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");

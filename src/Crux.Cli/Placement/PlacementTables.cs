@@ -11,7 +11,8 @@ internal static class PlacementTables
 {
     private const int MaxOutputLines = 20;
 
-    public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)
+    /// <param name="asleep">Services that get a line although they have no instance.</param>
+    public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances, IEnumerable<ServiceState>? asleep = null)
     {
         var ordered = PlacementText.InOrder(instances).ToList();
         var hasAddresses = ordered.Exists(instance => instance.Status.Address.Length > 0);
@@ -53,6 +54,12 @@ internal static class PlacementTables
                 $"{status.Restarts}",
                 Note(instance),
             ]);
+        }
+        foreach (var service in asleep ?? [])
+        {
+            Cell[] address = hasAddresses ? ["-"] : [];
+            var since = service.Load.Decisions is [var last, ..] ? $"since {Words.At(last.UnixMs)}" : "";
+            table.Add([new Cell(service.Name, Tone.Strong), service.Instance, "-", new Cell(LoadText.Asleep, Tone.Faint), "-", .. address, "-", "-", since]);
         }
         table.Write(terminal);
     }

@@ -95,11 +95,12 @@ internal static class PsCommand
 
     private static void Write(Terminal terminal, InstanceQuery query, PlacementState state)
     {
+        var asleep = state.Services.Where(service => service.Load?.Asleep == true).ToList();
         if (SummaryText.IsAbridged(state))
             SummaryTables.Write(terminal, state);
-        else if (state.Instances.Count == 0)
+        else if (state.Instances.Count + asleep.Count == 0)
             terminal.Out.WriteLine(query.IsOfWholeFlock ? "No instance is running." : "No instance matches.");
         else
-            PlacementTables.WriteInstances(terminal, state.Instances);
+            PlacementTables.WriteInstances(terminal, state.Instances, asleep);
     }
 }

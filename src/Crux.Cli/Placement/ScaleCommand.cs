@@ -20,7 +20,7 @@ internal static class ScaleCommand
         var waiting = new WaitOptions("that many serve", mayForce: true);
         var command = new TaughtCommand(
             "scale",
-            "Changes the count of a service in its applied list. The list's file then differs.",
+            "Changes the count of a service in its applied list. The list's file then differs. It turns off scaling by load.",
             Traits.InHorde | Traits.ChangesNamed,
             checkWith: "crux lists"
         )

@@ -61,6 +61,7 @@ internal static class SummaryTables
             _ when tally.Limited > 0 => $"{tally.Limited} at a kernel limit",
             { RefusedChange.Length: > 0 } => "change refused",
             { Job: not null } => "job",
+            { Load.Asleep: true } => LoadText.Asleep,
             { Rollout.State: not ("" or "done") } => service.Rollout.State,
             _ => "",
         };

@@ -50,6 +50,19 @@ internal static class WhyCommand
         return code;
     }
 
+    private static void WriteLoad(Terminal terminal, ServiceState service)
+    {
+        if (LoadText.Explain(service).ToList() is [_, ..] sentences)
+            terminal.Out.WriteLine(string.Join('\n', sentences.Select(it => new Cell(it).Text)) + "\n");
+        if (service.Load.Decisions.Count == 0)
+            return;
+        var table = new TextTable("TIME", "COUNT", "REASON");
+        foreach (var decision in service.Load.Decisions.Reverse())
+            table.Add(Words.At(decision.UnixMs), LoadText.Describe(decision), decision.Reason);
+        table.Write(terminal);
+        terminal.Out.WriteLine();
+    }
+
     private static void WriteSummary(Terminal terminal, PlacementState state, ServiceState service)
     {
         var summary = new PlacementState { Services = { service }, Instances = { state.Instances } };
@@ -90,8 +103,11 @@ internal static class WhyCommand
         terminal.Out.WriteLine(
             service is { Job: not null, Wanted: 0 }
                 ? $"It is a job, and needs no instance now. See 'crux jobs {service.Name}'.\n"
+                : service.Load?.Asleep == true ? "It is asleep. The next request through a route wakes it.\n"
                 : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}{outdated}.\n"
         );
+        if (service.Load is not null)
+            WriteLoad(terminal, service);
         var left = (int)state.Nodes;
         var table = new TextTable("REMOVED", "LEFT", "RULE");
         table.Add("", $"{left}", "all nodes");

@@ -13,7 +13,7 @@ internal sealed class KhanExtension(
     private const string ApartExample =
         "a list in which 'apart from' and its services are one item, such as \"apart from etcd2, etcd3\"";
 
-    private static readonly string[] Clauses = ["where", "apart", "prefer", "near", "after"];
+    private static readonly string[] Clauses = ["where", "apart", "prefer", "near", "after", "min", "max"];
 
     /// <summary>A line with one of these is added to the generated ones. Any other replaces its namesake.</summary>
     private static readonly string[] Repeatable =
@@ -27,6 +27,7 @@ internal sealed class KhanExtension(
         "join",
         "host",
         "route",
+        "scale",
         .. ContainerParser.Repeatable,
     ];
 
@@ -96,11 +97,30 @@ internal sealed class KhanExtension(
             (first.Is("after") ? statement : statement.Main ?? statement).Clauses.Add(line);
             return;
         }
+        if (first.Is("sleep"))
+            DropNames(statement, item);
         if (!Repeatable.Any(first.Is) && !tokens[1].Is("unhealthy"))
             statement.Lines.RemoveAll(other =>
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
         statement.Add(item, line);
+    }
+
+    // Compose gives each service a name whether or not anybody calls it, and khan lets no service with a name sleep.
+    private void DropNames(Statement statement, Node item)
+    {
+        for (var place = 0; place < statement.Lines.Count; place++)
+        {
+            var line = statement.Lines[place];
+            if (line.Code.Split(' ') is ["join", var network, "as", ..])
+                statement.Lines[place] = line with { Code = $"join {network}" };
+        }
+        if (statements.Count > 1)
+            statement.Note(
+                item,
+                "sleep",
+                $"Only a route wakes it, so the other services can't call it as '{statement.Name}'."
+            );
     }
 
     // In a Compose file, 'ask' names a service as that file does. Any other name is one of another list.

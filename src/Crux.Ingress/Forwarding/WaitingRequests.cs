@@ -9,6 +9,8 @@ internal sealed class WaitingRequests
 
     private int _count;
 
+    public int Count => Volatile.Read(ref _count);
+
     public bool TryEnter()
     {
         if (Interlocked.Increment(ref _count) <= Max)

@@ -8,6 +8,8 @@ namespace Crux.Ingress.Serving;
 /// <param name="isComplete">Whether the registry is synchronized.</param>
 internal sealed class BackendChoice(Backend[] offered, Backend[] vanished, bool isComplete)
 {
+    public bool HasOffers => offered.Length > 0;
+
     /// <summary>
     /// An instance on trial gets its share. The other requests go to the one that has the fewest open, and among those to the nearest.
     /// Null if there is none left.

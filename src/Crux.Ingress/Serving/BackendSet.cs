@@ -6,7 +6,7 @@ namespace Crux.Ingress.Serving;
 /// <summary>The instances of one service, as reached on one of its ports.</summary>
 /// <remarks>Only one thread calls <see cref="Update"/>.</remarks>
 /// <param name="service">Its full name.</param>
-internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Dialer dialer, Counters counters)
+internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Dialer dialer, Counters counters, Demand demand)
 {
     /// <summary>The name by which the trust rules know the ingress. It counts as a service of the route's horde.</summary>
     private const string Caller = "crux-ingress";
@@ -17,6 +17,10 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
     private Route? _route;
 
     public IReadOnlyList<string> Ports => ports;
+
+    public string Service => service;
+
+    public Demand Demand => demand;
 
     public BackendChoice Choice => _choice;
 
@@ -31,6 +35,9 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
                 Service = $"crux://{horde}/{HordeNames.LocalOf(service)}",
             }
             : new() { Caller = Caller, Service = service };
+
+    /// <inheritdoc cref="Demand.Take"/>
+    public ServiceDemand? TakeDemand() => demand.Take(service, Waiting.Count, _choice.HasOffers);
 
     public IEnumerable<InstanceCounter> ListCounters() => _backends.Values.Select(backend => backend.Counter);
 
@@ -50,6 +57,7 @@ internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Di
         );
         foreach (var backend in before.Values)
             backend.Update(backend.Entry, isOffered: false);
+        demand.NoteChange();
 
         Backend[] Take(IEnumerable<RouteEntry>? entries, bool isOffered)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Crux.Gateway;
 using Crux.Ingress.Forwarding;
@@ -21,12 +22,43 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         $"{WaitingRequests.Max} requests already wait for the service's answer.";
 
     /// <summary>If no instance answers, the response has its status and has not begun.</summary>
-    public async ValueTask<Outcome> SendAsync(
-        HttpContext context,
-        BackendSet backends,
-        TimeSpan timeout,
-        Stickiness? sticky = null
-    )
+    public ValueTask<Outcome> SendAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky = null) =>
+        backends.Demand.Rule is null
+            ? SendNowAsync(context, backends, timeout, sticky)
+            : SendOrWaitAsync(context, backends, timeout, sticky);
+
+    private async ValueTask<Outcome> SendOrWaitAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky)
+    {
+        var (demand, response) = (backends.Demand, context.Response);
+        var began = Stopwatch.GetTimestamp();
+        demand.Enter(backends.Choice.HasOffers);
+        try
+        {
+            while (true)
+            {
+                var changed = demand.Changed;
+                var outcome = await SendNowAsync(context, backends, timeout, sticky);
+                // Only a request that no instance has seen may wait. That includes one that an instance refused as it fell asleep.
+                var isUnseen = outcome.AnsweredAt == 0 && response is { HasStarted: false, StatusCode: StatusCodes.Status503ServiceUnavailable };
+                if (!isUnseen || outcome.Problem == TooManyWait)
+                    return outcome;
+                if (await demand.WaitAsync(changed, Stopwatch.GetElapsedTime(began), context.RequestAborted) is not { } problem)
+                {
+                    response.StatusCode = StatusCodes.Status200OK;
+                    continue;
+                }
+                if (context.RequestAborted.IsCancellationRequested)
+                    response.StatusCode = ClientLeft;
+                return problem.Length == 0 ? outcome : new(null, 0, $"{problem} {outcome.Problem}".TrimEnd());
+            }
+        }
+        finally
+        {
+            demand.Leave();
+        }
+    }
+
+    private async ValueTask<Outcome> SendNowAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky)
     {
         var (request, response) = (context.Request, context.Response);
         var (outcome, status) = (new Outcome(null, 0, ""), StatusCodes.Status503ServiceUnavailable);

@@ -55,6 +55,7 @@ internal sealed class IngressServer : HttpSide
     private readonly CancellationTokenSource _ending = new();
     private readonly ClientLimits _limits = new();
     private readonly Counters _counters = new();
+    private readonly ulong _run = (ulong)Random.Shared.NextInt64();
     private readonly Lock _taking = new();
     private readonly NodeLink _node;
     private readonly RefusalLog _refusals;
@@ -84,7 +85,7 @@ internal sealed class IngressServer : HttpSide
         builder.Services.AddSingleton<DiagnosticSource>(_refusals);
         builder.Logging.AddProvider(_refusals).SetMinimumLevel(LogLevel.Debug);
         _application = builder.Build();
-        _sites = new(dialer, _counters);
+        _sites = new(dialer, _counters, node.ReportNow);
         _node = node;
         CatchUp();
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
@@ -147,6 +148,8 @@ internal sealed class IngressServer : HttpSide
     {
         var report = _counters.Take();
         report.Addresses.AddRange(_addresses.TakeReports());
+        if (_sites.Current.Measured is { Count: > 0 } measured)
+            report.Demand = new() { Gateway = _run, Services = { measured.Select(set => set.TakeDemand()).OfType<ServiceDemand>() } };
         return report.ToByteString();
     }
 

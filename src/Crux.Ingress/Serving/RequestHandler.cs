@@ -91,7 +91,7 @@ internal sealed class RequestHandler(
                 status,
                 time,
                 route?.Route.Service ?? "",
-                outcome.Instance?.Name ?? ""
+                outcome.Instance?.Name ?? outcome.Problem
             )
         );
     }

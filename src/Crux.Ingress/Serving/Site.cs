@@ -15,6 +15,9 @@ internal sealed record Site(
     /// <summary>By port.</summary>
     public required IReadOnlyDictionary<int, ServedRoute> TcpRoutes { get; init; }
 
+    /// <summary>Those of the services that follow their requests.</summary>
+    public IReadOnlyList<BackendSet> Measured { get; init; } = [];
+
     /// <summary>The peers whose connections begin with a header of the PROXY protocol.</summary>
     public AddressRanges ProtocolProxies { get; } = new(Table.Settings.ProtocolProxies);
 

@@ -6,7 +6,7 @@ namespace Crux.Ingress.Serving;
 
 /// <summary>Keeps the <see cref="Site"/> and its instances up to date with what the daemon says.</summary>
 /// <remarks>One thread at a time calls <see cref="Take"/>; any may read <see cref="Current"/>.</remarks>
-internal sealed class SiteDriver(Dialer dialer, Counters counters)
+internal sealed class SiteDriver(Dialer dialer, Counters counters, Action reportNow)
 {
     private Dictionary<string, BackendSet> _sets = [];
     private Dictionary<string, Guards> _guards = [];
@@ -43,6 +43,7 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters)
         )
         {
             TcpRoutes = routes.Where(it => it.Route.TcpPort > 0).ToDictionary(it => it.Route.TcpPort),
+            Measured = [.. _sets.Values.Where(set => set.Demand.Rule is not null)],
         };
         counters.KeepOnly(routes.Select(route => route.Counter));
         foreach (var unused in before.Values)
@@ -65,9 +66,10 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters)
             var key = string.Join(' ', ports.Prepend(service));
             if (_sets.TryGetValue(key, out var set))
                 return set;
-            set = _sets[key] = before.Remove(key, out var known) ? known : new(service, [.. ports], dialer, counters);
+            set = _sets[key] = before.Remove(key, out var known) ? known : new(service, [.. ports], dialer, counters, new(reportNow));
             // Before any request can find it.
             set.Update(facts);
+            set.Demand.Rule = table.Loads.GetValueOrDefault(service);
             return set;
         }
     }

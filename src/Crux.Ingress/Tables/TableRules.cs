@@ -42,13 +42,15 @@ internal sealed class TableRules(NodeId self)
         var earlier = CertificatesIn(before).ToDictionary(certificate => certificate.Key);
         var certificates = records.Certificates.Select(it => Join(it.Key, it.Value)).OfType<TableCertificate>();
         var authority = records.Authority is null ? null : Join(IngressKeys.Authority, records.Authority);
+        var routes = RouteRules.Choose(source.Catalog, before?.Routes ?? [], isInDoubt);
         return new IngressTable
         {
             Version = IngressKeys.Version,
             StoreId = isInDoubt ? before!.StoreId : intent.Proctor?.StoreId ?? 0,
             StoreGeneration = isInDoubt ? before!.StoreGeneration : intent.Generation,
             Settings = settings,
-            Routes = { RouteRules.Choose(source.Catalog, before?.Routes ?? [], isInDoubt) },
+            Routes = { routes },
+            Loads = { TableLoads.Of(routes, source.Catalog) },
             Certificates = { (isInDoubt ? before!.Certificates.UnionBy(certificates, it => it.Key) : certificates) },
             // A store in doubt can't replace the authority, but it gives one to a node that has none, as in a restored site.
             Authority = isInDoubt ? before!.Authority ?? authority : authority ?? before?.Authority,

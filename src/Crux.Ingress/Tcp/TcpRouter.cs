@@ -21,10 +21,25 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
     /// <summary>The caller resets a socket that is still open afterwards.</summary>
     public async Task ServeAsync(Socket socket, ClientEnds client, ServedRoute route)
     {
-        var began = Stopwatch.GetTimestamp();
         var status = route.Guards?.Judge(client.Source.Address).Status ?? StatusCodes.Status200OK;
+        // A client that a guard keeps out wakes nothing.
+        var demand = status == StatusCodes.Status200OK && route.Backends.Demand.Rule is not null ? route.Backends.Demand : null;
+        demand?.Enter(route.Backends.Choice.HasOffers);
+        try
+        {
+            await JoinAsync(socket, client, route, status);
+        }
+        finally
+        {
+            demand?.Leave();
+        }
+    }
+
+    private async Task JoinAsync(Socket socket, ClientEnds client, ServedRoute route, int status)
+    {
+        var began = Stopwatch.GetTimestamp();
         var (backend, opened, problem) =
-            status == StatusCodes.Status200OK ? await OpenAsync(route.Backends) : (null, null, "");
+            status == StatusCodes.Status200OK ? await OpenOrWaitAsync(route.Backends, began) : (null, null, "");
         if (status == StatusCodes.Status200OK && opened is null)
             status = StatusCodes.Status503ServiceUnavailable;
         var time = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
@@ -38,7 +53,7 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
                 status,
                 time,
                 route.Route.Service,
-                backend?.Name ?? ""
+                backend?.Name ?? (route.Backends.Demand.Rule is { Sleeps: true } ? problem : "")
             )
         );
         if (opened is null)
@@ -56,6 +71,19 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
         finally
         {
             backend!.Leave();
+        }
+    }
+
+    private async Task<(Backend? Backend, ConnectionEnd? End, string Problem)> OpenOrWaitAsync(BackendSet backends, long began)
+    {
+        while (true)
+        {
+            var changed = backends.Demand.Changed;
+            var opened = await OpenAsync(backends);
+            if (opened.End is not null)
+                return opened;
+            if (await backends.Demand.WaitAsync(changed, Stopwatch.GetElapsedTime(began), stopping) is { } problem)
+                return (null, null, $"{problem} {opened.Problem}".Trim());
         }
     }
 

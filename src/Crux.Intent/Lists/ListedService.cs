@@ -305,10 +305,11 @@ public sealed record ListedService
     {
         if (Statement.Program.IsExclusive || (Statement.Program.Beside ?? other.Statement.Program.Beside) is not null)
             return this;
+        var program = Statement.Program with { Load = other.Statement.Program.Load };
         string[] lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)];
         return this with
         {
-            Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = lines },
+            Statement = other.Statement with { Program = program, Needs = Statement.Needs, Lines = lines },
         };
     }
 
@@ -329,9 +330,24 @@ public sealed record ListedService
         spec.StopFirst = Statement.StopsFirst;
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
+        if (Statement.Sleeps)
+            AddSleepDefaults(spec);
         if (spec.Check is { PeriodMs: 0 })
             spec.Check.PeriodMs = DefaultCheckPeriodMs;
         return spec;
+    }
+
+    private void AddSleepDefaults(InstanceSpec spec)
+    {
+        // Without this, an instance with a volume would not wait for a slow request that came as it fell asleep.
+        if (!spec.HasDrainWithinMs)
+            spec.DrainWithinMs = spec.StopWithinMs;
+        // Without a check it would serve after one second, however much sooner or later it listens.
+        if (Statement.Program.Container.HasImageCheck is not null)
+            return;
+        var named = Statement.Program.Routes[0].Port;
+        if (spec.Ports.FirstOrDefault(it => !it.Udp && (named.Length == 0 || it.Name == named)) is { } port)
+            spec.Check ??= new() { Kind = CheckKind.Tcp, Port = port.Name };
     }
 
     // "volume NAME" alone says no more than the 'mount' line.

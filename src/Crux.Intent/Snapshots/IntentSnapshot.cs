@@ -45,6 +45,9 @@ public sealed record IntentSnapshot
     /// <summary>By service. <see cref="RevertsOf"/> also knows those of the services that run.</summary>
     public ImmutableSortedDictionary<string, RevertRecord> Reverts { get; init; } = Maps.ByName<RevertRecord>();
 
+    /// <summary>By service.</summary>
+    public ImmutableSortedDictionary<string, CountRecord> Counts { get; init; } = Maps.ByName<CountRecord>();
+
     public ImmutableSortedDictionary<string, JobRecord> Jobs { get; init; } = Maps.ByName<JobRecord>();
 
     public ImmutableSortedDictionary<string, long> JobRequests { get; init; } = Empty<long>();
@@ -251,6 +254,7 @@ public sealed record IntentSnapshot
                 Nodes = Set(Nodes, node, entry, Parse<ExpectedNode>),
             },
             IntentKeys.Restarts => this with { Restarts = Set(Restarts, name, entry, it => it.Revision) },
+            IntentKeys.Counts => this with { Counts = Set(Counts, name, entry, Parse<CountRecord>) },
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),

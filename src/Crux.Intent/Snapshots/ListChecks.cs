@@ -27,6 +27,9 @@ public static class ListChecks
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
         if ((RouteClaims.FindConflict(intent, list) ?? IngressPorts.FindConflict(intent, list)) is { } claimed)
             return claimed;
+        if (SleepRules.FindConflict(intent.With(list), list) is { } needed)
+            return needed;
+
         var all = intent
             .With(list)
             .Services.Where(service => service.Horde == list.Body.Horde)

@@ -66,6 +66,9 @@ public sealed record ProgramSettings
     /// <summary>The signal that takes the place of SIGTERM.</summary>
     public int StopSignal { get; init; }
 
+    /// <summary>How its count follows the load. It is no part of what an instance runs.</summary>
+    public LoadRule Load { get; init; } = LoadRule.None;
+
     /// <summary>Whether two instances must never run at once.</summary>
     public bool IsExclusive { get; init; }
 

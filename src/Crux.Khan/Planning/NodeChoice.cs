@@ -53,6 +53,10 @@ internal sealed class NodeChoice(
             homes.Settle(first);
             yield return first;
         }
+        else if (input.Favored is { } id && PlaceByScan(node => nodes[node].Id == id && IsPreferred(node)) is { } favored)
+        {
+            yield return favored;
+        }
         foreach (var node in Place(count, IsPreferred).Concat(Place(count, IsCandidate)))
             yield return node;
     }

@@ -37,6 +37,9 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>Nodes on which the service has kept crashing. They get a new instance only if no other node can.</summary>
     public IReadOnlySet<NodeId> Avoided { get; init; } = ImmutableHashSet<NodeId>.Empty;
 
+    /// <summary>A node that has its files, and gets its first new instance if it can take one.</summary>
+    public NodeId? Favored { get; init; }
+
     /// <summary>Present instances that go to another node, if one can take them and is not avoided.</summary>
     public IReadOnlySet<Slot> Moving { get; init; } = ImmutableHashSet<Slot>.Empty;
 

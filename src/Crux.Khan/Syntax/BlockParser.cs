@@ -53,6 +53,8 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         "before",
         "rerun",
         "logs",
+        "scale",
+        "sleep",
         .. ContainerParser.Settings,
         .. HostParser.Settings,
     ];
@@ -63,6 +65,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     private readonly ResourceParser _resources = new(tokens);
     private readonly NetworkParser _network = new(tokens);
     private readonly ContainerParser _container = new(tokens);
+    private readonly LoadParser _load = new(tokens);
     private readonly HashSet<string> _seen = [];
     private ProgramSettings _program = head;
 
@@ -110,6 +113,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
         _network.Check(_program, _values.PortUses);
         _container.Check(_program);
+        _load.Check(_program.Load);
         new RouteParser(tokens, _values).Check(_program);
         new SnapshotParser(tokens, _values).Check(_program, open);
         return _program;
@@ -147,7 +151,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             !_seen.Add(setting)
             && !ContainerParser.Repeatable.Contains(setting)
             && setting
-                is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "join" or "route" or "host")
+                is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "join" or "route" or "host" or "scale")
         )
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
@@ -165,6 +169,8 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "route" => new RouteParser(tokens, _values).Read(_program),
             _ when HostParser.Settings.Contains(setting) => _network.Host(word, setting, _program),
             "rerun" => Rerun(word),
+            "scale" => _program with { Load = _load.ReadScale(word, _program.Load) },
+            "sleep" => _program with { Load = _load.ReadSleep(_program.Load) },
             "logs" => new LogsParser(tokens, _values).Read(_program),
             "snapshot" => new SnapshotParser(tokens, _values).ReadRule(_program),
             "before" => new SnapshotParser(tokens, _values).ReadCommand(_program),

@@ -52,6 +52,7 @@ internal static class ListChecker
                 );
         }
         SidecarChecker.Check(byName, tokens);
+        LoadChecker.Check(byName.Values, tokens);
         if (ServiceOrder.FindCycle([.. byName.Values.Select(it => it.Service)]) is { } cycle)
             tokens.Report(
                 byName[cycle[0]].Name,

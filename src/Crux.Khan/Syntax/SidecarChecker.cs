@@ -9,7 +9,7 @@ internal static class SidecarChecker
     public static string? FindRefusal(string setting) =>
         setting switch
         {
-            "exclusive" or "envoy" => "Put it on the main service, which the sidecar follows.",
+            "exclusive" or "envoy" or "scale" or "sleep" => "Put it on the main service, which the sidecar follows.",
             _ => null,
         };
 

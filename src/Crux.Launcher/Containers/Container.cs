@@ -62,8 +62,9 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
             return;
         var config = Refusing(() => ReadConfig(artifacts, spec));
         spec.ExposedPorts.AddRange(config.ExposedPorts);
-        if (spec is { Check: null, Container.ImageCheck: not ImageCheckUse.Never })
-            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container);
+        // A service that sleeps has a check of its port, for an image that has none.
+        if (spec is { Container.ImageCheck: not ImageCheckUse.Never })
+            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container) ?? spec.Check;
     }
 
     /// <summary>Reads the image once. The first call must be outside the instance's view.</summary>

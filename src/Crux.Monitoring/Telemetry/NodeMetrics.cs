@@ -227,6 +227,10 @@ internal sealed class NodeMetrics : IDisposable
         );
         Add("crux.placement.ready", "{instance}", "Its instances that serve the wanted version.", it => it.Ready);
         Add("crux.placement.unplaced", "{instance}", "Its instances that no node can take.", it => it.Unplaced);
+        Add("crux.placement.asleep", null, "1 while it sleeps.", it => it.Load?.Asleep == true ? 1 : 0);
+        Add("crux.placement.capped", null, "1 while its load asks for more than 'max' or the nodes allow.", it =>
+            it.Load?.Limit is LoadLimit.Max or LoadLimit.Room ? 1 : 0
+        );
         Add(
             "crux.job.failed",
             null,

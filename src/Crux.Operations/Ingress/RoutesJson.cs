@@ -44,7 +44,8 @@ public sealed record RoutesJson(
             Within(route, 0.99),
             route.TcpPort > 0 ? route.TcpPort : null,
             route.Redirect.Length > 0 ? route.Redirect : null,
-            [.. route.Options]
+            [.. route.Options],
+            route.Asleep
         );
 
     // JSON has no infinity, so the last bucket shows its lower bound.
@@ -71,6 +72,7 @@ public sealed record RoutesJson(
         double? P99Ms,
         int? TcpPort,
         string? Redirect,
-        List<string> Options
+        List<string> Options,
+        bool Asleep
     );
 }

@@ -19,7 +19,8 @@ public sealed record ExplanationJson(
     string Refusal,
     List<InstanceJson> Instances,
     Dictionary<string, string> EnvoyValues,
-    List<string> Healing
+    List<string> Healing,
+    LoadJson? Load
 )
 {
     public static ExplanationJson Of(PlacementState state, ServiceState service) =>
@@ -37,6 +38,7 @@ public sealed record ExplanationJson(
             service.Refusal,
             InstanceJson.Of(state.Instances),
             new(service.EnvoyValues),
-            [.. service.Healing]
+            [.. service.Healing],
+            service.Load is { } load ? LoadJson.Of(load) : null
         );
 }

@@ -97,7 +97,9 @@ public static class Scaling
             throw new Failure(ExitCode.Usage, $"The count is from 0 to {KhanList.MaxCount}.");
         var list = await FindListAsync(client, service, cancellationToken);
         var body = await AppliedBody.ReadAsync(client, list, keyPath, cancellationToken);
+        var before = Find(body.Source, service);
         body.Source = Rewrite(body.Source, service, wanted);
+        WarnOfLoad(client.Session, before!, wanted);
         await KeepVersionsAsync(client, body, list, keyPath, cancellationToken);
         terms.Conditions.Demand(list.Name, body, list);
         var preview = await client.Calls.PreviewAsync(new() { List = body }, client.Options(cancellationToken));
@@ -109,6 +111,21 @@ public static class Scaling
         if (preview.Services.FirstOrDefault(IsReplaced) is { } own)
             await ExplainReplacementAsync(client, own, list.Name, cancellationToken);
         return (list, body, preview);
+    }
+
+    private static void WarnOfLoad(Session session, Service service, int count)
+    {
+        if (service.Program.Load.Scales)
+            session.Warn(
+                $"A fixed count turns off the scaling of {service.Name} by load, until its file is applied again. "
+                    + "To keep that, change 'min' and 'max' in the file."
+            );
+        if (service.Program.Load.SleepAfter > TimeSpan.Zero)
+            session.Warn(
+                count == 0
+                    ? $"With a count of 0, no request wakes {service.Name}."
+                    : $"{service.Name} still sleeps when it is idle, and has this count while it is awake."
+            );
     }
 
     private static Service? Find(string text, string name) =>

@@ -20,11 +20,13 @@ public static class InstanceListing
 
         // Without proctor a node sends its own instances, in no order.
         List<InstanceState> unordered = [];
+        List<string> asleep = [];
         await foreach (var part in new PlacementClient(session).ReadStateAsync(request, cancellationToken))
         {
             head ??= part;
             isKnown |= IsKnown(part);
             warnings.Add(part);
+            asleep.AddRange(part.Services.Where(it => it.Load?.Asleep == true).Select(it => it.Name));
             if (head.IsOrdered)
                 take(part.Instances.Select(InstanceJson.Of));
             else
@@ -37,7 +39,8 @@ public static class InstanceListing
         return new(
             [],
             Complete: head is { Unavailable: "", Holding: "", Unplanned: 0 },
-            warnings.List(isBounded: false)
+            warnings.List(isBounded: false),
+            asleep
         );
     }
 

@@ -1,5 +1,6 @@
 namespace Crux.Operations.Services;
 
 /// <summary>The answer of <c>crux ps</c>. The instances must come first, because they are written while they arrive.</summary>
+/// <param name="Asleep">The services that a request would start.</param>
 [AnswerOf("ps")]
-public sealed record PsJson(List<InstanceJson> Instances, bool Complete, List<string> Warnings);
+public sealed record PsJson(List<InstanceJson> Instances, bool Complete, List<string> Warnings, List<string> Asleep);

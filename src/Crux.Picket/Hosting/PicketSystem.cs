@@ -321,6 +321,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public IReadOnlyList<ResourceUse> ReadUsage() => UsageReader.Read(_board.Current);
 
     /// <inheritdoc/>
+    public IReadOnlyList<ResourceUse> ReadUsage(Func<InstanceStatus, bool> isWanted) =>
+        UsageReader.Read(_board.Current.Where(it => isWanted(it.Status)));
+
+    /// <inheritdoc/>
     public Task<long> NoteArchivedAsync(string id, long offset, CancellationToken cancellationToken) =>
         new LogReader(_launcher, _context.Clock.Time).NoteArchivedAsync(id, offset, cancellationToken);
 

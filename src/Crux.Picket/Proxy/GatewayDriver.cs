@@ -70,6 +70,9 @@ public sealed class GatewayDriver
         }
     }
 
+    /// <summary>Whether an instance may have to start here quickly, such as one that is asleep. A running gateway then stays.</summary>
+    public Func<bool> AwaitsInstance { get; set; } = () => false;
+
     /// <summary>Whether the gateway has acted on <see cref="Ingress"/>.</summary>
     public bool HasTakenIngress => _links.IsConnected && _links.Listening.Serial >= Volatile.Read(ref _ingressSerial);
 
@@ -113,6 +116,7 @@ public sealed class GatewayDriver
     private bool IsWanted =>
         Libc.BootMs < Volatile.Read(ref _wantedUntilMs)
         || _ingress is { HttpPort: > 0 }
+        || (_picket.Last.HasGateway && AwaitsInstance())
         || Instances.Any(it =>
             it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && _picket.Last.HasGateway)
         );

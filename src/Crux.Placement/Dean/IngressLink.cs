@@ -1,4 +1,5 @@
 using Crux.Scheduling;
+using Crux.Scheduling.Load;
 using Crux.Services;
 
 namespace Crux.Placement.Dean;
@@ -12,4 +13,7 @@ public sealed class IngressLink
 
     /// <summary>What the ingress has counted for the instances of a service, by their ids.</summary>
     public Func<string, IEnumerable<(string Id, CallReport Calls)>> ListCalls { get; set; } = _ => [];
+
+    /// <summary>Takes a gateway's id and its requests for the services that follow their load.</summary>
+    public Action<ulong, IReadOnlyList<RequestSample>> RequestsCounted { get; set; } = (_, _) => { };
 }

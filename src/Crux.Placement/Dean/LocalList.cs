@@ -63,6 +63,7 @@ public sealed class LocalList
             else if (
                 statement.Program.RestartUnhealthyAfter > TimeSpan.Zero
                 || statement.Program.DiskBytes > 0
+                || statement.FollowsLoad
                 || statement.After.Any(it => it.Limit is not null)
             )
                 errors.Add(
@@ -70,7 +71,7 @@ public sealed class LocalList
                         statement.Line,
                         statement.Column,
                         statement.Name.Length,
-                        "A node's own list can't have 'restart unhealthy', 'disk' or 'at most', which need proctor.",
+                        "A node's own list can't have 'scale', 'sleep', 'restart unhealthy', 'disk' or 'at most', which need proctor.",
                         "Put it in a list for 'crux apply'."
                     )
                 );

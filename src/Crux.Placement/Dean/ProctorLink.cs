@@ -16,6 +16,7 @@ namespace Crux.Placement.Dean;
 public sealed class ProctorLink(
     DeanDriver dean,
     DiskWatch disk,
+    LoadReporter load,
     Func<CancellationToken, Task<NodeInventory>> readInventory,
     NodeContext node,
     IGroupInfo info,
@@ -127,12 +128,26 @@ public sealed class ProctorLink(
         var shares = Channel.CreateBounded<Share>(
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
         );
+        using var writing = new SemaphoreSlim(1);
+        // A leader of the last release would take a measurement for a broken report.
+        var takesLoad = !(ProtocolVersion.Of(leader.Version) < ProtocolVersion.Current);
         await Loops.UntilFirstEndsAsync(
             cancellationToken,
             token => ReadAsync(call.ResponseStream, shares.Writer, token),
             token => TakeAsync(shares.Reader, token),
-            token => WriteAsync(call.RequestStream, token)
+            token => WriteAsync(SendAsync, token),
+            token => takesLoad ? load.RunAsync(SendLoadAsync, token) : Task.Delay(Timeout.InfiniteTimeSpan, token)
         );
+
+        Task SendLoadAsync(LoadReport report, CancellationToken token) => SendAsync(new() { Load = report }, token);
+
+        async Task SendAsync(DeanReport report, CancellationToken token)
+        {
+            await writing.WaitAsync(token);
+            await call.RequestStream.WriteAsync(report, token);
+            // A failed write ends the stream, so nothing else needs the turn.
+            writing.Release();
+        }
     }
 
     private async Task ReadAsync(
@@ -160,7 +175,7 @@ public sealed class ProctorLink(
             _delay = FirstDelay;
     }
 
-    private async Task WriteAsync(IAsyncStreamWriter<DeanReport> reports, CancellationToken cancellationToken)
+    private async Task WriteAsync(Func<DeanReport, CancellationToken, Task> send, CancellationToken cancellationToken)
     {
         var codec = new ReportCodec();
         var pause = new LoopPause(ReportGap, ReportBurst);
@@ -178,7 +193,7 @@ public sealed class ProctorLink(
             {
                 report.SentTicks = node.Clock.Now().Ticks;
                 last = report;
-                await reports.WriteAsync(codec.Encode(report), cancellationToken);
+                await send(codec.Encode(report), cancellationToken);
             }
             await Task.Delay(pause.Next(), node.Clock.Time, cancellationToken);
             var idleFrom = node.Clock.Now();

@@ -15,6 +15,7 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, DeanConnection> _deans = [];
     private Dictionary<NodeId, DeanNews> _news = [];
+    private Dictionary<NodeId, LoadReport?> _loads = [];
     private Notice _notice = new();
     private volatile ProctorSnapshot _snapshot = snapshot;
     private bool _isClosed;
@@ -60,11 +61,16 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         {
             var codec = new ReportCodec();
             while (await reports.MoveNext(token))
+{
+if (reports.Current.Load is { } load)
+Receive(dean, connection, load);
+else
                 Receive(
                     dean,
                     connection,
                     codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete.")
                 );
+}
         }
     }
 
@@ -83,6 +89,13 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
     {
         lock (_gate)
             return Interlocked.Exchange(ref _news, []);
+    }
+
+    /// <summary>The newest measurements since the last call. They are null for a node whose stream has ended.</summary>
+    public Dictionary<NodeId, LoadReport?> TakeLoads()
+    {
+        lock (_gate)
+            return Interlocked.Exchange(ref _loads, []);
     }
 
     public void Publish(ProctorStep step)
@@ -139,11 +152,24 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         planner.Set();
     }
 
+    private void Receive(NodeId dean, DeanConnection connection, LoadReport load)
+    {
+        lock (_gate)
+        {
+            if (_deans.GetValueOrDefault(dean) == connection)
+                _loads[dean] = load;
+        }
+        // The planning loop takes the others at its next look.
+        if (load.Urgent.Count > 0)
+            planner.Set();
+    }
+
     private void Drop(NodeId dean)
     {
         if (!_deans.Remove(dean, out var connection))
             return;
         connection.Close();
+        _loads[dean] = null;
         _news[dean] = _news.GetValueOrDefault(dean) with { IsGone = true };
         planner.Set();
     }

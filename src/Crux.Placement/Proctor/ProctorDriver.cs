@@ -103,7 +103,7 @@ public sealed class ProctorDriver
     public StateAnswer GetState(StateRequest request)
     {
         var snapshot = Deans.Snapshot;
-        var state = StateView.Read(snapshot with { Situation = Present(snapshot) }, request);
+        var state = StateView.Read(snapshot with { Situation = Present(snapshot), Load = _machine.Load }, request);
         state.Head.SnapshotAgeMs = (long)
             (_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
         return state;
@@ -193,6 +193,8 @@ public sealed class ProctorDriver
             if (news.IsGone)
                 _machine.Disconnected(dean, _node.Clock.Now());
         }
+        foreach (var (dean, load) in Deans.TakeLoads())
+            _machine.Measure(dean, load, _node.Clock.Now());
         // A node whose daemon is being updated gets the longer grace of a member.
         var restarting = _proctor.FindRestarting();
         var members = _members.Alive + (restarting is { } updated && !_members.IsAlive(updated) ? 1 : 0);

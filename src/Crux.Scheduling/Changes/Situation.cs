@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -6,6 +7,7 @@ using Crux.Khan.Planning;
 using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Load;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Volumes;
 
@@ -24,6 +26,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     public HealthBook Health { get; init; } = new();
 
     public Restraint Restraint { get; init; }
+
+    /// <summary>For the services that follow their load.</summary>
+    public IReadOnlyDictionary<string, ScaledCount> Counts { get; init; } = ImmutableDictionary<string, ScaledCount>.Empty;
 
     /// <summary>When the hold for missing nodes began; 0 if there is none.</summary>
     public long HeldSinceUnixMs { get; init; }
@@ -181,6 +186,7 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
             NeedsReplicas = ReplicatedFolders.IsWantedBy(ListOf(service), service.Name),
             Avoided = health.Avoided,
+            Favored = instances.Count == 0 ? Counts.GetValueOrDefault(service.Name)?.Node : null,
             Moving = health.Moving,
             Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
@@ -296,9 +302,16 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         };
     }
 
+    // A version that is only being tried has no count yet. It would begin with the instances that run.
+    private ScaledCount CountOf(string service) =>
+        Counts.GetValueOrDefault(service)
+        ?? new(Math.Max(1, Book.InstancesOf(service).DistinctBy(it => it.Assignment.Index).Count()));
+
     private Service StatementOf(ListedService service, NamedVolumeBook named)
     {
         var statement = WithMountsOfSidecars(service, named);
+        if (statement.FollowsLoad)
+            return CountOf(service.Name).ApplyTo(statement);
         if (IsIdle(service))
             return statement with { On = null, Min = 0, Max = 0 };
         var least = service.IsJob ? JobCalendar.LeastOf(service, Intent, Absent) : 0;

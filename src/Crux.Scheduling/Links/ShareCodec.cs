@@ -80,6 +80,7 @@ public sealed class ShareCodec
             Survey = { current.Survey },
             Moves = { current.Moves },
             Replicas = { current.Replicas },
+            CpuTargets = { current.CpuTargets },
             Keep = { versions.Keep },
             FilesDigests = { versions.FilesDigests },
             EnvoyValues = { versions.EnvoyValues },

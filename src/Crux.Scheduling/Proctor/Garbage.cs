@@ -42,6 +42,7 @@ internal static class Garbage
             )
             .Concat(FindUnusedListVolumes(intent).Select(list => IntentKeys.ListVolumes + list))
             .Concat(FindInheritedMounts(catalog).Select(id => IntentKeys.Mounts + id))
+            .Concat(LoadBoard.FindUnused(catalog))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
         return rollouts

@@ -6,6 +6,7 @@ using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Leases;
+using Crux.Scheduling.Load;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Proctor;
@@ -22,6 +23,7 @@ public sealed class ProctorMachine
     private readonly RefusalBook _refusals = new();
     private readonly HealthBook _health = new();
     private readonly EnvoyBoard _envoys = new();
+    private readonly LoadBoard _load = new();
     private readonly WritePlanner _writes = new();
     private readonly NodeArrivals _arrivals = new();
     private readonly HoldBoard _holds;
@@ -61,6 +63,9 @@ public sealed class ProctorMachine
     /// Set once another proctor is known to have followed or preceded this one under its epoch. Then it decides nothing more.
     /// </summary>
     public TermEnd? End { get; private set; }
+
+    /// <summary>By service. It is newer than <see cref="Snapshot"/>, since a measurement alone makes no step. Any thread may read it.</summary>
+    public IReadOnlyDictionary<string, LoadStatus> Load => _load.Statuses;
 
     /// <summary>How many times a service has been planned, and how many checks of fit there have been.</summary>
     public (long Plans, int Trials) Work => (_services.Steps, _services.Requests.Trials);
@@ -141,6 +146,9 @@ public sealed class ProctorMachine
         Touch(touched);
     }
 
+    /// <param name="report">Null if the node's stream has ended.</param>
+    public void Measure(NodeId from, LoadReport? report, Instant now) => _load.Take(from, report, now);
+
     public void Disconnected(NodeId from, Instant now)
     {
         _arrivals.Forget(from);
@@ -168,6 +176,7 @@ public sealed class ProctorMachine
     /// <param name="members">How many nodes the flock sees alive.</param>
     public ProctorStep? Step(Instant now, int members, Func<NodeId, Presence> presenceOf)
     {
+        FollowLoad(now);
         // The number of members ends the start, and no event tells of it.
         if (End is not null || (now < NextStep && _holds.Restraint != Restraint.Starting && _book.Away.IsEmpty))
             return null;
@@ -176,13 +185,17 @@ public sealed class ProctorMachine
         LoseNodes(now, presenceOf);
         if (_haveNodesChanged)
             _arrivals.NoteBatch(now, _book.Nodes.Count);
-        _hasNews = _haveNodesChanged = false;
         UpdateHolds(members, presenceOf, now);
+        // Again, because the start may have ended, and the first plan that stops instances must know the counts.
+        FollowLoad(now);
+        _hasNews = _haveNodesChanged = false;
         if (now >= _envoysDue)
             _services.Queue.Touch(_envoys.Services);
 
         var situation = SituationAt(now);
         _services.Step(situation);
+        if (_load.EndRises(_services.Outcomes, _services.Queue.Contains, now) is [_, ..] trimmed)
+            Touch(trimmed);
         var isActing = situation.Restraint != Restraint.Starting;
         var shares = isActing ? _shares.Compose(situation, _services.Table.Nodes, _services.Queue.Contains) : [];
         var transaction = isActing ? _writes.Next(situation, FindWrites(situation, ConcludeEnvoys(situation))) : null;
@@ -209,6 +222,12 @@ public sealed class ProctorMachine
             || Catalog.Services.Values.Any(service => service.Requested.Statement.Program.DiskBytes > 0)
         );
 
+    private void FollowLoad(Instant now)
+    {
+        if (_load.Decide(SituationAt(now), _services.Outcomes, _shares.Ingress.Chosen) is [_, ..] changed)
+            Touch(changed);
+    }
+
     private void Touch(IEnumerable<string> services)
     {
         _services.Queue.Touch(services);
@@ -222,6 +241,7 @@ public sealed class ProctorMachine
         if (Intent.Epoch != Epoch)
             End ??= new TermEnd(Epoch, 0);
         _holds.Observe(Intent, now);
+        _load.Follow(Catalog, touched);
         // A service with a port of the ingress may have other nodes now.
         if (touched is not null && Intent.Lists != before.Lists && IngressPorts.MayDiffer(before, Intent))
             touched.UnionWith(
@@ -289,6 +309,7 @@ public sealed class ProctorMachine
             Absent = _holds.Expected.Absent,
             Draining = _holds.Expected.Draining,
             Health = _health,
+            Counts = _load.Counts,
             Restraint = _holds.Restraint,
             HeldSinceUnixMs = _holds.HeldSinceUnixMs,
         };
@@ -304,7 +325,7 @@ public sealed class ProctorMachine
     // The most urgent first: a hold protects everything, and a result or a binding may have an instance waiting for it.
     private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys)
     {
-        var records = _services.WithRecords.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys);
+        var records = _services.WithRecords.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys).Concat(_load.Writes);
         var rollouts = _services
             .Unstored.Select(outcome => outcome.RolloutChange)
             .Append(_services.Rebalancer.Completion);
@@ -325,6 +346,7 @@ public sealed class ProctorMachine
             PlannedRevision = isPlanned ? Intent.Revision : Snapshot.PlannedRevision,
             TakenRevision = isTaken ? Intent.Revision : Snapshot.TakenRevision,
             Hold = _holds.Describe(Intent, situation.Now, situation.NowUnixMs),
+            Load = Load,
             Awaited = _holds.Expected.Awaited,
             StoreProblem = _writes.Problem,
             IngressNodes = _shares.Ingress.Chosen,

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
+using Crux.Scheduling.Load;
 
 namespace Crux.Scheduling.Proctor;
 
@@ -23,6 +24,9 @@ public sealed record ProctorSnapshot(
 
     /// <summary>Null if there is none. Nobody changes it.</summary>
     public HoldState? Hold { get; init; }
+
+    /// <inheritdoc cref="ProctorMachine.Load"/>
+    public IReadOnlyDictionary<string, LoadStatus> Load { get; init; } = ImmutableDictionary<string, LoadStatus>.Empty;
 
     public IReadOnlyList<Absence> Awaited { get; init; } = [];
 

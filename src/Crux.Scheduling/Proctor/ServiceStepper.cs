@@ -302,6 +302,9 @@ internal sealed class ServiceStepper(
         var wave = tracker?.Prepare(facts, record!, situation.Now);
         var step = new Reconciler(facts, wave);
         step.Run();
+        // While it is asleep, that node keeps its files.
+        if (situation.Counts.GetValueOrDefault(facts.Service.Name) is { Count: 0, Node: { } last })
+            step.Prepares.Add(last);
         var next = tracker?.Conclude(
             facts,
             record!,

@@ -182,6 +182,7 @@ public static class StateView
             RequestHash = outcome.Versions.Requested.RequestHash,
             EnvoyValues = { situation.Intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
             Job = outcome.Job,
+            Load = LoadView.Of(outcome, snapshot, withHistory),
             Server = outcome.IsServer,
             Replacement = replacement?.Text ?? "",
             ReplacementStuck = replacement?.IsStuck == true,

@@ -155,6 +155,12 @@ internal static class Troubles
             instance.State == InstanceStates.Failed || crashing.Contains(instance.Assignment.Id);
     }
 
+    /// <summary>Why a service has failed to start, as a clause; null if it has not. An instance on a node that is away is soon replaced.</summary>
+    public static string? FindStartFailure(ServiceOutcome outcome, Situation situation) =>
+        HasFailure(outcome, situation) && situation.Book.InstancesOf(outcome.Name).All(it => it.State != InstanceStates.Unknown)
+            ? ReasonOf(outcome, situation).TrimEnd('.')
+            : null;
+
     private static Trouble OfDisk(NodeRecord node)
     {
         var name = node.Inventory.Name;

@@ -96,7 +96,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         string cause
     )
     {
-        var hasWorked = HasWayBack(record, instances, next.Statement);
+        var hasWorked = HasWayBack(record, instances, next.Statement, versions.Effective?.Statement.Sleeps == true);
         // A version that was still on its way is no way back.
         var (back, stable) =
             !hasWorked ? (null, null)
@@ -128,7 +128,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         );
     }
 
-    private static bool HasWayBack(RolloutRecord record, IReadOnlyList<PlacedInstance> instances, Service next)
+    private static bool HasWayBack(RolloutRecord record, IReadOnlyList<PlacedInstance> instances, Service next, bool wasAsleep)
     {
         if (record.IsUnderWay && !record.MovesCallers)
             return instances.Any(it => it.IsReady || it.State == InstanceStates.Unknown);
@@ -137,7 +137,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             return true;
         // Otherwise the old version must not return with the count: its data may have been migrated meanwhile.
         var isStopped = next is { On: null, Min: 0, Count: Count.Number { Value: 0 } };
-        return instances.Count > 0 && !isStopped;
+        return (instances.Count > 0 || wasAsleep) && !isStopped;
     }
 
     private RolloutSummary Summary(long number, string cause, string from, ListedService next) =>

@@ -1,4 +1,4 @@
-// The graph of a service's last hour: four charts on one time axis.
+// The graph of a service's last hour: charts on one time axis.
 import { h } from './dom.js';
 import { isLoss, places, wasShutDown } from './lost.js';
 import { card, choice, clock, loaded, size } from './parts.js';
@@ -20,17 +20,20 @@ const charts = [
   { title: 'Errors', tone: 'bad', least: 0.1, of: (point, seconds) => point.errors / seconds, format: rate, isCounted: true },
 ];
 
-export function historyCard(visit, service, instances) {
+const countChart = { title: 'Instances', tone: 'busy', least: 1, of: point => point.instances, format: String, isWide: true };
+
+/** `load` is set for a service whose count follows its load. */
+export function historyCard(visit, service, instances, load) {
   const { span = '1 hour' } = visit.state;
   const losses = instances > maxTraced ? [] : places(visit, { selector: service, since: '1h' }).data?.lines.flatMap(({ node, changes }) => changes.filter(isLoss).map(({ at }) => {
     const [kind, how] = wasShutDown(visit, node, Date.parse(at)) ? ['shutdown', 'shut down'] : ['lost', 'lost'];
     return { unixMs: Date.parse(at), sinceUnixMs: Date.parse(changes[0].at), kind, text: `${node} was ${how}, and its earlier readings may be missing.` };
   })) ?? [];
   return card('History', choice('Time shown', Object.keys(spans), span, chosen => visit.set({ span: chosen, pointed: null })),
-    loaded(visit.watch('history', { service }, periodMs), history => draw(visit, { ...history, marks: [...history.marks, ...losses] }, spans[span])));
+    loaded(visit.watch('history', { service }, periodMs), history => draw(visit, { ...history, marks: [...history.marks, ...losses] }, spans[span], load ? [countChart, ...charts] : charts)));
 }
 
-function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, spanMs) {
+function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, spanMs, shownCharts) {
   const since = untilUnixMs - spanMs;
   const points = all.filter(it => it.unixMs > since);
   const marks = allMarks.filter(it => it.unixMs > since);
@@ -58,14 +61,14 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
   ];
   const listed = pointed ? marks.filter(it => Math.abs(it.unixMs - pointed + stepMs / 2) <= Math.max(stepMs, spanMs / 120)) : [];
 
-  function chart({ title, tone, least, of, format, isCounted }) {
+  function chart({ title, tone, least, of, format, isCounted, isWide }) {
     const valueOf = it => isCounted && !hasRequests ? null : of(it, stepMs / 1000);
     const known = points.map(it => [it.unixMs, valueOf(it)]).filter(([, value]) => value !== null);
     const peak = Math.max(0, ...known.map(([, value]) => value));
     const y = value => (height - 1 - (height - 8) * value / Math.max(least, peak)).toFixed(1);
     const runs = runsOf(known, stepMs).map(run => [[run[0][0] - stepMs, run[0][1]], ...run].map(([unixMs, value]) => [x(unixMs), y(value)]));
     const now = shown ? valueOf(shown) : null;
-    return h('figure.chart', { class: tone },
+    return h('figure.chart', { class: isWide ? `${tone} wide` : tone },
       h('figcaption', h('h3', title), h('strong', now === null ? '–' : format(now)), h('small', known.length > 0 && `peak ${format(peak)}`)),
       h('div.plot', { onpointermove, onpointerleave: () => point(null) },
         h('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
@@ -80,7 +83,7 @@ function draw(visit, { untilUnixMs, stepMs, points: all, marks: allMarks }, span
   }
 
   return [
-    h('div.charts', { tabindex: 0, role: 'group', 'aria-label': 'History. The left and right arrow keys move through time.', onkeydown, onblur: () => point(null) }, charts.map(chart)),
+    h('div.charts', { tabindex: 0, role: 'group', 'aria-label': 'History. The left and right arrow keys move through time.', onkeydown, onblur: () => point(null) }, shownCharts.map(chart)),
     h('div.legend',
       Object.entries(markKinds).map(([kind, [tone, title]]) => h('span', { class: tone }, h('i'), title, h('b', marks.filter(it => it.kind === kind).length))),
       gaps.length > 0 && h('span', h('i.gap'), 'Readings may be missing'),

@@ -50,7 +50,7 @@ function routeTable(routes) {
   return table(routes, {
     Route: it => it.tcpPort ? it.host : `${it.tls ? 'https' : 'http'}://${it.host}${it.path}`,
     Service: it => link('services', it.service),
-    Serving: it => it.redirect ? `redirects to ${it.redirect}` : it.serving ? h('span', { title: it.instances.join(', ') }, number(it.serving)) : badge('none', 'bad'),
+    Serving: it => it.redirect ? `redirects to ${it.redirect}` : it.serving ? h('span', { title: it.instances.join(', ') }, number(it.serving)) : it.asleep ? badge('asleep') : badge('none', 'bad'),
     Options: it => it.options?.join(', ') ?? '',
     Certificate: it => certificate(it.certificate),
     Requests: it => number(it.requests),

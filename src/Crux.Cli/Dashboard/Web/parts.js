@@ -7,7 +7,7 @@ const tones = new Map(Object.entries({
   good: ['serving', 'healthy', 'done', 'allowed', 'up', 'ok'],
   bad: ['backoff', 'crashing', 'late', 'failed', 'unhealthy', 'down', 'reverted', 'reverting', 'stalled', 'denied', 'refused', 'lost'],
   busy: ['starting', 'pending', 'rolling', 'running', 'trial'],
-  quiet: ['scheduled', 'stopped', 'exited', 'superseded', 'idle', 'left', 'never'],
+  quiet: ['scheduled', 'stopped', 'exited', 'superseded', 'idle', 'asleep', 'left', 'never'],
 }).flatMap(([tone, words]) => words.map(word => [word, tone])));
 
 export const toneOf = word => tones.get(word) ?? 'warn';

@@ -24,6 +24,7 @@ export function conditionOf(service) {
     const run = service.job.record?.runs[0];
     return service.job.problem || run?.failure ? 'failed' : run && !run.endedUnixMs ? 'running' : service.job.nextUnixMs ? 'scheduled' : run ? 'done' : 'pending';
   }
+  if (service.load?.asleep) return 'asleep';
   if (service.crashing) return 'crashing';
   if (service.ready && isActive(service) && service.rollout.summary.from) return service.rollout.state;
   return !service.wanted ? 'idle' : service.ready >= service.wanted ? 'healthy' : service.ready ? 'degraded' : 'down';
@@ -92,7 +93,7 @@ export function servicePage(visit, { name, status }) {
       stat('Memory', usage && size(total('memoryBytes')), scope)),
     h('div.stack', service?.crashing && service.healing.map(text => notice(text))),
     service && isActive(service) && rolloutCard(visit, service),
-    service && historyCard(visit, name, overview.data.instances),
+    service && historyCard(visit, name, overview.data.instances, service.load),
     instanceTable(overview, usage, access),
     service && volumeCard(visit, name, access),
     overview.data && logView(visit, name, overview.data),
