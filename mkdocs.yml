@@ -22,6 +22,7 @@ nav:
       - guides/from-kubernetes.md
       - guides/ingress.md
       - guides/route-options.md
+      - guides/load.md
       - guides/shared-address.md
       - guides/deploy-from-ci.md
       - guides/instances.md

@@ -53,6 +53,7 @@ Bench[] benches =
     NetworkContest.Bench,
     IngressContest.Bench,
     RoutesContest.Bench,
+    Crux.Bench.Load.LoadBench.Bench,
     Crux.Bench.Addresses.AddressContest.Bench,
     Crux.Bench.Failover.FailoverContest.Bench, Crux.Bench.Failover.RandomFaults.Bench, Crux.Bench.Failover.BusyMachines.Bench,
     ComposeContest.Bench,

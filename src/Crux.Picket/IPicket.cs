@@ -98,5 +98,6 @@ public interface IPicket
     IReadOnlyList<ResourceUse> ReadUsage();
 
     /// <summary>The same for some of them.</summary>
-    IReadOnlyList<ResourceUse> ReadUsage(Func<InstanceStatus, bool> isWanted) => [.. ReadUsage().Where(use => isWanted(use.Status))];
+    IReadOnlyList<ResourceUse> ReadUsage(Func<InstanceStatus, bool> isWanted) =>
+        [.. ReadUsage().Where(use => isWanted(use.Status))];
 }

@@ -56,10 +56,9 @@ internal static class RouteTables
 
     private static Cell InstancesOf(RouteState route) =>
         route.Asleep ? "asleep"
-        : route.Serving == 0
-            ? new Cell("none serves", Tone.Bad)
-            : string.Join(", ", route.Instances.Take(MaxInstancesShown))
-                + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");
+        : route.Serving == 0 ? new Cell("none serves", Tone.Bad)
+        : string.Join(", ", route.Instances.Take(MaxInstancesShown))
+            + (route.Serving > MaxInstancesShown ? $" and {route.Serving - MaxInstancesShown} more" : "");
 
     private static string Within(RouteState route, double share) =>
         LatencyBuckets.Percentile(route.Latencies, share) switch

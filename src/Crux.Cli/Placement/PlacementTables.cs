@@ -12,7 +12,11 @@ internal static class PlacementTables
     private const int MaxOutputLines = 20;
 
     /// <param name="asleep">Services that get a line although they have no instance.</param>
-    public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances, IEnumerable<ServiceState>? asleep = null)
+    public static void WriteInstances(
+        Terminal terminal,
+        IEnumerable<InstanceState> instances,
+        IEnumerable<ServiceState>? asleep = null
+    )
     {
         var ordered = PlacementText.InOrder(instances).ToList();
         var hasAddresses = ordered.Exists(instance => instance.Status.Address.Length > 0);
@@ -59,7 +63,17 @@ internal static class PlacementTables
         {
             Cell[] address = hasAddresses ? ["-"] : [];
             var since = service.Load.Decisions is [var last, ..] ? $"since {Words.At(last.UnixMs)}" : "";
-            table.Add([new Cell(service.Name, Tone.Strong), service.Instance, "-", new Cell(LoadText.Asleep, Tone.Faint), "-", .. address, "-", "-", since]);
+            table.Add([
+                new Cell(service.Name, Tone.Strong),
+                service.Instance,
+                "-",
+                new Cell(LoadText.Asleep, Tone.Faint),
+                "-",
+                .. address,
+                "-",
+                "-",
+                since,
+            ]);
         }
         table.Write(terminal);
     }

@@ -103,8 +103,8 @@ internal static class WhyCommand
         terminal.Out.WriteLine(
             service is { Job: not null, Wanted: 0 }
                 ? $"It is a job, and needs no instance now. See 'crux jobs {service.Name}'.\n"
-                : service.Load?.Asleep == true ? "It is asleep. The next request through a route wakes it.\n"
-                : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}{outdated}.\n"
+            : service.Load?.Asleep == true ? "It is asleep. The next request through a route wakes it.\n"
+            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}{outdated}.\n"
         );
         if (service.Load is not null)
             WriteLoad(terminal, service);

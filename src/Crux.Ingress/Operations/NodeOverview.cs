@@ -169,7 +169,9 @@ internal sealed class NodeOverview(
             Redirect = route.Options?.Redirect ?? "",
             Options = { TableRoutes.NameOptions(route) },
             Serving = offered.Length,
-            Asleep = offered.Length == 0 && tables.Intent?.Catalog.Intent.Counts.GetValueOrDefault(route.Service) is { Count: 0 },
+            Asleep =
+                offered.Length == 0
+                && tables.Intent?.Catalog.Intent.Counts.GetValueOrDefault(route.Service) is { Count: 0 },
             Instances =
             {
                 offered.Select(offer => NameOf(offer.Entry)).Order(StringComparer.Ordinal).Take(MaxInstancesNamed),

@@ -6,7 +6,13 @@ namespace Crux.Ingress.Serving;
 /// <summary>The instances of one service, as reached on one of its ports.</summary>
 /// <remarks>Only one thread calls <see cref="Update"/>.</remarks>
 /// <param name="service">Its full name.</param>
-internal sealed class BackendSet(string service, IReadOnlyList<string> ports, Dialer dialer, Counters counters, Demand demand)
+internal sealed class BackendSet(
+    string service,
+    IReadOnlyList<string> ports,
+    Dialer dialer,
+    Counters counters,
+    Demand demand
+)
 {
     /// <summary>The name by which the trust rules know the ingress. It counts as a service of the route's horde.</summary>
     private const string Caller = "crux-ingress";

@@ -68,7 +68,9 @@ internal sealed class Demand(Action reportNow)
                 return $"{MaxQueued} requests already wait for the service to start.";
             if (place == 1)
                 reportNow();
-            await changed.WaitAsync(RetryPeriod, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed
+                .WaitAsync(RetryPeriod, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return cancellationToken.IsCancellationRequested ? "" : null;
         }
         finally

@@ -22,12 +22,22 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         $"{WaitingRequests.Max} requests already wait for the service's answer.";
 
     /// <summary>If no instance answers, the response has its status and has not begun.</summary>
-    public ValueTask<Outcome> SendAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky = null) =>
+    public ValueTask<Outcome> SendAsync(
+        HttpContext context,
+        BackendSet backends,
+        TimeSpan timeout,
+        Stickiness? sticky = null
+    ) =>
         backends.Demand.Rule is null
             ? SendNowAsync(context, backends, timeout, sticky)
             : SendOrWaitAsync(context, backends, timeout, sticky);
 
-    private async ValueTask<Outcome> SendOrWaitAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky)
+    private async ValueTask<Outcome> SendOrWaitAsync(
+        HttpContext context,
+        BackendSet backends,
+        TimeSpan timeout,
+        Stickiness? sticky
+    )
     {
         var (demand, response) = (backends.Demand, context.Response);
         var began = Stopwatch.GetTimestamp();
@@ -39,10 +49,15 @@ internal sealed class Forwarder(IHttpForwarder yarp)
                 var changed = demand.Changed;
                 var outcome = await SendNowAsync(context, backends, timeout, sticky);
                 // Only a request that no instance has seen may wait. That includes one that an instance refused as it fell asleep.
-                var isUnseen = outcome.AnsweredAt == 0 && response is { HasStarted: false, StatusCode: StatusCodes.Status503ServiceUnavailable };
+                var isUnseen =
+                    outcome.AnsweredAt == 0
+                    && response is { HasStarted: false, StatusCode: StatusCodes.Status503ServiceUnavailable };
                 if (!isUnseen || outcome.Problem == TooManyWait)
                     return outcome;
-                if (await demand.WaitAsync(changed, Stopwatch.GetElapsedTime(began), context.RequestAborted) is not { } problem)
+                if (
+                    await demand.WaitAsync(changed, Stopwatch.GetElapsedTime(began), context.RequestAborted)
+                    is not { } problem
+                )
                 {
                     response.StatusCode = StatusCodes.Status200OK;
                     continue;
@@ -58,7 +73,12 @@ internal sealed class Forwarder(IHttpForwarder yarp)
         }
     }
 
-    private async ValueTask<Outcome> SendNowAsync(HttpContext context, BackendSet backends, TimeSpan timeout, Stickiness? sticky)
+    private async ValueTask<Outcome> SendNowAsync(
+        HttpContext context,
+        BackendSet backends,
+        TimeSpan timeout,
+        Stickiness? sticky
+    )
     {
         var (request, response) = (context.Request, context.Response);
         var (outcome, status) = (new Outcome(null, 0, ""), StatusCodes.Status503ServiceUnavailable);

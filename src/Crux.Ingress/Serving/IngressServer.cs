@@ -149,7 +149,11 @@ internal sealed class IngressServer : HttpSide
         var report = _counters.Take();
         report.Addresses.AddRange(_addresses.TakeReports());
         if (_sites.Current.Measured is { Count: > 0 } measured)
-            report.Demand = new() { Gateway = _run, Services = { measured.Select(set => set.TakeDemand()).OfType<ServiceDemand>() } };
+            report.Demand = new()
+            {
+                Gateway = _run,
+                Services = { measured.Select(set => set.TakeDemand()).OfType<ServiceDemand>() },
+            };
         return report.ToByteString();
     }
 

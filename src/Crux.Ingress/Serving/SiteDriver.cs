@@ -66,7 +66,9 @@ internal sealed class SiteDriver(Dialer dialer, Counters counters, Action report
             var key = string.Join(' ', ports.Prepend(service));
             if (_sets.TryGetValue(key, out var set))
                 return set;
-            set = _sets[key] = before.Remove(key, out var known) ? known : new(service, [.. ports], dialer, counters, new(reportNow));
+            set = _sets[key] = before.Remove(key, out var known)
+                ? known
+                : new(service, [.. ports], dialer, counters, new(reportNow));
             // Before any request can find it.
             set.Update(facts);
             set.Demand.Rule = table.Loads.GetValueOrDefault(service);

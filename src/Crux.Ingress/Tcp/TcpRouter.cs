@@ -23,7 +23,8 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
     {
         var status = route.Guards?.Judge(client.Source.Address).Status ?? StatusCodes.Status200OK;
         // A client that a guard keeps out wakes nothing.
-        var demand = status == StatusCodes.Status200OK && route.Backends.Demand.Rule is not null ? route.Backends.Demand : null;
+        var demand =
+            status == StatusCodes.Status200OK && route.Backends.Demand.Rule is not null ? route.Backends.Demand : null;
         demand?.Enter(route.Backends.Choice.HasOffers);
         try
         {
@@ -74,7 +75,10 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
         }
     }
 
-    private async Task<(Backend? Backend, ConnectionEnd? End, string Problem)> OpenOrWaitAsync(BackendSet backends, long began)
+    private async Task<(Backend? Backend, ConnectionEnd? End, string Problem)> OpenOrWaitAsync(
+        BackendSet backends,
+        long began
+    )
     {
         while (true)
         {

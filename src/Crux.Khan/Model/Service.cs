@@ -65,11 +65,17 @@ public sealed record Service
 
     /// <summary>Whether it never asks for more than one instance.</summary>
     public bool IsSingle =>
-        On is null && (Max <= 1 || this is { Count: Count.Number { Value: <= 1 }, Min: <= 1, Program.Load.Scales: false });
+        On is null
+        && (Max <= 1 || this is { Count: Count.Number { Value: <= 1 }, Min: <= 1, Program.Load.Scales: false });
 
     /// <summary>Whether it stops while it is idle, and a request starts it. One with a count of 0 stays stopped.</summary>
     public bool Sleeps =>
-        this is { Program: { Load.SleepAfter.Ticks: > 0, Routes.Count: > 0 }, Max: > 0, Count: not Count.Number { Value: 0 } };
+        this
+            is {
+                Program: { Load.SleepAfter.Ticks: > 0, Routes.Count: > 0 },
+                Max: > 0,
+                Count: not Count.Number { Value: 0 }
+            };
 
     /// <summary>Whether its count depends on its load.</summary>
     public bool FollowsLoad => Program.Load.Scales || Sleeps;

@@ -53,7 +53,10 @@ internal sealed class NodeChoice(
             homes.Settle(first);
             yield return first;
         }
-        else if (input.Favored is { } id && PlaceByScan(node => nodes[node].Id == id && IsPreferred(node)) is { } favored)
+        else if (
+            input.Favored is { } id
+            && PlaceByScan(node => nodes[node].Id == id && IsPreferred(node)) is { } favored
+        )
         {
             yield return favored;
         }

@@ -151,7 +151,18 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             !_seen.Add(setting)
             && !ContainerParser.Repeatable.Contains(setting)
             && setting
-                is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "join" or "route" or "host" or "scale")
+                is not (
+                    "port"
+                    or "env"
+                    or "volume"
+                    or "file"
+                    or "files"
+                    or "uses"
+                    or "join"
+                    or "route"
+                    or "host"
+                    or "scale"
+                )
         )
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch

@@ -69,5 +69,6 @@ internal static class LoadChecker
             _ => null,
         };
 
-    private static bool Publishes(ProgramSettings program) => program.Network.Ports.Any(port => port.Published is not null);
+    private static bool Publishes(ProgramSettings program) =>
+        program.Network.Ports.Any(port => port.Published is not null);
 }

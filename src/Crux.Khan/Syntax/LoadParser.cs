@@ -29,7 +29,10 @@ internal sealed class LoadParser(TokenReader tokens)
         if (tokens.TryTake("requests"))
         {
             RefuseSecond(word, "scale by requests", rule.Requests > 0);
-            return rule with { Requests = _values.Whole(1, MaxRequests, "a number of requests", "scale by requests 20") };
+            return rule with
+            {
+                Requests = _values.Whole(1, MaxRequests, "a number of requests", "scale by requests 20"),
+            };
         }
         if (!tokens.TryTake("cpu"))
             throw tokens.Unexpected("'cpu' or 'requests'", Example, "cpu", "requests");

@@ -64,7 +64,8 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         spec.ExposedPorts.AddRange(config.ExposedPorts);
         // A service that sleeps has a check of its port, for an image that has none.
         if (spec is { Container.ImageCheck: not ImageCheckUse.Never })
-            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container) ?? spec.Check;
+            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container)
+                ?? spec.Check;
     }
 
     /// <summary>Reads the image once. The first call must be outside the instance's view.</summary>

@@ -22,7 +22,9 @@ public static class LoadText
         if (load is { RequestsTarget: > 0, Asleep: false })
         {
             var each = load.Requests / Math.Max(1, service.Serving);
-            var open = load.HasRequests ? Invariant($"{load.Requests:0.#}, or {each:0.#} for each instance") : "not measured";
+            var open = load.HasRequests
+                ? Invariant($"{load.Requests:0.#}, or {each:0.#} for each instance")
+                : "not measured";
             yield return $"Open requests: {open}. The target is {load.RequestsTarget}.";
         }
         if (load is { SleepAfterMs: > 0, Asleep: false })

@@ -137,7 +137,16 @@ public sealed class DeanSystem(
             Ingress,
             _reporter
         );
-        var link = _link = new ProctorLink(driver, Disk, new(node, picket, Ingress), ReadInventoryAsync, node, info, picket, _reporter);
+        var link = _link = new ProctorLink(
+            driver,
+            Disk,
+            new(node, picket, Ingress),
+            ReadInventoryAsync,
+            node,
+            info,
+            picket,
+            _reporter
+        );
         List<Func<CancellationToken, Task>> loops = [driver.RunAsync, link.RunAsync, Disk.RunAsync];
         if (volumes is not null)
             loops.Add((_archiver = new(Logs, picket, ListOf, node.Clock.Time)).RunAsync);

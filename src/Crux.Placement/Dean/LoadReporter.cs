@@ -89,7 +89,12 @@ public sealed class LoadReporter
         var targets = _ingress.Duties.Current.CpuTargets;
         var uses = targets.Count == 0 ? [] : _picket.ReadUsage(IsMeasured);
         var now = _node.Clock.Now();
-        var samples = uses.Select(use => new CpuSample(ServiceOf(use.Status), use.Status.Id, use.Status.Pid, use.CpuSeconds));
+        var samples = uses.Select(use => new CpuSample(
+            ServiceOf(use.Status),
+            use.Status.Id,
+            use.Status.Pid,
+            use.CpuSeconds
+        ));
         lock (_gate)
             _meter.EndPeriod(samples, targets, now);
 

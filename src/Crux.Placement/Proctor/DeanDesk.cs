@@ -61,16 +61,16 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         {
             var codec = new ReportCodec();
             while (await reports.MoveNext(token))
-{
-if (reports.Current.Load is { } load)
-Receive(dean, connection, load);
-else
-                Receive(
-                    dean,
-                    connection,
-                    codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete.")
-                );
-}
+            {
+                if (reports.Current.Load is { } load)
+                    Receive(dean, connection, load);
+                else
+                    Receive(
+                        dean,
+                        connection,
+                        codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete.")
+                    );
+            }
         }
     }
 

@@ -28,7 +28,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     public Restraint Restraint { get; init; }
 
     /// <summary>For the services that follow their load.</summary>
-    public IReadOnlyDictionary<string, ScaledCount> Counts { get; init; } = ImmutableDictionary<string, ScaledCount>.Empty;
+    public IReadOnlyDictionary<string, ScaledCount> Counts { get; init; } =
+        ImmutableDictionary<string, ScaledCount>.Empty;
 
     /// <summary>When the hold for missing nodes began; 0 if there is none.</summary>
     public long HeldSinceUnixMs { get; init; }

@@ -42,7 +42,14 @@ internal sealed class LoadBook
         foreach (var (service, open) in report.OpenMillis)
         {
             var sum = this[service];
-            Put(service, sum with { OpenMillis = sum.OpenMillis + (sign * open), ActiveNodes = sum.ActiveNodes + sign });
+            Put(
+                service,
+                sum with
+                {
+                    OpenMillis = sum.OpenMillis + (sign * open),
+                    ActiveNodes = sum.ActiveNodes + sign,
+                }
+            );
         }
     }
 

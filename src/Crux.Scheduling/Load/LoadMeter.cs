@@ -21,7 +21,8 @@ public sealed class LoadMeter
     private Instant _paidUntil;
 
     /// <summary>Whether it has nothing to measure, and nothing to take back.</summary>
-    public bool IsIdle => !_requests.IsCounting && _targets.Count == 0 && _sent is { Cpu.Count: 0, CountsRequests: false };
+    public bool IsIdle =>
+        !_requests.IsCounting && _targets.Count == 0 && _sent is { Cpu.Count: 0, CountsRequests: false };
 
     /// <summary>Call it for a new stream, whose proctor knows nothing yet.</summary>
     public void Reset() => _sent = new();

@@ -89,7 +89,11 @@ internal sealed class LoadBoard
 
     /// <summary>Call it after the services were planned. Returns those whose count or record has changed.</summary>
     /// <param name="isStale">Whether a service has yet to be planned.</param>
-    public List<string> EndRises(IReadOnlyDictionary<string, ServiceOutcome> outcomes, Func<string, bool> isStale, Instant now)
+    public List<string> EndRises(
+        IReadOnlyDictionary<string, ServiceOutcome> outcomes,
+        Func<string, bool> isStale,
+        Instant now
+    )
     {
         var ended = _rising.Where(name => !isStale(name)).ToList();
         foreach (var name in ended)

@@ -41,7 +41,10 @@ internal sealed class ScaledService(CountRecord first)
         var statement = facts.Statement;
         // Those of a fixed count stay, when a 'scale' line takes its place.
         if (adopts || (statement.Program.Load.Scales && !_hasScaled))
-            _scaler.Adopt(statement, situation.Book.InstancesOf(statement.Name).DistinctBy(it => it.Assignment.Index).Count());
+            _scaler.Adopt(
+                statement,
+                situation.Book.InstancesOf(statement.Name).DistinctBy(it => it.Assignment.Index).Count()
+            );
         _hasScaled = statement.Program.Load.Scales;
 
         if (situation.Restraint != Restraint.Starting && _rise is null)

@@ -193,7 +193,10 @@ internal sealed class ShareComposer(ulong epoch)
             duties.Ingress = IngressDuty.None;
         foreach (var service in services)
         {
-            if (VersionsOf(service, situation.Catalog).FirstOrDefault()?.Statement.Program is { Load.CpuPercent: > 0 } program)
+            if (
+                VersionsOf(service, situation.Catalog).FirstOrDefault()?.Statement.Program is
+                { Load.CpuPercent: > 0 } program
+            )
                 duties.CpuTargets[service] = program.CpuMillis * program.Load.CpuPercent / 100;
             foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])
                 duties.EnvoyValues[EnvoyValues.KeyOf(service, key)] = value;

@@ -157,7 +157,8 @@ internal static class Troubles
 
     /// <summary>Why a service has failed to start, as a clause; null if it has not. An instance on a node that is away is soon replaced.</summary>
     public static string? FindStartFailure(ServiceOutcome outcome, Situation situation) =>
-        HasFailure(outcome, situation) && situation.Book.InstancesOf(outcome.Name).All(it => it.State != InstanceStates.Unknown)
+        HasFailure(outcome, situation)
+        && situation.Book.InstancesOf(outcome.Name).All(it => it.State != InstanceStates.Unknown)
             ? ReasonOf(outcome, situation).TrimEnd('.')
             : null;
 

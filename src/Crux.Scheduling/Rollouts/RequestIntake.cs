@@ -128,7 +128,12 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         );
     }
 
-    private static bool HasWayBack(RolloutRecord record, IReadOnlyList<PlacedInstance> instances, Service next, bool wasAsleep)
+    private static bool HasWayBack(
+        RolloutRecord record,
+        IReadOnlyList<PlacedInstance> instances,
+        Service next,
+        bool wasAsleep
+    )
     {
         if (record.IsUnderWay && !record.MovesCallers)
             return instances.Any(it => it.IsReady || it.State == InstanceStates.Unknown);

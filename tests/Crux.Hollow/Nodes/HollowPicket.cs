@@ -117,7 +117,11 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     }
 
     public IReadOnlyList<ResourceUse> ReadUsage() =>
-        [.. _tracked.Current.Where(it => it.Status.Pid != 0).Select(it => new ResourceUse(it.Status, 0, 0, 0, 0))];
+        [
+            .. _tracked
+                .Current.Where(it => it.Status.Pid != 0)
+                .Select(it => new ResourceUse(it.Status, CpuSecondsOf(it), 0, 0, 0)),
+        ];
 
     public DiskRoom ReadDisk() => new(TotalBytes: 1L << 40, FreeBytes: 1L << 40, UsedBytes: 0);
 
@@ -133,6 +137,13 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
         Func<CancellationToken, Task>? start,
         CancellationToken cancellationToken
     ) => throw NoProcess();
+
+    // It uses 40% of its 'cpu' line. Readings that are a second apart give anything from 10% to 70%.
+    private double CpuSecondsOf(TrackedInstance instance)
+    {
+        var seconds = (node.Clock.Now() - Instant.Zero).TotalSeconds;
+        return instance.View.Spec.CpuMillis / 1_000.0 * ((0.4 * seconds) + (0.3 * Random.Shared.NextDouble()));
+    }
 
     private static InstanceRefusedException NoProcess() => new("A hollow node has no processes and no volumes.");
 
