@@ -8,7 +8,7 @@ public sealed class LoadTests
     [Fact]
     public void Limits_and_both_targets_come_from_the_extension()
     {
-        var web = Read(With("min 2, max 9, scale by cpu 70%, scale by requests 20").Has("run shop-web1 min 2 max 9"));
+        var web = Read(With("min 2, max 9, scale by cpu 70%, scale by requests 20").Has("run shop-web min 2 max 9"));
 
         Assert.Equal((70, 20), (web.Program.Load.CpuPercent, web.Program.Load.Requests));
     }
@@ -20,8 +20,8 @@ public sealed class LoadTests
         var list = KhanList.Read(translation.Has("sleep after 10m").Text);
 
         translation.Says(MessageKind.Note, "can't call it as 'web'");
-        Assert.Equal(["shop-db1"], list.Networks.Members.Select(it => it.Service));
-        Assert.Contains(("shop-db1", "db"), list.Networks.NamesOf(Read(translation)));
+        Assert.Equal(["shop-db"], list.Networks.Members.Select(it => it.Service));
+        Assert.Contains(("shop-db", "db"), list.Networks.NamesOf(Read(translation)));
     }
 
     [Fact]

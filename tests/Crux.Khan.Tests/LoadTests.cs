@@ -48,7 +48,7 @@ public sealed class LoadTests
     [InlineData("cpu 0.5", "", "needs a 'cpu' line")]
     [InlineData("cpu 0.5", "cpu 0.5\nvolume data", "data of its own")]
     [InlineData("cpu 0.5", "cpu 0.5\nscale by requests 5", "requests of a route")]
-    [InlineData("run api1", "run log1 beside api1 { volume data }\nrun api1", "data of its own")]
+    [InlineData("run api1", "volume logs\nrun log1 beside api1 { mount logs }\nrun api1", "data of its own")]
     [InlineData("run api1", "run log1 beside api1 { scale by cpu 5% }\nrun api1", "A sidecar has no 'scale'")]
     [InlineData("run api1", "once api1", "it is a job")]
     [InlineData("min 2 max 20 {", "max 20 {\nexclusive", "it is exclusive")]

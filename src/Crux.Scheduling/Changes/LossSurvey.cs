@@ -32,6 +32,8 @@ internal sealed class LossSurvey
 
     public LossSurvey(Situation situation, PreviewRequest request)
     {
+        // A service that is asleep must have a node when a request comes.
+        situation = situation with { Counts = situation.Counts.Where(it => it.Value.Count > 0).ToDictionary() };
         _situation = situation;
         _request = request;
         var away = situation.Book.Away;

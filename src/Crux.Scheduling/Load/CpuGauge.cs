@@ -26,7 +26,10 @@ internal sealed class CpuGauge
                 continue;
             }
             var used = 1_000 * Math.Max(0, sample.Seconds - before.Seconds) / (now - before.At).TotalSeconds;
-            var millis = Level.Next(before.Millis, used, targets[sample.Service]);
+            var target = targets[sample.Service];
+            // Above the target a fall counts at once. Otherwise the relief from new instances would look too small, and cause more.
+            var level = Math.Min(before.Millis, Math.Max(used, target));
+            var millis = Level.Next(level, used, target);
             _processes[key] = new(before.WarmAt, now, sample.Seconds, millis);
             Add(sample.Service, (uint)millis, isWarm: now >= before.WarmAt);
         }

@@ -92,8 +92,8 @@ internal sealed class Scaler(int count)
 
     private string? FallAsleep(LoadFacts facts, Instant now)
     {
-        // One that does not serve stays awake, so that its trouble stays visible.
-        var isIdle = facts is { Statement.Sleeps: true, Load.ActiveNodes: 0, Serving: > 0 };
+        // One that does not serve stays awake, so that its trouble stays visible. So does one that no node would take again.
+        var isIdle = facts is { Statement.Sleeps: true, Load.ActiveNodes: 0, Serving: > 0, Unplaced: 0 };
         if (isIdle)
             Limit = FindBarToFall(facts, facts.HasAllRequests);
         _idleSince = isIdle && Limit == LoadLimit.None ? _idleSince ?? now : null;

@@ -77,6 +77,27 @@ public sealed class SleepTests
     }
 
     [Fact]
+    public void It_stays_awake_with_its_volume_on_a_draining_node_where_it_could_not_start_again()
+    {
+        var site = new LoadedFlock("where name == \"n2\"", $"{Sleeps}\nvolume data");
+
+        site.Flock.Write(Intent.IntentKeys.Drains + site.Flock.Nodes[1].Id, "n2"u8.ToArray());
+        site.Flock.Run(60);
+
+        Assert.Equal(1, site.Serving);
+    }
+
+    [Fact]
+    public void The_loss_of_its_volume_counts_while_it_is_asleep()
+    {
+        var site = Asleep("where name == \"n2\"", "volume data");
+
+        var loss = site.Flock.Preview(new() { EachNode = true }).Losses.Single(it => it.Node == "n2");
+
+        Assert.Contains(loss.Down, part => part is { Kind: "service", Name: "web1" });
+    }
+
+    [Fact]
     public void One_that_cannot_start_tells_the_ingress_why_and_is_a_trouble_until_it_serves()
     {
         var site = Asleep();
@@ -129,7 +150,7 @@ public sealed class SleepTests
     }
 
     [Theory]
-    [InlineData("{\nuses web1 at 9000", "has a name for 'web1'")]
+    [InlineData("{\nnetwork private\nuses web1 as web", "has a name for 'web1'")]
     [InlineData("after web1 {", "starts after 'web1'")]
     [InlineData("on nodes(web1) {", "needs the nodes of 'web1'")]
     [InlineData("{\nport p\nroute \"b.example\" {\nask web1 \"/ok\"\n}", "asks 'web1'")]
