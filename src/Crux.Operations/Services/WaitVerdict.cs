@@ -65,8 +65,11 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
         var ended = instances.Count(instance =>
             instance is { Outdated: false, State: InstanceStates.Exited } && names.Contains(instance.Name)
         );
+        var sleeping = services.Count(service => service.Load?.Asleep == true) is > 0 and var count
+            ? $", {count} asleep"
+            : "";
         var progress =
-            $"{ready - ended} of {wanted} serving{(ended > 0 ? $", {ended} exited with 0" : "")}{finished}{stopping}";
+            $"{ready - ended} of {wanted} serving{(ended > 0 ? $", {ended} exited with 0" : "")}{sleeping}{finished}{stopping}";
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress)
         {
             HasOwnDeadline =

@@ -200,7 +200,9 @@ public static class Waiting
 
     private static void WarnOfEmptyServices(Session session, PlacementState state)
     {
-        var empty = state.Services.Where(service => service is { Wanted: 0, Job: null }).ToList();
+        var empty = state
+            .Services.Where(service => service is { Wanted: 0, Job: null, Load: not { Asleep: true } })
+            .ToList();
         var shown = session.Caller.IsProgram ? empty.Count : MaxServicesShown;
         foreach (var service in empty.Take(shown))
             session.Warn(

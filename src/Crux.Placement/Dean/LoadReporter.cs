@@ -30,7 +30,7 @@ public sealed class LoadReporter
     }
 
     /// <summary>Reports to one proctor, until it is cancelled or a report fails.</summary>
-    public Task RunAsync(Func<LoadReport, CancellationToken, Task> send, CancellationToken cancellationToken) =>
+    public Task RunAsync(Func<NodeLoad, CancellationToken, Task> send, CancellationToken cancellationToken) =>
         Loops.UntilFirstEndsAsync(cancellationToken, token => ReportAsync(send, token), FollowDutiesAsync);
 
     private void AddRequests(ulong gateway, IReadOnlyList<RequestSample> samples)
@@ -52,7 +52,7 @@ public sealed class LoadReporter
         }
     }
 
-    private async Task ReportAsync(Func<LoadReport, CancellationToken, Task> send, CancellationToken cancellationToken)
+    private async Task ReportAsync(Func<NodeLoad, CancellationToken, Task> send, CancellationToken cancellationToken)
     {
         lock (_gate)
             _meter.Reset();
@@ -65,7 +65,7 @@ public sealed class LoadReporter
                 Measure();
                 due = now + LoadMeter.Period;
             }
-            LoadReport? report;
+            NodeLoad? report;
             lock (_gate)
                 report = _meter.Next(now, Stagger.SpreadOf(_node.View.Current));
             if (report is not null)

@@ -139,7 +139,7 @@ public sealed class ProctorLink(
             token => takesLoad ? load.RunAsync(SendLoadAsync, token) : Task.Delay(Timeout.InfiniteTimeSpan, token)
         );
 
-        Task SendLoadAsync(LoadReport report, CancellationToken token) => SendAsync(new() { Load = report }, token);
+        Task SendLoadAsync(NodeLoad report, CancellationToken token) => SendAsync(new() { Load = report }, token);
 
         async Task SendAsync(DeanReport report, CancellationToken token)
         {

@@ -15,7 +15,7 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, DeanConnection> _deans = [];
     private Dictionary<NodeId, DeanNews> _news = [];
-    private Dictionary<NodeId, LoadReport?> _loads = [];
+    private Dictionary<NodeId, NodeLoad?> _loads = [];
     private Notice _notice = new();
     private volatile ProctorSnapshot _snapshot = snapshot;
     private bool _isClosed;
@@ -92,7 +92,7 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
     }
 
     /// <summary>The newest measurements since the last call. They are null for a node whose stream has ended.</summary>
-    public Dictionary<NodeId, LoadReport?> TakeLoads()
+    public Dictionary<NodeId, NodeLoad?> TakeLoads()
     {
         lock (_gate)
             return Interlocked.Exchange(ref _loads, []);
@@ -152,7 +152,7 @@ public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeCon
         planner.Set();
     }
 
-    private void Receive(NodeId dean, DeanConnection connection, LoadReport load)
+    private void Receive(NodeId dean, DeanConnection connection, NodeLoad load)
     {
         lock (_gate)
         {

@@ -4,7 +4,7 @@ namespace Crux.Scheduling.Load;
 /// <remarks>A report holds until the next one, or until its stream ends.</remarks>
 internal sealed class LoadBook
 {
-    private readonly Dictionary<NodeId, LoadReport> _reports = [];
+    private readonly Dictionary<NodeId, NodeLoad> _reports = [];
     private readonly Dictionary<string, ServiceLoad> _sums = [];
 
     public ServiceLoad this[string service] => _sums.GetValueOrDefault(service);
@@ -12,7 +12,7 @@ internal sealed class LoadBook
     public bool CountsRequests(NodeId node) => _reports.GetValueOrDefault(node)?.CountsRequests == true;
 
     /// <param name="report">Null if the node's stream has ended.</param>
-    public void Take(NodeId node, LoadReport? report, Instant now)
+    public void Take(NodeId node, NodeLoad? report, Instant now)
     {
         if (_reports.Remove(node, out var before))
             Add(before, sign: -1, at: null);
@@ -22,7 +22,7 @@ internal sealed class LoadBook
         Add(report, sign: 1, now);
     }
 
-    private void Add(LoadReport report, int sign, Instant? at)
+    private void Add(NodeLoad report, int sign, Instant? at)
     {
         foreach (var (service, cpu) in report.Cpu)
         {

@@ -17,7 +17,7 @@ public sealed class LoadMeter
     private readonly CpuGauge _cpu = new();
     private readonly RequestGauge _requests = new();
     private IReadOnlyDictionary<string, int> _targets = new Dictionary<string, int>();
-    private LoadReport _sent = new();
+    private NodeLoad _sent = new();
     private Instant _paidUntil;
 
     /// <summary>Whether it has nothing to measure, and nothing to take back.</summary>
@@ -45,9 +45,9 @@ public sealed class LoadMeter
 
     /// <summary>The report to send now; null if proctor can do without. It has all measurements.</summary>
     /// <param name="gap">The node's rate of reports for CPU. It grows with the flock, so that the leader's work does not.</param>
-    public LoadReport? Next(Instant now, TimeSpan gap)
+    public NodeLoad? Next(Instant now, TimeSpan gap)
     {
-        var report = new LoadReport { CountsRequests = _requests.IsCounting, Cpu = { _cpu.Services } };
+        var report = new NodeLoad { CountsRequests = _requests.IsCounting, Cpu = { _cpu.Services } };
         var haveRequestsChanged = AddOpen(report);
         var urgent = _cpu.Services.Keys.Where(IsUrgent).ToList();
         report.Urgent.AddRange(urgent);
@@ -70,7 +70,7 @@ public sealed class LoadMeter
         Math.Abs(now - before) > share * Math.Max(before, target);
 
     // Returns whether they differ enough from the last report.
-    private bool AddOpen(LoadReport report)
+    private bool AddOpen(NodeLoad report)
     {
         var hasChanged = report.CountsRequests != _sent.CountsRequests;
         foreach (var (service, target, open) in _requests.Services)

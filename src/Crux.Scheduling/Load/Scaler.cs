@@ -36,6 +36,9 @@ internal sealed class Scaler(int count)
     /// <summary>Why the last look has not given the count that the load asks for.</summary>
     public LoadLimit Limit { get; private set; }
 
+    /// <summary>The lowest count while it is awake.</summary>
+    public static int LeastOf(Service statement) => Math.Min(Math.Max(1, statement.Min), MostOf(statement));
+
     /// <summary>Takes over the instances that run, if they are more.</summary>
     public void Adopt(Service statement, int running) => Count = Math.Max(Count, Math.Min(running, MostOf(statement)));
 
@@ -66,8 +69,6 @@ internal sealed class Scaler(int count)
     }
 
     private static int MostOf(Service statement) => statement.Program.Load.Scales ? statement.Max : 1;
-
-    private static int LeastOf(Service statement) => Math.Min(Math.Max(1, statement.Min), MostOf(statement));
 
     private static LoadLimit FindBarToFall(LoadFacts facts, bool isMeasured) =>
         facts.IsHeld ? LoadLimit.Hold

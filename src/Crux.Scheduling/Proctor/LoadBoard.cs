@@ -37,7 +37,7 @@ internal sealed class LoadBoard
         foreach (var name in touched ?? [.. catalog.Services.Keys.Union(_services.Keys)])
         {
             if (catalog.Services.GetValueOrDefault(name)?.Effective?.Statement.FollowsLoad == true)
-                Add(name, catalog.Intent);
+                Add(name, catalog);
             else if (_services.ContainsKey(name))
                 Remove(name);
         }
@@ -45,7 +45,7 @@ internal sealed class LoadBoard
     }
 
     /// <inheritdoc cref="LoadBook.Take"/>
-    public void Take(NodeId node, LoadReport? report, Instant now)
+    public void Take(NodeId node, NodeLoad? report, Instant now)
     {
         _book.Take(node, report, now);
         if (report is null)
@@ -131,13 +131,14 @@ internal sealed class LoadBoard
         };
     }
 
-    private void Add(string name, IntentSnapshot intent)
+    private void Add(string name, Catalog catalog)
     {
         _due.Add(name);
         if (_services.ContainsKey(name))
             return;
-        var stored = intent.Counts.GetValueOrDefault(name) is { Version: Version } known ? known : null;
-        _services[name] = new(stored ?? new() { Version = Version, Count = 1 });
+        var stored = catalog.Intent.Counts.GetValueOrDefault(name) is { Version: Version } known ? known : null;
+        var least = Scaler.LeastOf(catalog.Services[name].Effective!.Statement);
+        _services[name] = new(stored ?? new() { Version = Version, Count = least });
         _unstored.Add(name);
     }
 

@@ -147,7 +147,7 @@ public sealed class ProctorMachine
     }
 
     /// <param name="report">Null if the node's stream has ended.</param>
-    public void Measure(NodeId from, LoadReport? report, Instant now) => _load.Take(from, report, now);
+    public void Measure(NodeId from, NodeLoad? report, Instant now) => _load.Take(from, report, now);
 
     public void Disconnected(NodeId from, Instant now)
     {

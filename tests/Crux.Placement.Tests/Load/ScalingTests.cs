@@ -157,7 +157,7 @@ public sealed class ScalingTests
 
         Assert.Equal((3, 3, LoadLimit.Room), (site.Web.Wanted, site.Serving, site.Web.Load.Limit));
         Assert.Contains("memory", site.Web.Load.Shortage);
-        Assert.Equal([3, 2], site.Web.Load.Decisions.Select(it => it.To));
+        Assert.Equal([3], site.Web.Load.Decisions.Select(it => it.To));
         Assert.Empty(site.Troubles);
 
         site.Flock.Nodes[1].MemoryBytes *= 4;
