@@ -17,7 +17,7 @@ public sealed class LoadTests
     public async Task A_service_sleeps_and_wakes_for_http_and_tcp_and_says_why_it_cannot_start()
     {
         await using var flock = await RunningFlock.CreateAsync(1);
-        var shell = await StartAsync(flock, "", "volume data\nroute tcp 7001\nsleep after 1s");
+        var shell = await StartAsync(flock, "", "volume data\nroute tcp 7001 to http\nsleep after 1s");
 
         await shell.UntilAsync("crux ps | grep 'web1 .* asleep'");
         Assert.Equal("5\n", await shell.RunAsync($"{Curl} -d hello 10.77.0.1/size"));
