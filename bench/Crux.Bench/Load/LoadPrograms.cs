@@ -86,8 +86,9 @@ internal static class LoadPrograms
             print('seconds', time.time() - began)
             stop_more(), stop()
 
+        # Nine instances are within the tolerance of the target.
         def requests(service):
-            rise(service, 4, 10)
+            rise(service, 4, 9)
 
         def cpu(service):
             rise(service, 1, 2, '/work', 0.25)

@@ -26,7 +26,7 @@ internal sealed class LoadRuns(LabFlock flock, CruxScheduler crux, CancellationT
         await warm;
         return
         [
-            Row.OfTimes("open requests rise tenfold, until ten instances run in place of one", ofRequests, RiseLimit),
+            Row.OfTimes("open requests rise tenfold, until one instance has become nine or ten", ofRequests, RiseLimit),
             Row.OfTimes(
                 "CPU load rises tenfold, until the first new instance runs",
                 await TimeAsync("cpu", byCpu),

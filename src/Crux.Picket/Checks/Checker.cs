@@ -15,6 +15,9 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50),
         LongestRetry = TimeSpan.FromSeconds(1);
 
+    /// <summary>A refused connection costs little, and a request may be waiting for this instance.</summary>
+    private static readonly TimeSpan FirstTcpRetry = TimeSpan.FromMilliseconds(10);
+
     /// <summary>A check is late after this time, and after twice the time of the one before. So a slow check does not change every report.</summary>
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(1);
 
@@ -35,7 +38,11 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
                 return;
             }
         }
-        var (result, retry, period) = (new CheckResult(), FirstRetry, CheckTimes.Period(check));
+        var (result, retry, period) = (
+            new CheckResult(),
+            check.Kind == CheckKind.Tcp ? FirstTcpRetry : FirstRetry,
+            CheckTimes.Period(check)
+        );
         if (check.MaxFailures > 0)
             result = result with { MaxFailures = check.MaxFailures };
         var hasPassedEarlier = instance.State.PassedRun > 0 && instance.State.PassedRun == instance.State.Runs;
