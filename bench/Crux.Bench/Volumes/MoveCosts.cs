@@ -67,7 +67,11 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
 
     private const string FillMany = """
         mkdir new idle; head -c 100K /dev/urandom | split -b 1K - new/
-        for folder in $(seq 1999); do mkdir idle/$folder; head -c 10000 /dev/urandom | split -b 100 - idle/$folder/; done
+        python3 -c 'import os
+        for folder in range(1999):
+            os.mkdir(f"idle/{folder}")
+            for name in range(100):
+                with open(f"idle/{folder}/{name}", "wb") as file: file.write(os.urandom(100))'
         touch scatter; chown -R --reference=. .; mv new/* files; rmdir new; sync -f .
         """;
 
