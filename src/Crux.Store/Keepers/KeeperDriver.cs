@@ -24,6 +24,9 @@ internal sealed class KeeperDriver(
     /// <summary>After a disk failure the replica stays down until this much can be written: more than one Raft message.</summary>
     private const int RecoveryBytes = 4 << 20;
 
+    /// <summary>Whenever so much has been written in large records, a garbage collection starts in the background.</summary>
+    private const int CollectAfterBytes = 16 << 20;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1),
         CompactionPause = TimeSpan.FromMinutes(1),
         RepairWarningTime = TimeSpan.FromDays(1);
@@ -42,6 +45,7 @@ internal sealed class KeeperDriver(
     private string? _lowSpace;
     private Instant _spaceCheckAt;
     private bool _writeFailed;
+    private long _collectedAtBytes;
     private Instant _retryAt,
         _compactAt,
         _ledAt;
@@ -291,6 +295,7 @@ internal sealed class KeeperDriver(
         var messages = replica.Flush(now, early => transport.Send(early, replica.Raft.Log.Roster));
         if (compacts)
             _compactAt = now;
+        LimitGarbage(replica);
         foreach (var (leader, replies) in _exchanges)
         {
             bool IsReply(RaftMessage message) => message.To == leader && message.Kind == RaftKind.AppendReply;
@@ -300,6 +305,15 @@ internal sealed class KeeperDriver(
         transport.Send(messages, replica.Raft.Log.Roster);
         if (births.Learn(replica.Raft.Log.RosterAt(replica.Applied)))
             changed.Raise();
+    }
+
+    // Each large value leaves several copies that only a full collection frees, and the runtime would let hundreds of them pile up.
+    private void LimitGarbage(Replica replica)
+    {
+        if (Math.Abs(replica.LargeWriteBytes - _collectedAtBytes) < CollectAfterBytes)
+            return;
+        _collectedAtBytes = replica.LargeWriteBytes;
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
     private string? Verify(Replica replica)

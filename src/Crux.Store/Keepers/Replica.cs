@@ -51,6 +51,9 @@ internal sealed class Replica
     /// <summary>Why a command of the last minute found no room on disk; null if the latest did.</summary>
     public string? SpaceProblem { get; private set; }
 
+    /// <inheritdoc cref="LogStore.LargeWriteBytes"/>
+    public long LargeWriteBytes => _store.LargeWriteBytes;
+
     public Keeper? Leader => Raft.Log.Roster.Keepers.FirstOrDefault(keeper => keeper.Replica == Raft.Leader);
 
     public bool NeedsCompaction =>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Crux.Store.Wire;
 
@@ -15,6 +16,9 @@ internal sealed class LogStore
 
     private const uint Version = 1;
 
+    /// <summary>From this size on, the runtime puts an array on the large object heap.</summary>
+    private const int LargeBytes = 85_000;
+
     private readonly ILogFile _file;
     private readonly int _growthBytes;
     private long _end;
@@ -30,6 +34,9 @@ internal sealed class LogStore
 
     /// <summary>The size of all later records.</summary>
     public long GrownBytes => _end - HeaderBytes - BaseBytes;
+
+    /// <summary>The size of all snapshots and large values that it has written since it was opened.</summary>
+    public long LargeWriteBytes { get; private set; }
 
     private static ReadOnlySpan<byte> Magic => "CRUXINFO"u8;
 
@@ -63,30 +70,26 @@ internal sealed class LogStore
         var needed = _end + bytes + RecordCodec.HeadBytes;
         if (needed <= _length)
             return;
-        _file.Write(_length, new byte[needed + _growthBytes - _length]);
+        using var buffer = RentZeros((int)(needed + _growthBytes - _length), out var zeros);
+        _file.Write(_length, zeros);
         _length = needed + _growthBytes;
     }
 
     /// <summary>Appends a record and flushes it. A record with a snapshot replaces the file.</summary>
     public void Save(LogRecord record)
     {
-        if (record.Snapshot is null)
+        var values = record.Entries.SelectMany(entry => entry.Command?.Writes ?? []).Select(write => write.Value);
+        LargeWriteBytes += values.Append(record.Snapshot?.Data).Sum(it => it?.Length >= LargeBytes ? it.Length : 0L);
+        if (record.Snapshot is not null)
         {
-            var frame = RecordCodec.Frame(record, Salt(_end));
-            Reserve(frame.Length);
-            _file.Write(_end, frame);
-            _end += frame.Length;
+            Replace(record);
             return;
         }
-        var first = RecordCodec.Frame(record, Salt(HeaderBytes));
-        var content = new byte[HeaderBytes + first.Length + RecordCodec.HeadBytes + _growthBytes];
-        Magic.CopyTo(content);
-        BinaryPrimitives.WriteUInt32LittleEndian(content.AsSpan(8), Version);
-        BinaryPrimitives.WriteUInt64LittleEndian(content.AsSpan(12), Replica);
-        BinaryPrimitives.WriteUInt32LittleEndian(content.AsSpan(20), RecordCodec.Crc(content.AsSpan(0, 20)));
-        first.CopyTo(content, HeaderBytes);
-        _file.Replace(content);
-        (BaseBytes, _end, _length) = (first.Length, HeaderBytes + first.Length, content.Length);
+        using var buffer = RentZeros(RecordCodec.SizeOf(record), out var frame);
+        RecordCodec.Write(record, Salt(_end), frame);
+        Reserve(frame.Length);
+        _file.Write(_end, frame);
+        _end += frame.Length;
     }
 
     /// <summary>Reads the file again, and says how it differs from what was written; null if it is intact. Here a bad last record is damage too.</summary>
@@ -109,6 +112,30 @@ internal sealed class LogStore
         return !HasHeader(bytes) ? "its header was damaged"
             : end != _end ? $"the record at byte {end} was damaged"
             : null;
+    }
+
+    // Large arrays go only in a full garbage collection, so a new one for each write would pile up.
+    private static IMemoryOwner<byte> RentZeros(int bytes, out Span<byte> zeros)
+    {
+        var buffer = MemoryPool<byte>.Shared.Rent(bytes);
+        zeros = buffer.Memory.Span[..bytes];
+        zeros.Clear();
+        return buffer;
+    }
+
+    private void Replace(LogRecord first)
+    {
+        var firstBytes = RecordCodec.SizeOf(first);
+        using var buffer = RentZeros(HeaderBytes + firstBytes + RecordCodec.HeadBytes + _growthBytes, out var content);
+        Magic.CopyTo(content);
+        BinaryPrimitives.WriteUInt32LittleEndian(content[8..], Version);
+        BinaryPrimitives.WriteUInt64LittleEndian(content[12..], Replica);
+        BinaryPrimitives.WriteUInt32LittleEndian(content[20..], RecordCodec.Crc(content[..20]));
+        RecordCodec.Write(first, Salt(HeaderBytes), content.Slice(HeaderBytes, firstBytes));
+        _file.Replace(content);
+        BaseBytes = firstBytes;
+        _end = HeaderBytes + firstBytes;
+        _length = content.Length;
     }
 
     private static bool HasHeader(ReadOnlySpan<byte> bytes) =>

@@ -12,13 +12,21 @@ internal static class RecordCodec
     /// <param name="salt">Ties the record to its file and position, so that a copy inside a value is not taken for a record.</param>
     public static byte[] Frame(IMessage message, ulong salt)
     {
-        var length = message.CalculateSize();
-        var frame = new byte[HeadBytes + length];
-        message.WriteTo(frame.AsSpan(HeadBytes));
-        BinaryPrimitives.WriteInt32LittleEndian(frame, length);
-        BinaryPrimitives.WriteUInt32LittleEndian(frame.AsSpan(4), HeadCrc(length, salt));
-        BinaryPrimitives.WriteUInt32LittleEndian(frame.AsSpan(8), Crc(frame.AsSpan(HeadBytes)));
+        var frame = new byte[SizeOf(message)];
+        Write(message, salt, frame);
         return frame;
+    }
+
+    public static int SizeOf(IMessage message) => HeadBytes + message.CalculateSize();
+
+    /// <param name="frame">Of the length that <see cref="SizeOf"/> gives.</param>
+    public static void Write(IMessage message, ulong salt, Span<byte> frame)
+    {
+        var length = frame.Length - HeadBytes;
+        message.WriteTo(frame[HeadBytes..]);
+        BinaryPrimitives.WriteInt32LittleEndian(frame, length);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], HeadCrc(length, salt));
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[8..], Crc(frame[HeadBytes..]));
     }
 
     /// <summary>The payload length that an intact head states; 0 if there is no such head.</summary>
