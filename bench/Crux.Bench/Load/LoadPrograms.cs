@@ -3,7 +3,7 @@ namespace Crux.Bench.Load;
 /// <summary>The server and the clients of the benchmark. They know nothing of Crux, and count instances in <c>/proc</c>.</summary>
 internal static class LoadPrograms
 {
-    /// <summary>It answers with its pid, after 50 ms or after 10 ms of work. It dies on SIGTERM. Its argument only names it.</summary>
+    /// <summary>It answers with its pid, after 50 or 200 ms, or after 10 ms of work. It dies on SIGTERM. Its argument only names it.</summary>
     public const string Server = """
         import os, socket, _thread, time
 
@@ -17,7 +17,7 @@ internal static class LoadPrograms
                         while time.thread_time() < until:
                             pass
                     else:
-                        time.sleep(0.05)
+                        time.sleep(0.2 if b'/long' in first else 0.05)
                     client.sendall(b'HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n%10d' % os.getpid())
 
         listener = socket.create_server(('', int(os.environ['CRUX_PORT_HTTP'])), backlog=128)
@@ -82,13 +82,13 @@ internal static class LoadPrograms
             time.sleep(3 + random.random())
             assert count(service) == 1
             began, stop_more = time.time(), clients(9 * each, service, *kind)
-            until(lambda: count(service) >= wanted, 0.05)
+            until(lambda: count(service) >= wanted, 0.1)
             print('seconds', time.time() - began)
             stop_more(), stop()
 
         # Nine instances are within the tolerance of the target.
         def requests(service):
-            rise(service, 4, 9)
+            rise(service, 4, 9, '/long')
 
         def cpu(service):
             rise(service, 1, 2, '/work', 0.25)

@@ -9,5 +9,8 @@ internal static class Level
     private const double Weight = 0.25;
 
     public static double Next(double level, double sample, double target) =>
-        Math.Abs(sample - level) > Step * Math.Max(level, target) ? sample : level + (Weight * (sample - level));
+        IsStep(level, sample, target) ? sample : level + (Weight * (sample - level));
+
+    public static bool IsStep(double level, double sample, double target) =>
+        Math.Abs(sample - level) > Step * Math.Max(level, target);
 }

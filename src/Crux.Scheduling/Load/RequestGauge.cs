@@ -15,7 +15,7 @@ internal sealed class RequestGauge
 
     /// <summary>Those that are not idle.</summary>
     public IEnumerable<(string Service, int Target, double Open)> Services =>
-        _services.Select(it => (it.Key, it.Value.Target, it.Value.Level));
+        _services.Select(it => (it.Key, it.Value.Target, it.Value.Open));
 
     public void Add(ulong gateway, IReadOnlyList<RequestSample> samples, Instant now)
     {
@@ -42,7 +42,7 @@ internal sealed class RequestGauge
         foreach (var (name, tally) in _services.ToList())
         {
             if (_reports > tally.Stalls)
-                tally.Level = Level.Next(tally.Level, (double)tally.Sum / (_reports - tally.Stalls), tally.Target);
+                tally.Take((double)tally.Sum / (_reports - tally.Stalls));
             tally.Sum = 0;
             tally.Stalls = 0;
             if (now >= tally.SeenAt + Silence)
@@ -59,6 +59,8 @@ internal sealed class RequestGauge
 
     private sealed class Tally
     {
+        private bool _hasJumped;
+
         public int Target { get; set; }
 
         public Instant SeenAt { get; set; }
@@ -67,6 +69,14 @@ internal sealed class RequestGauge
 
         public int Stalls { get; set; }
 
-        public double Level { get; set; }
+        public double Open { get; private set; }
+
+        public void Take(double sample)
+        {
+            // A spike begins within a period, so only the sample after a jump shows all of it.
+            var next = _hasJumped && sample > Open ? sample : Level.Next(Open, sample, Target);
+            _hasJumped = sample > Open && Level.IsStep(Open, sample, Target);
+            Open = next;
+        }
     }
 }

@@ -85,6 +85,16 @@ public sealed class TraceTests
     }
 
     [Fact]
+    public void A_spike_that_begins_within_a_sample_gets_its_whole_count_as_soon_as_the_first_new_instances_serve()
+    {
+        var trace = new Trace(Trace.ByRequests, seed: 1);
+
+        trace.Run(3, second => second == 0 ? 15 : 20);
+
+        Assert.Equal([15, 15, 20], trace.Counts);
+    }
+
+    [Fact]
     public void Requests_that_pile_up_without_answers_neither_raise_nor_lower_the_count()
     {
         var trace = new Trace(Trace.ByRequests, seed: 1);
