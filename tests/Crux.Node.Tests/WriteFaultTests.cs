@@ -1,5 +1,5 @@
-using Crux.Plumbing;
 using Crux.Protos;
+using Crux.Services;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 

@@ -2,7 +2,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Crux.Contracts;
 using Crux.Node.Confab;
-using Crux.Plumbing;
 using Crux.Services;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Node.Systems;
-using Crux.Plumbing;
+using Crux.Services;
 using Crux.Store.Discovery;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
-namespace Crux.Plumbing;
+namespace Crux.Services;
 
 /// <summary>
 /// Makes a write to a broken request stream fail as every other part of a call does. gRPC's client lets HTTP's own exception through
