@@ -16,6 +16,7 @@ nav:
   - Tutorial: tutorial/README.md
   - Guides:
       - Installing: guides/installing.md
+      - guides/before-production.md
       - guides/compose.md
       - guides/application.md
       - guides/from-nomad.md
@@ -76,6 +77,18 @@ nav:
       - reference/routes.md
       - reference/templates.md
       - reference/instances.md
+      - reference/scheduling.md
+      - reference/rollouts.md
+      - reference/envoys.md
+      - reference/containers.md
+      - reference/networks.md
+      - reference/connections.md
+      - reference/volumes.md
+      - reference/manifests.md
+      - reference/files.md
+      - reference/store.md
+      - reference/hordes.md
+      - reference/security.md
       - reference/api.md
       - reference/s3.md
       - reference/tour.md

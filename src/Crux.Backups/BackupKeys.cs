@@ -26,6 +26,7 @@ public static class BackupKeys
 
     /// <summary>Parts that have a record and no snapshots.</summary>
     internal const string Verify = "verify",
+        Restore = "restore",
         Cleanup = "cleanup";
 
     /// <summary>Whose secret the credentials are. No service can have this name.</summary>

@@ -116,6 +116,7 @@ internal sealed class BackupDriver(
             state.Troubles.Add(unprotected);
         if (target is null || query.Horde.Length > 0)
             return state;
+        state.RestoredUnixMs = parts.GetValueOrDefault(BackupKeys.Restore)?.SuccessUnixMs ?? 0;
         state.VerifiedUnixMs = parts.GetValueOrDefault(BackupKeys.Verify)?.SuccessUnixMs ?? 0;
         Add(
             "backup-damaged",
@@ -232,6 +233,7 @@ internal sealed class BackupDriver(
         var subjects = SiteSubjects.Of(catalog, target);
         var gone = parts.Keys.Except([
             BackupKeys.Verify,
+            BackupKeys.Restore,
             BackupKeys.Cleanup,
             .. subjects.Select(subject => subject.Name),
         ]);

@@ -56,6 +56,8 @@ internal sealed class RestoreJob(
         var result = await nodes.RunAsync(session, to, request, tell, cancellationToken);
         await BindAsync(order, snapshot, to, result, cancellationToken);
         await parts.MatchAsync([order.Owner], inventory, cancellationToken);
+        var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        await parts.ChangeAsync(BackupKeys.Restore, record => record.SuccessUnixMs = now, cancellationToken);
         return result;
     }
 

@@ -133,7 +133,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException(obstacle);
         if (spec.PrivateNetwork && !site.HasPrivateNetworks)
             throw new InstanceRefusedException(
-                "'network private' needs the program nft, and a launcher that runs as root. See docs/concepts/networks.md."
+                "'network private' needs the program nft, and a launcher that runs as root. See docs/reference/networks.md."
             );
         if (
             spec.PrivateNetwork

@@ -81,7 +81,7 @@ internal sealed partial class DropWatch
             : " when it forwards them";
         return $"This machine's firewall drops {what}{cause}. Crux changes no rule but its own. "
             + $"Allow forwarding from the interfaces {Links.Prefix}*, and to them for each port that should be open, "
-            + "as docs/concepts/networks.md shows.";
+            + "as docs/reference/networks.md shows.";
     }
 
     private static string? DroppingChain(string chains)

@@ -6,13 +6,16 @@ namespace Crux.Operations.Flock;
 public static class NodeDoctor
 {
     /// <summary>It connects by itself, and examines this machine if no node answers here.</summary>
-    /// <param name="address">Of another node, or its name; empty for the node that is asked.</param>
     public static async Task<Outcome<DoctorJson>> ExamineAsync(
         Session session,
-        string address,
+        DoctorRequest request,
         CancellationToken cancellationToken
     )
     {
+        if (request is { Production: true, Address.Length: > 0 })
+            throw new Failure(ExitCode.Usage, "--production checks the whole flock. Leave the address out.");
+        if (request.Production)
+            return await ProductionDoctor.ExamineAsync(session, cancellationToken);
         try
         {
             await session.ConnectAsync(cancellationToken);
@@ -28,7 +31,7 @@ public static class NodeDoctor
 
         var node = session.Node;
         var reply = await node.Operator.ExamineAsync(
-            new ExamineRequest { Address = address },
+            new ExamineRequest { Address = request.Address },
             node.Within(cancellationToken)
         );
         return new(Describe(reply), reply.Findings.Any(finding => finding.Trouble) ? ExitCode.No : ExitCode.Ok);

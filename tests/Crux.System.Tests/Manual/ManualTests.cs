@@ -27,15 +27,20 @@ public sealed class ManualTests
 
     [Fact]
     public Task The_guides_work_on_the_flock_of_the_tutorial() =>
+        FollowAsync(
+            PagesIn(
+                "guides",
+                "troubleshooting postgresql rotate-a-secret patch-machines deploy-from-ci from-nomad from-kubernetes teams"
+            )
+        );
+
+    // Security is last, because its rule closes the database to others. The checklist then takes the root key away.
+    [Fact]
+    public Task The_concepts_and_the_checklist_show_what_that_flock_prints() =>
         FollowAsync([
-            "troubleshooting",
-            "postgresql",
-            "rotate-a-secret",
-            "patch-machines",
-            "deploy-from-ci",
-            "from-nomad",
-            "from-kubernetes",
-            "teams",
+            .. PagesIn("concepts", "README running-services safety healing updates order history jobs volumes containers"),
+            .. PagesIn("concepts", "networks connecting hordes manifests files group-info publishing envoys security"),
+            .. PagesIn("guides", "before-production"),
         ]);
 
     [Fact]
@@ -49,14 +54,17 @@ public sealed class ManualTests
         Assert.NotNull(step.MissingIn("web.0 node1 serving 7\nweb.1 node2 backoff -\n"));
     }
 
-    private static async Task FollowAsync(string[] guides)
+    private static string[] PagesIn(string folder, string names) =>
+        [.. names.Split(' ').Select(name => $"docs/{folder}/{name}.md")];
+
+    private static async Task FollowAsync(string[] pages)
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
         var lab = await NetLab.CreateAsync(Reader.Machines.Length, TestContext.Current.CancellationToken);
         await using var reader = new Reader(lab);
         await reader.PrepareAsync();
         await reader.FollowAsync(Tutorial, until: LastStep);
-        if (guides.Length == 0)
+        if (pages.Length == 0)
             return;
 
         DebianImages.Nginx(lab.Directory.In("nginx"));
@@ -64,7 +72,7 @@ public sealed class ManualTests
         // Step 7 ends with the advice to switch node3 on again.
         await reader.DemandAsync("node3", "systemctl restart fulcrum");
         await reader.DemandAsync("node1", "until crux node safe-to-stop node2; do sleep 0.5; done");
-        foreach (var guide in guides)
-            await reader.FollowAsync($"docs/guides/{guide}.md");
+        foreach (var page in pages)
+            await reader.FollowAsync(page);
     }
 }
