@@ -25,7 +25,7 @@ public sealed class InstanceName : IComparable<InstanceName>, IEquatable<Instanc
         name = null;
         if (!NameRules.Holds(text))
         {
-            problem = $"'{text}' is not an instance name: it needs {NameRules.InWords}, such as 'galumph2_3'.";
+            problem = $"'{text}' is not a version name: it needs {NameRules.InWords}, such as 'galumph2_3'.";
             return false;
         }
         var cut = text!.LastIndexOf('_');

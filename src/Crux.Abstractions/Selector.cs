@@ -40,7 +40,7 @@ public sealed record Selector
         }
         if (!NameRules.Holds(name) || (group.Length > 0 && !NameRules.Holds(group)))
         {
-            problem = $"'{text}' is not a selector: name an api ('galumph2') or an instance ('galumph2_3'), with 'crux://GROUP/' before it for another group.";
+            problem = $"'{text}' is not a selector: name an api ('galumph2') or a version ('galumph2_3'), with 'crux://GROUP/' before it for another group.";
             return false;
         }
         if (!LooksLikeInstance(name))

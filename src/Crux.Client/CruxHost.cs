@@ -34,7 +34,7 @@ public static class CruxHost
     private static async Task RunAsync(CruxServiceMethod service, string[] args, ILoggerFactory logging, LiveLogLevels? levels, CancellationToken cancellationToken)
     {
         var attribute = service.Method.GetCustomAttribute<CruxServiceAttribute>()
-            ?? throw new ArgumentException($"{service.Method.Name} has no [CruxService(\"api_version\")]: say which instance it implements.", nameof(service));
+            ?? throw new ArgumentException($"{service.Method.Name} has no [CruxService(\"api_version\")]: say which version it implements.", nameof(service));
         var instance = InstanceName.Parse(attribute.Instance);
         var configuration = ConfigurationOf(args);
         var unknown = UnknownSettings.In(logging);

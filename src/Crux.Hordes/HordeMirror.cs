@@ -79,7 +79,7 @@ internal sealed class HordeMirror
         {
             throw new GroupInfoException(
                 InfoFault.Unavailable,
-                "The hordes can't be read, because group info does not answer. See 'crux info status'."
+                "The hordes can't be read, because the store does not answer. See 'crux info status'."
             );
         }
     }

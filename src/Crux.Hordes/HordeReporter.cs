@@ -11,7 +11,7 @@ internal sealed partial class HordeReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6900,
         Level = LogLevel.Warning,
-        Message = "The copy of the hordes in {Path} can't be used, so a restart needs the keepers: {Problem}"
+        Message = "The copy of the hordes in {Path} can't be used, so a restart needs the store nodes: {Problem}"
     )]
     public partial void FileProblem(string path, string problem);
 
@@ -28,7 +28,7 @@ internal sealed partial class HordeReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6903,
         Level = LogLevel.Warning,
-        Message = "This is missing from 'crux audit', because group info did not take it: {Action}"
+        Message = "This is missing from 'crux audit', because the store did not take it: {Action}"
     )]
     public partial void NotRecorded(HordeAction action);
 

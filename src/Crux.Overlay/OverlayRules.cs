@@ -53,7 +53,7 @@ public static class OverlayRules
 
     /// <summary>The build's name in a sentence.</summary>
     public static string NameOf(OverlayOrder? order) =>
-        order is { Instance.Length: > 0 } ? order.Instance : "the image's fulcrum";
+        order is { Instance.Length: > 0 } ? order.Instance : "the installed fulcrum";
 
     internal static bool IsWellFormed(OverlayOrder order)
     {

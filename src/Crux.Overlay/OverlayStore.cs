@@ -37,7 +37,7 @@ public sealed class OverlayStore(string flockDirectory)
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             problem =
-                $"{StatePath} can't be read, so this node runs the image's fulcrum until the flock updates it again. {unreadable.Message}";
+                $"{StatePath} can't be read, so this node runs the installed fulcrum until the flock updates it again. {unreadable.Message}";
             return new OverlayState();
         }
     }

@@ -29,7 +29,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node, IG
                 new CheckProgress
                 {
                     Warning =
-                        "Group info is unavailable while its only keeper restarts. A flock of three nodes avoids that.",
+                        "The store is unavailable while its only store node restarts. A flock of three nodes avoids that.",
                 },
                 token
             );

@@ -32,7 +32,7 @@ internal static class QuorumProbe
         return
         [
             new Quorum("voters", view.Voters.ToDictionary(id => id.ToString(), id => answers[id]), alive.Count),
-            new Quorum("keepers of group info", healthyKeepers, alive.Count),
+            new Quorum("store nodes", healthyKeepers, alive.Count),
         ];
 
         async Task<bool> AnswersAsync(NodeId id) =>

@@ -10,21 +10,21 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6301,
         Level = LogLevel.Information,
-        Message = "This node is now proctor, in epoch {Epoch}."
+        Message = "This node is now the scheduler, in epoch {Epoch}."
     )]
     public partial void TermBegan(ulong epoch);
 
-    [LoggerMessage(EventId = 6302, Level = LogLevel.Information, Message = "This node is no longer proctor.")]
+    [LoggerMessage(EventId = 6302, Level = LogLevel.Information, Message = "This node is no longer the scheduler.")]
     public partial void TermEnded();
 
     [LoggerMessage(
         EventId = 6303,
         Level = LogLevel.Debug,
-        Message = "Proctor can't use group info, and will try again: {Problem}"
+        Message = "The scheduler can't use the store, and will try again: {Problem}"
     )]
     public partial void StoreUnavailable(string problem);
 
-    [LoggerMessage(EventId = 6304, Level = LogLevel.Debug, Message = "The connection to proctor ended: {Problem}")]
+    [LoggerMessage(EventId = 6304, Level = LogLevel.Debug, Message = "The connection to the scheduler ended: {Problem}")]
     public partial void LinkEnded(string problem);
 
     [LoggerMessage(EventId = 6305, Level = LogLevel.Warning, Message = "This node can't run {Id}: {Reason}")]
@@ -40,10 +40,10 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     )]
     public partial void PicketUnavailable(string id, string problem);
 
-    [LoggerMessage(EventId = 6308, Level = LogLevel.Warning, Message = "Proctor is on hold. {Reason} See 'crux hold'.")]
+    [LoggerMessage(EventId = 6308, Level = LogLevel.Warning, Message = "The scheduler is on hold. {Reason} See 'crux hold'.")]
     private partial void HoldBegan(string reason);
 
-    [LoggerMessage(EventId = 6309, Level = LogLevel.Information, Message = "Proctor's hold has ended.")]
+    [LoggerMessage(EventId = 6309, Level = LogLevel.Information, Message = "The scheduler's hold has ended.")]
     private partial void HoldEnded();
 
     /// <param name="reason">Null if there is no hold any more.</param>
@@ -96,7 +96,7 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6782,
         Level = LogLevel.Information,
-        Message = "Group info now says that {Primary} has the primary copy of {Owner}, and that the copy on {Secondary} is {State}."
+        Message = "The store now says that {Primary} has the primary copy of {Owner}, and that the copy on {Secondary} is {State}."
     )]
     public partial void CopiesRecorded(string owner, string primary, string secondary, string state);
 

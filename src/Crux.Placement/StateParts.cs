@@ -48,7 +48,7 @@ internal static class StateParts
                     : throw new RpcException(
                         new Status(
                             StatusCode.Aborted,
-                            "Proctor stopped in the middle of its answer. Try again, or see 'crux leader'."
+                            "The scheduler stopped in the middle of its answer. Try again, or see 'crux leader'."
                         )
                     );
                 break;

@@ -12,7 +12,7 @@ public sealed class GroupInfoException(InfoFault fault, string message)
     internal static GroupInfoException Compacted(long after, long revision) =>
         new(
             InfoFault.Compacted,
-            $"Group info does not have the changes after revision {after}; it is at revision {revision}. Run 'crux info list', and watch from its revision."
+            $"The store does not have the changes after revision {after}; it is at revision {revision}. Run 'crux info list', and watch from its revision."
         );
 
     internal static GroupInfoException Unanswered(bool isWrite, bool isUncertain, string problem) =>

@@ -291,7 +291,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     internal static GroupInfoException NotSealed() =>
-        new(InfoFault.NotCreated, "Group info does not exist before the flock is sealed. Run 'crux flock seal'.");
+        new(InfoFault.NotCreated, "The store does not exist before the flock is sealed. Run 'crux flock seal'.");
 
     internal async Task<IInfoBackend> WhenReadyAsync(CancellationToken cancellationToken)
     {
@@ -316,7 +316,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         {
             Refuse(
                 Interlocked.Increment(ref _watches) > maxWatches
-                    ? $"This node already has {maxWatches} watches on group info. End one, or use another node."
+                    ? $"This node already has {maxWatches} watches on the store. End one, or use another node."
                     : null
             );
             await foreach (
@@ -326,7 +326,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             await WhenReadyAsync(cancellationToken);
             throw new GroupInfoException(
                 InfoFault.Compacted,
-                "Group info was restored, or the flock was sealed anew or absorbed. Run 'crux info list', and watch from its revision."
+                "The store was restored, or the flock was sealed anew or absorbed. Run 'crux info list', and watch from its revision."
             );
         }
         finally
@@ -372,7 +372,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
                 InfoFault.Unavailable,
                 backend is null
                     ? _backend?.Absence ?? InfoWarnings.NotFound
-                    : "Too many calls are waiting for group info on this node. See 'crux info status'."
+                    : "Too many calls are waiting for the store on this node. See 'crux info status'."
             );
         }
     }

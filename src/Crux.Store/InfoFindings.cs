@@ -31,15 +31,15 @@ internal static class InfoFindings
         if (status.Problem.Length > 0)
             return
             [
-                new("info-slow", false, "Group info did not answer within two seconds.", "See 'crux info status'."),
+                new("info-slow", false, "The store did not answer within two seconds.", "See 'crux info status'."),
             ];
         var count = unhealthy.Count > 0 ? $"{voters.Count - unhealthy.Count} of {voters.Count}" : $"{voters.Count}";
         var where =
             status.Etcd.Length > 0 ? "etcd"
-            : voters.Count == 1 ? "1 keeper"
-            : $"{count} keepers";
+            : voters.Count == 1 ? "1 store node"
+            : $"{count} store nodes";
         var summary =
-            $"Group info answers from {where}, and is {100 * status.SizeBytes / InfoLimits.MaxStoreBytes} % full.";
+            $"The store answers from {where}, and is {100 * status.SizeBytes / InfoLimits.MaxStoreBytes} % full.";
         return [new("info", false, summary + Causes(unhealthy), "")];
     }
 
@@ -60,8 +60,8 @@ internal static class InfoFindings
         new(
             "info-keeper-unhealthy",
             true,
-            $"Group info can't rely on {(voters == 1 ? "its only keeper" : $"{keepers.Count} of its {voters} keepers")}.{Causes(keepers)}",
-            "Run 'crux doctor' on each named node, or move its keeper with 'crux info keepers'."
+            $"The store can't rely on {(voters == 1 ? "its only store node" : $"{keepers.Count} of its {voters} store nodes")}.{Causes(keepers)}",
+            "Run 'crux doctor' on each named node, or move its store node with 'crux info keepers'."
         );
 
     private static string Causes(List<KeeperStatus> keepers) =>

@@ -10,70 +10,70 @@ internal sealed partial class InfoReporter(ILogger logger)
     [LoggerMessage(
         EventId = 6000,
         Level = LogLevel.Information,
-        Message = "Group info was created with the keepers {Keepers}."
+        Message = "The store was created with the store nodes {Keepers}."
     )]
     public partial void Created(string keepers);
 
     [LoggerMessage(
         EventId = 6001,
         Level = LogLevel.Information,
-        Message = "This node leads group info in term {Term}."
+        Message = "This node leads the store in term {Term}."
     )]
     public partial void Leading(long term);
 
     [LoggerMessage(
         EventId = 6002,
         Level = LogLevel.Information,
-        Message = "Node {Node} is copying group info to become a keeper."
+        Message = "Node {Node} is copying the store to become a store node."
     )]
     public partial void LearnerAdded(string node);
 
     [LoggerMessage(
         EventId = 6003,
         Level = LogLevel.Information,
-        Message = "Node {Node} is now a keeper of group info."
+        Message = "Node {Node} is now a store node."
     )]
     public partial void Promoted(string node);
 
     [LoggerMessage(
         EventId = 6004,
         Level = LogLevel.Information,
-        Message = "A replica on node {Node} was removed from the keepers of group info."
+        Message = "A replica on node {Node} was removed from the store nodes."
     )]
     public partial void Removed(string node);
 
     [LoggerMessage(
         EventId = 6005,
         Level = LogLevel.Information,
-        Message = "This node is not a keeper of group info, and has deleted its log."
+        Message = "This node is not a store node, and has deleted its log."
     )]
     public partial void Retired();
 
     [LoggerMessage(
         EventId = 6006,
         Level = LogLevel.Warning,
-        Message = "Group info can't use {Path}, and will try again: {Problem}"
+        Message = "The store can't use {Path}, and will try again: {Problem}"
     )]
     public partial void DiskFailed(string path, string problem);
 
     [LoggerMessage(
         EventId = 6007,
         Level = LogLevel.Error,
-        Message = "The log of group info was moved to {Path}, because {Damage}. This node's old replica no longer votes."
+        Message = "The log of the store was moved to {Path}, because {Damage}. This node's old replica no longer votes."
     )]
     public partial void LogDamaged(string path, string damage);
 
     [LoggerMessage(
         EventId = 6008,
         Level = LogLevel.Warning,
-        Message = "The flock's uuid is no longer {Uuid}. This node stops using that flock's group info, and keeps its files."
+        Message = "The flock's uuid is no longer {Uuid}. This node stops using that flock's store, and keeps its files."
     )]
     public partial void FlockLeft(Id128 uuid);
 
     [LoggerMessage(
         EventId = 6009,
         Level = LogLevel.Warning,
-        Message = "Group info was restored from a backup. This node now uses generation {Generation}."
+        Message = "The store was restored from a backup. This node now uses generation {Generation}."
     )]
     public partial void Restored(long generation);
 
@@ -87,7 +87,7 @@ internal sealed partial class InfoReporter(ILogger logger)
     [LoggerMessage(
         EventId = 6011,
         Level = LogLevel.Warning,
-        Message = "Node {Node} did not catch up with group info, and does not become a keeper for now. Run 'crux doctor' on it."
+        Message = "Node {Node} did not catch up with the store, and does not become a store node for now. Run 'crux doctor' on it."
     )]
     public partial void LearnerGivenUp(string node);
 }

@@ -89,7 +89,7 @@ internal sealed class InfoSession : IInfoBackend
     public string? Absence =>
         Births.Birth is not null ? null
         : Births.IsInEtcd
-            ? "This flock kept its group info in etcd, and this node has no Crux:Etcd settings. Put them back, or move to the keepers with 'crux info restore FILE'."
+            ? "This flock kept its store in etcd, and this node has no Crux:Etcd settings. Put them back, or move to the store nodes with 'crux info restore FILE'."
         : InfoWarnings.NotFound;
 
     public IEnumerable<(string Code, string Text)> Warnings =>

@@ -7,7 +7,7 @@ namespace Crux.Store;
 internal static class InfoWarnings
 {
     public const string NotFound =
-        "The flock is sealed, but this node has not found its group info yet. Try again, or see 'crux status'.";
+        "The flock is sealed, but this node has not found its store yet. Try again, or see 'crux status'.";
 
     public static IEnumerable<(string Code, string Text)> OfSize(long bytes) =>
         bytes < InfoLimits.WarnAtBytes
@@ -16,7 +16,7 @@ internal static class InfoWarnings
             [
                 (
                     "info-size",
-                    $"Group info holds {bytes >> 20} MiB. Its limit is {InfoLimits.MaxStoreBytes >> 20} MiB, and {InfoLimits.MaxStoreBytesForApps >> 20} MiB for writes by applications. "
+                    $"The store holds {bytes >> 20} MiB. Its limit is {InfoLimits.MaxStoreBytes >> 20} MiB, and {InfoLimits.MaxStoreBytesForApps >> 20} MiB for writes by applications. "
                         + "Find what to delete with 'crux info list'."
                 ),
             ];
@@ -36,17 +36,17 @@ internal static class InfoWarnings
         if (births.WriteProblem is { } problem)
             yield return (
                 "info-disk",
-                $"Group info can't write {births.Path}: {problem.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'."
+                $"The store can't write {births.Path}: {problem.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'."
             );
         foreach (var log in session.FormerLogs.Where(File.Exists))
             yield return (
                 "info-former",
-                $"This node kept group info for a flock with another uuid, and those keys were not carried over. See 'crux info list', add what is missing, then delete {log}."
+                $"This node kept the store for a flock with another uuid, and those keys were not carried over. See 'crux info list', add what is missing, then delete {log}."
             );
         if (births.HasSeenConflict)
             yield return (
                 "info-conflict",
-                "Another node of this flock uses a different group info, and the two don't mix. Compare 'crux info status' on the nodes."
+                "Another node of this flock uses a different store, and the two don't mix. Compare 'crux info status' on the nodes."
             );
         foreach (var size in OfSize(own.SizeBytes))
             yield return size;
@@ -55,7 +55,7 @@ internal static class InfoWarnings
         else if (vetoedBy is not null && births.Birth is null)
             yield return (
                 "info-unavailable",
-                $"Group info is not created, because node {vetoedBy} has files of an earlier one and no readable birth record. Start the other nodes, then see 'crux info status'."
+                $"The store is not created, because node {vetoedBy} has files of an earlier one and no readable birth record. Start the other nodes, then see 'crux info status'."
             );
         if (now - startedAt < grace)
             yield break;
@@ -64,7 +64,7 @@ internal static class InfoWarnings
             if (vetoedBy is null && !births.IsInEtcd)
                 yield return (
                     "info-unavailable",
-                    "Group info is not available yet. It needs a flock leader, and this version of fulcrum on that leader and on most voters. See 'crux leader'."
+                    "The store is not available yet. It needs a flock leader, and this version of fulcrum on that leader and on most voters. See 'crux leader'."
                 );
             yield break;
         }
@@ -82,12 +82,12 @@ internal static class InfoWarnings
         if (own.Leader is null && 2 * away.Count >= voters.Count)
             yield return (
                 "info-no-majority",
-                $"Group info has no majority, so it can't be read or written. Missing keepers, of {voters.Count}: {names}. Bring them back, or if they are lost, see 'crux info restore --help'."
+                $"The store has no majority, so it can't be read or written. Missing store nodes, of {voters.Count}: {names}. Bring them back, or if they are lost, see 'crux info restore --help'."
             );
         else if (away.Count > 0)
             yield return (
                 "info-keeper-away",
-                $"Group info is missing {away.Count} of its {voters.Count} keepers: {names}. Another node takes over if one is free. See 'crux info status'."
+                $"The store is missing {away.Count} of its {voters.Count} store nodes: {names}. Another node takes over if one is free. See 'crux info status'."
             );
         else if (
             own.Leader is null
@@ -96,7 +96,7 @@ internal static class InfoWarnings
         )
             yield return (
                 "info-unavailable",
-                "This keeper of group info reaches no leader and no majority. See 'crux info status' and 'crux doctor'."
+                "This store node reaches no leader and no majority. See 'crux info status' and 'crux doctor'."
             );
     }
 }

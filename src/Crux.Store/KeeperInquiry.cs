@@ -33,7 +33,7 @@ internal static class KeeperInquiry
                 new(
                     "info-keeper-away",
                     true,
-                    $"Group info is missing {missing.Count} of its {voters.Count} keepers: {string.Join(", ", missing)}.",
+                    $"The store is missing {missing.Count} of its {voters.Count} store nodes: {string.Join(", ", missing)}.",
                     "Stop no other node until that is over. See 'crux info status'."
                 ),
             ];

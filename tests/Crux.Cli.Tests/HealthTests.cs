@@ -23,13 +23,13 @@ public sealed class HealthTests
         var at = DateTimeOffset.FromUnixTimeMilliseconds(1_777_863_721_000 - 10_800_000).LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
         Assert.Equal(
             $"""
-            INSTANCE    NODE   NOW   UP       TIMELINE
+            VERSION     NODE   NOW   UP       TIMELINE
             galumph2_3  node1  up    100.00%  ====
             galumph2_3  node2  down  75.00%   ===x      no beat for 15 s
 
             Signs: = up, ~ draining, x down, / partly down, ? unknown, - left on purpose, blank: not on record. Each is 15m 0s; the last one is now.
 
-            AT                   INSTANCE    NODE   BECAME  WHY
+            AT                   VERSION     NODE   BECAME  WHY
             {at}  galumph2_3  node2  down    no beat for 15 s
 
             """,

@@ -13,7 +13,7 @@ public sealed class LookupTests
         var run = await node.RunAsync("lookup", "galumph2");
         Assert.Equal(
             """
-            RANK  INSTANCE     AT            ADDRESS          STATUS
+            RANK  VERSION      AT            ADDRESS          STATUS
             1     galumph2_10  node2:41002   10.0.0.2:41002   serving
             2     galumph2_3   node10:41001  10.0.0.10:41001  serving
 
@@ -30,7 +30,7 @@ public sealed class LookupTests
         var run = await node.RunAsync("lookup", "galumph2", "--why");
         Assert.Equal(
             """
-            RANK  INSTANCE     AT            ADDRESS          STATUS     WHY
+            RANK  VERSION      AT            ADDRESS          STATUS     WHY
             1     galumph2_10  node2:41002   10.0.0.2:41002   serving    newest version, same rack
             2     galumph2_3   node10:41001  10.0.0.10:41001  serving    older version
             -     galumph2_3   node2:41000   10.0.0.2:41000   unhealthy  unhealthy: names: the table is empty
@@ -84,6 +84,6 @@ public sealed class LookupTests
         await using var node = await StaticNode.StartAsync();
         var run = await node.RunAsync("lookup", "no spaces");
         Assert.Equal(ExitCode.Usage, run.Code);
-        Assert.Contains("name an api ('galumph2') or an instance ('galumph2_3')", run.Error, StringComparison.Ordinal);
+        Assert.Contains("name an api ('galumph2') or a version ('galumph2_3')", run.Error, StringComparison.Ordinal);
     }
 }

@@ -174,7 +174,7 @@ public sealed class QuorumTests
         File.Move(log, $"{log}.away");
         Directory.CreateDirectory(log);
         await UntilAsync(flock, "\"succeeded\":true", "info", "put", "a", "one");
-        await UntilAsync(flock, "\"safe\":false.*1 of 3 keepers of group info.*n3 has a disk problem");
+        await UntilAsync(flock, "\"safe\":false.*1 of 3 store nodes.*n3 has a disk problem");
         await UntilAsync(flock, "info-keeper-unhealthy.*n3 has a disk problem", "doctor");
         await UntilAsync(
             flock,
@@ -189,11 +189,11 @@ public sealed class QuorumTests
         await flock.CrashAsync(3);
 
         Assert.Contains(
-            "missing 1 of its 3 keepers: n3",
+            "missing 1 of its 3 store nodes: n3",
             (await RunAsync(flock, "status")).Out,
             StringComparison.Ordinal
         );
-        await UntilAsync(flock, "(?i)\"safe\":false.*(keepers of group info|group info is unavailable)");
+        await UntilAsync(flock, "(?i)\"safe\":false.*(store nodes|the store is unavailable)");
     }
 
     private static Task<Transcript> RunAsync(SystemsFlock flock, params string[] command) =>

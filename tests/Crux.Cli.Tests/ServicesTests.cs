@@ -12,7 +12,7 @@ public sealed class ServicesTests
         var run = await node.RunAsync("services");
         Assert.Equal(
             """
-            INSTANCE     AT            ADDRESS          STATUS
+            VERSION      AT            ADDRESS          STATUS
             chess1_1     node1:41003   10.0.0.1:41003   draining
             galumph2_10  node2:41002   10.0.0.2:41002   serving
             galumph2_3   node2:41000   10.0.0.2:41000   unhealthy  names: the table is empty

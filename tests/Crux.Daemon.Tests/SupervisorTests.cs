@@ -144,7 +144,7 @@ public sealed class SupervisorTests : IDisposable
         _store.Write(new OverlayState());
         await File.WriteAllTextAsync(Path.Combine(_store.Folder, "state"), "damaged", Cancel);
         await using var fulcrum = Start();
-        await fulcrum.Says("can't be read, so this node runs the image's fulcrum");
+        await fulcrum.Says("can't be read, so this node runs the installed fulcrum");
         await fulcrum.Says(Serves);
     }
 

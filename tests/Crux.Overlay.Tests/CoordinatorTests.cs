@@ -123,7 +123,7 @@ public sealed class CoordinatorTests
             next.Stage = NodeStage.Restarting;
             Assert.True(
                 !keepers.Contains(next) || keepers.Count(IsUp) > keepers.Count / 2,
-                $"Seed {seed}: the keepers have no majority."
+                $"Seed {seed}: the store nodes have no majority."
             );
         }
         Assert.True(

@@ -94,7 +94,7 @@ public sealed class LargeFlockTests
 
         flock.Run(30);
         Assert.Equal(3, flock.State.Services[0].Ready);
-        Assert.StartsWith("Proctor has lost n3,", flock.State.LostNodes);
+        Assert.StartsWith("The scheduler has lost n3,", flock.State.LostNodes);
         Assert.Equal(
             "",
             StateView.Of(flock.Proctor.Snapshot with { Situation = Later(flock.Proctor.Snapshot) }, new()).LostNodes

@@ -50,7 +50,7 @@ public sealed class RecoveryTests
         var before = await flock.Info(1).StatusAsync();
 
         await flock.CrashAsync(2);
-        await flock.Info(1).WhenWarnedAsync("missing 1 of its 3 keepers: n2");
+        await flock.Info(1).WhenWarnedAsync("missing 1 of its 3 store nodes: n2");
         Directory.Delete(flock.FolderOf(2, "info"), recursive: true);
         Directory.Delete(flock.FolderOf(2, "info-birth"), recursive: true);
         await flock.StartNodeAsync(2);
@@ -86,7 +86,7 @@ public sealed class RecoveryTests
                 InfoFlock.Limit,
                 async () =>
                     (await flock.Info(1).StatusAsync()).Keepers.Any(it => it.Keeper.Replica == old)
-                        ? "the old replica is a keeper"
+                        ? "the old replica is a store node"
                         : null,
                 Cancel
             );

@@ -15,7 +15,7 @@ internal static class RandomFaults
         new(
             "faults",
             $"Three guests of user-mode Linux get random faults for {Minutes} minutes, with the seed {Seed}: power cuts of one or all, "
-                + "freezes, cut links, and kills of daemon and launcher. Clients outside use PostgreSQL on two copies, group info, "
+                + "freezes, cut links, and kills of daemon and launcher. Clients outside use PostgreSQL on two copies, the store, "
                 + "an exclusive service and the ingress at a shared address. After each fault all must serve again, and the history is checked.",
             RunAsync
         )
@@ -68,7 +68,7 @@ internal static class RandomFaults
         [
             Row.OfCount("faults", $"{faults.Count}: {string.Join(", ", kinds)}"),
             Row.OfCount("PostgreSQL", DescribeLog(history.Of(History.Database))),
-            Row.OfCount("group info", DescribeLog(history.Of(History.Store))),
+            Row.OfCount("the store", DescribeLog(history.Of(History.Store))),
             Row.OfCount(
                 "the exclusive service",
                 $"{history.Of(History.Exclusive).DistinctBy(it => it.Id).Count()} runs"

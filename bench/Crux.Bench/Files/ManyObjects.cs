@@ -119,7 +119,7 @@ internal sealed class ManyObjects(
         var storeMib = (double)JsonNode.Parse(info.LastLine)!["sizeBytes"]! / (1 << 20);
         var resident = _live.Select(node => node.Process.ResidentKb / 1000).ToList();
         return Row.OfCount(
-            "group info; resident memory of a daemon; crux status, which checks every object's copies",
+            "the store; resident memory of a daemon; crux status, which checks every object's copies",
             Invariant($"{storeMib:0.0} of 64 MiB; {resident.Min()} to {resident.Max()} MB; {seconds:0.0} s")
         );
     }

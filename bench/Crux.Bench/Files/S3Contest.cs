@@ -74,7 +74,7 @@ internal static class S3Contest
         while (seconds.Count < Rounds)
             seconds.Add(await server.PutAsync(await lab.WriteSmallAsync(SmallFiles, SmallBytes), AtOnce));
         return Row.OfCount(
-            "the same files with three copies and three keepers",
+            "the same files with three copies and three store nodes",
             Invariant($"{FileLab.Median(seconds):0.00} s")
         );
     }

@@ -31,7 +31,7 @@ internal static class AlertsBench
         new(
             "alerts",
             "On three real daemons, the only instance of a service begins to crash at every start. Prometheus scrapes and evaluates deploy/alerts.yml every 15 s, and its time ends when it would call Alertmanager. "
-                + "The two counts of messages come from the real proctor and the real decisions about alerts, with simulated nodes on virtual time. 'crux logs' and zstdgrep search the same files.",
+                + "The two counts of messages come from the real the scheduler and the real decisions about alerts, with simulated nodes on virtual time. 'crux logs' and zstdgrep search the same files.",
             RunAsync
         );
 

@@ -21,7 +21,7 @@ internal static class ChangeCost
     public static Bench Bench { get; } =
         new(
             "changes",
-            "Six nodes of Crux run one list with one sleeping process for each service: a leader, a keeper that takes the CLI's calls, "
+            "Six nodes of Crux run one list with one sleeping process for each service: a leader, a store node that takes the CLI's calls, "
                 + "and four workers. Single lines change, and then all lines. Each size of list gets a new flock.",
             RunAsync
         )

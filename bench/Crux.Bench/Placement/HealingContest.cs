@@ -40,7 +40,7 @@ internal static partial class HealingContest
             "healing",
             "Three nodes of Crux, then three of Nomad, with default settings, run one process. It is killed, and from then on it exits with 3 "
                 + "at every start on its node. The clock stops when the kernel lists it on another node. "
-                + $"Then the simulation of proctor and eight deans runs {Days} seeds of 200 faults each, with no operator.",
+                + $"Then the simulation of the scheduler and eight deans runs {Days} seeds of 200 faults each, with no operator.",
             RunAsync
         )
         {

@@ -269,7 +269,7 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
                     .ResponseStream.ReadAllAsync(cancellationToken)
                     .SelectMany(part => part.Services)
                     .CountAsync(it => it.Rollout?.Summary.Phase == RolloutPhase.Done, cancellationToken);
-                return done == Hordes ? null : $"Proctor has taken {done} services.";
+                return done == Hordes ? null : $"The scheduler has taken {done} services.";
             },
             cancellationToken
         );

@@ -62,7 +62,7 @@ internal static class CrashRounds
             Console.WriteLine($"    round {round + 1}: {lost.Count} of {acknowledged.Count} lost");
         }
         return new Row(
-            $"acknowledged writes lost in {Rounds} rounds of kill -9 on all keepers",
+            $"acknowledged writes lost in {Rounds} rounds of kill -9 on all store nodes",
             $"{lost.Count} of {acknowledged.Count}",
             "0",
             lost.Count == 0

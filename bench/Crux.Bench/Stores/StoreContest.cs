@@ -22,7 +22,7 @@ internal static class StoreContest
             "store",
             "Three etcds, then three fulcrums, in three namespaces: default timing, fsync on, TLS between members, clients on Unix sockets. "
                 + "Puts of 200 bytes to the leader, for 8 s after 15 s of warm-up. The leader killed five times, while a follower gets a new write every 25 ms: the median. "
-                + "Then only Crux: 100 processes follow one manifest, and all keepers are killed while the followers' disk calls take 20 ms longer.",
+                + "Then only Crux: 100 processes follow one manifest, and all store nodes are killed while the followers' disk calls take 20 ms longer.",
             token => RunAsync(Kills, token)
         );
 

@@ -36,7 +36,7 @@ public readonly record struct TrustParty(string Group, string Name) : IComparabl
     {
         var slash = (text ?? "").IndexOf('/', StringComparison.Ordinal);
         party = slash < 0 ? new(ownGroup, text ?? "") : new(text![..slash], text[(slash + 1)..]);
-        problem = party.IsRight ? null : $"'{text}' names nobody: write an api ('galumph2'), an instance ('galumph2_3'), a client's name or '*', with 'GROUP/' before it for another group.";
+        problem = party.IsRight ? null : $"'{text}' names nobody: write an api ('galumph2'), a version ('galumph2_3'), a client's name or '*', with 'GROUP/' before it for another group.";
         return problem is null;
     }
 

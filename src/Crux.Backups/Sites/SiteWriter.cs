@@ -219,7 +219,7 @@ internal sealed class SiteWriter(
         return BackupCodec.Fits(backup)
             ? backup
             : throw new BackupException(
-                $"Group info holds more than {InfoLimits.MaxStoreBytes >> 20} MiB, and could not be restored. Delete keys."
+                $"The store holds more than {InfoLimits.MaxStoreBytes >> 20} MiB, and could not be restored. Delete keys."
             );
     }
 

@@ -43,7 +43,7 @@ internal static class ViewRoutes
             Of("status", "The state of the node that is asked.", FlockViews.ReadStatusAsync),
             Of("hordes", "The hordes that a request can name.", FlockViews.ListHordesAsync),
             Of("doctor", "What is wrong with the flock.", FlockViews.ExamineAsync),
-            Of("keepers", "The keepers of group info.", FlockViews.ReadKeepersAsync),
+            Of("keepers", "The store nodes.", FlockViews.ReadKeepersAsync),
             Of("members", "The nodes, in brief.", FlockViews.ListMembersAsync),
             Of("lost", "The nodes that fell silent in the last hour.", FlockViews.ListLostAsync),
             Of("health", "Availability in the last hour.", FlockViews.ReadHealthAsync, Service),

@@ -23,7 +23,7 @@ internal static class SiteRestoreCommand
         };
         var export = new Option<string?>("--export")
         {
-            Description = "Only write group info to a new file, for 'crux info restore'",
+            Description = "Only write the store to a new file, for 'crux info restore'",
             HelpName = "FILE",
         };
         var command = new TaughtCommand(

@@ -15,7 +15,7 @@ internal static class HealthCommand
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var selector = new Argument<string?>("SELECTOR") { Description = "Only an api ('galumph2') or one instance ('galumph2_3')", Arity = ArgumentArity.ZeroOrOne };
+        var selector = new Argument<string?>("SELECTOR") { Description = "Only an api ('galumph2') or one version ('galumph2_3')", Arity = ArgumentArity.ZeroOrOne };
         var since = new Option<string?>("--since") { Description = "How far back [default: 12h]", HelpName = "TIME" };
         var by = new Option<string?>("--by") { Description = "How to group the lines. Default: 'place' with a SELECTOR or --node, otherwise 'service'", HelpName = "LEVEL" };
         by.CompletionSources.Add([.. HealthWords.Levels]);

@@ -11,7 +11,7 @@ internal static class LookupCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var selector = new Argument<string>("SELECTOR") { Description = "An api ('galumph2': the best instance wins) or one instance ('galumph2_3'); 'crux://GROUP/NAME' for another group" };
+        var selector = new Argument<string>("SELECTOR") { Description = "An api ('galumph2': the best version wins) or one version ('galumph2_3'); 'crux://GROUP/NAME' for another group" };
         var why = new Option<bool>("--why") { Description = "Show every candidate, also those left out, with the reason" };
         var command = new TaughtCommand("lookup", "Shows which instances a client on this node would call, best first.",
             Traits.InHorde | Traits.OnlyReads)
@@ -34,7 +34,7 @@ internal static class LookupCommand
     {
         if (ranked.Count == 0)
             return;
-        var table = why ? new TextTable("RANK", "INSTANCE", "AT", "ADDRESS", "STATUS", "WHY") : new TextTable("RANK", "INSTANCE", "AT", "ADDRESS", "STATUS");
+        var table = why ? new TextTable("RANK", "VERSION", "AT", "ADDRESS", "STATUS", "WHY") : new TextTable("RANK", "VERSION", "AT", "ADDRESS", "STATUS");
         foreach (var (rank, offer) in ranked)
         {
             var entry = offer.Entry;

@@ -33,7 +33,7 @@ internal static class ServicesCommand
             terminal.Out.WriteLine(steward == StewardState.Ready ? "No service is registered." : "This node knows of no service.");
             return;
         }
-        var table = new TextTable("INSTANCE", "AT", "ADDRESS", "STATUS", "");
+        var table = new TextTable("VERSION", "AT", "ADDRESS", "STATUS", "");
         foreach (var entry in entries)
             table.Add(new Cell(entry.Instance, Tone.Strong), entry.NetId, entry.Address, Paint.Of(entry.Status), entry.StatusReason);
         table.Write(terminal);

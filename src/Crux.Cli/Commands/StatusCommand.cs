@@ -45,7 +45,7 @@ internal static class StatusCommand
         var keys = status.KeyGeneration == 0 ? "of the flock file" : $"generation {status.KeyGeneration}, {SpanText.Brief(status.KeyAge.ToTimeSpan())} old, epoch {status.KeyEpoch}";
         Line("keys", status.KeyNext == 0 ? keys : $"{keys}; {status.KeyNext} is coming, see 'crux key show'");
         var steward = Paint.Of(status.Steward);
-        Line("steward", steward.Text, steward.Tone);
+        Line("registry", steward.Text, steward.Tone);
         Line("services", $"{status.LocalServices} here, {status.KnownServices} in its cache");
         Line("start-up", status.Booted ? "done" : "not done", status.Booted ? Tone.Good : Tone.Warn);
         if (status.Traffic is { } traffic)

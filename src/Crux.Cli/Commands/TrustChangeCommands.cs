@@ -8,7 +8,7 @@ namespace Crux.Cli.Commands;
 /// <summary><c>crux trust allow</c>, <c>deny</c>, <c>drop</c> and <c>mode</c>: what changes who may call whom.</summary>
 internal static class TrustChangeCommands
 {
-    private const string PartyInWords = "an api ('galumph2'), an instance ('galumph2_3'), a client's name, or '*'; with GROUP/ before it for another group";
+    private const string PartyInWords = "an api ('galumph2'), a version ('galumph2_3'), a client's name, or '*'; with GROUP/ before it for another group";
 
     public static TaughtCommand CreateRule(Terminal terminal, GlobalOptions options, TrustEffect effect)
     {
@@ -46,7 +46,7 @@ internal static class TrustChangeCommands
     {
         var mode = new Argument<string>("MODE") { Description = "What happens to calls that match no rule: learn (allow and record), warn (allow with a warning), strict (refuse), or unset" };
         mode.CompletionSources.Add("learn", "warn", "strict", "unset");
-        var target = new Argument<string>("TO") { Description = "The api or instance that is called; omit it for the whole flock", Arity = ArgumentArity.ZeroOrOne };
+        var target = new Argument<string>("TO") { Description = "The api or version that is called; omit it for the whole flock", Arity = ArgumentArity.ZeroOrOne };
         var command = new TaughtCommand("mode", "Sets what happens to calls that match no rule.")
         {
             Examples = [("crux trust mode strict --operator-key prod.operator", "default deny, everywhere"), ("crux trust mode warn galumph2 --operator-key prod.operator", "try the rules of one service first")],

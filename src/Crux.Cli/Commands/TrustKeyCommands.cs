@@ -13,7 +13,7 @@ internal static class TrustKeyCommands
     {
         var nodes = new Argument<string[]>("NODE") { Description = NodeNames.InWords, Arity = ArgumentArity.OneOrMore };
         var service = new Option<string>("--service") { Description = "The instance or client that was named", Required = true, HelpName = "NAME" };
-        var to = new Option<string?>("--to") { Description = "The api or instance that was named, if one was", HelpName = "NAME" };
+        var to = new Option<string?>("--to") { Description = "The api or version that was named, if one was", HelpName = "NAME" };
         var command = new TaughtCommand("restore", "Undoes 'crux trust revoke NODE --service'. Old keys that were not replaced become valid again, so do not use it after a theft.")
         {
             Examples = [("crux trust restore node17 --service web --operator-key prod.operator", "after '--for-good'")],

@@ -13,8 +13,8 @@ internal static class TrustRevokeCommand
     public static TaughtCommand Create(Terminal terminal, GlobalOptions options)
     {
         var nodes = new Argument<string[]>("NODE") { Description = NodeNames.InWords, Arity = ArgumentArity.OneOrMore };
-        var service = new Option<string?>("--service") { Description = "Only the keys of this instance ('galumph2_3') or client on these nodes; their processes take new ones", HelpName = "NAME" };
-        var to = new Option<string?>("--to") { Description = "With --service: only the keys with which it calls this api or instance", HelpName = "NAME" };
+        var service = new Option<string?>("--service") { Description = "Only the keys of this version ('galumph2_3') or client on these nodes; their processes take new ones", HelpName = "NAME" };
+        var to = new Option<string?>("--to") { Description = "With --service: only the keys with which it calls this api or version", HelpName = "NAME" };
         var forGood = new Option<bool>("--for-good") { Description = "With --service: also reject new keys, until 'crux trust restore'" };
         var command = new TaughtCommand("revoke", "Revokes nodes: ends their connections, removes their services and rotates the flock's keys. With --service, revokes only that service's keys.")
         {

@@ -11,7 +11,7 @@ internal static class TrustRotateCommand
 {
     public static TaughtCommand Create(Terminal terminal, GlobalOptions options)
     {
-        var service = new Argument<string>("SERVICE") { Description = "An instance ('galumph2_3') or a client's name; omit it for all processes of this node", Arity = ArgumentArity.ZeroOrOne };
+        var service = new Argument<string>("SERVICE") { Description = "A version ('galumph2_3') or a client's name; omit it for all processes of this node", Arity = ArgumentArity.ZeroOrOne };
         var atOnce = new Option<bool>("--at-once") { Description = "Invalidate the old keys now, after a theft; calls in flight that use them fail" };
         var command = new TaughtCommand("rotate", "Rotates the keys of this node's processes without interrupting them. This also happens automatically, daily by default.", Traits.OnNamedNode)
         {

@@ -12,7 +12,7 @@ internal static class TrustSeenCommands
     public static TaughtCommand CreateWhy(Terminal terminal, GlobalOptions options)
     {
         var from = new Argument<string>("FROM") { Description = "Who calls, by name" };
-        var to = new Argument<string>("TO") { Description = "Who is called, by api or instance" };
+        var to = new Argument<string>("TO") { Description = "Who is called, by api or version" };
         var method = new Argument<string?>("METHOD") { Description = "'Greet' or 'galumph.Galumph/Greet'; omit it for any method that no rule names", Arity = ArgumentArity.ZeroOrOne };
         var command = new TaughtCommand("why", "Shows whether a call is allowed, and the deciding rule or the closest match.", Traits.OnlyReads)
         {

@@ -11,7 +11,7 @@ internal static class MusterChangeCommands
     public static Command CreateRemove(Terminal terminal, GlobalOptions options)
     {
         var instance = InstanceArgument();
-        var command = new TaughtCommand("rm", "Removes a published instance that nothing uses.")
+        var command = new TaughtCommand("rm", "Removes a published version that nothing uses.")
         {
             Arguments = { instance },
             Examples = [("crux muster rm galumph2_3", "its files are deleted some minutes later")],
@@ -30,7 +30,7 @@ internal static class MusterChangeCommands
             Arity = ArgumentArity.ZeroOrOne,
             Description = "A number, all, or default to drop the rule",
         };
-        var command = new TaughtCommand("keep", "Shows or sets how many instances of each api stay published.")
+        var command = new TaughtCommand("keep", "Shows or sets how many versions of each api stay published.")
         {
             Arguments = { count },
             Options = { api },
@@ -51,7 +51,7 @@ internal static class MusterChangeCommands
         var instance = InstanceArgument();
         var command = new TaughtCommand(
             "approve",
-            "Signs an instance that was uploaded through S3, so that it can run."
+            "Signs a version that was uploaded through S3, so that it can run."
         )
         {
             Arguments = { instance },
@@ -74,7 +74,7 @@ internal static class MusterChangeCommands
             terminal.Out.WriteLine($"The retention rule removed {new Cell(NameList.Brief(instances)).Text}.");
     }
 
-    private static Argument<string> InstanceArgument() => new("INSTANCE") { Description = "Such as galumph2_3" };
+    private static Argument<string> InstanceArgument() => new("INSTANCE") { HelpName = "VERSION", Description = "Such as galumph2_3" };
 
     private static void Write(RetentionJson rules, Terminal terminal)
     {

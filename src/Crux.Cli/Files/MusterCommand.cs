@@ -10,8 +10,8 @@ internal static class MusterCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var api = new Option<string?>("--api") { Description = "Only the instances of this api", HelpName = "API" };
-        var instance = new Option<string?>("--instance") { Description = "Only this instance", HelpName = "INSTANCE" };
+        var api = new Option<string?>("--api") { Description = "Only the versions of this api", HelpName = "API" };
+        var instance = new Option<string?>("--instance") { Description = "Only this version", HelpName = "VERSION" };
         var command = new TaughtCommand(
             "muster",
             "Lists the published programs, and where each is held and running.",
@@ -47,12 +47,12 @@ internal static class MusterCommand
         {
             terminal.Out.WriteLine(
                 filter.IsSet
-                    ? "No published instance matches. See 'crux muster' for all."
-                    : "Nothing is published. Start with 'crux publish PATH --as INSTANCE'."
+                    ? "No published version matches. See 'crux muster' for all."
+                    : "Nothing is published. Start with 'crux publish PATH --as VERSION'."
             );
             return;
         }
-        var table = new TextTable("HORDE", "API", "INSTANCE", "FILE", "FUNCTION", "PUBLISHED", "HELD BY", "RUNNING ON");
+        var table = new TextTable("HORDE", "API", "VERSION", "FILE", "FUNCTION", "PUBLISHED", "HELD BY", "RUNNING ON");
         foreach (var row in rows)
         {
             table.Add(

@@ -19,8 +19,8 @@ internal static class PublishCommand
         var url = new UrlOptions();
         var instance = new Option<string>("--as")
         {
-            Description = "Its instance name: api, underscore, version",
-            HelpName = "INSTANCE",
+            Description = "The name of the version: api, underscore, version",
+            HelpName = "VERSION",
             Required = true,
         };
         var exec = new Option<string?>("--exec")
@@ -40,7 +40,7 @@ internal static class PublishCommand
         };
         var command = new TaughtCommand(
             "publish",
-            "Stores a program on three nodes under an instance name.",
+            "Stores a program on three nodes under a version name.",
             Traits.InHorde,
             checkWith: "crux muster"
         )

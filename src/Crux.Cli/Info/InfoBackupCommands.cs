@@ -16,12 +16,12 @@ internal static class InfoBackupCommands
         var file = new Argument<string>("FILE") { Description = "The file to write" };
         var salvage = new Option<bool>("--salvage")
         {
-            Description = "Without a majority: read the most advanced keeper that is left",
+            Description = "Without a majority: read the most advanced store node that is left",
         };
         var force = new Option<bool>("--force") { Description = "Replace FILE if it exists" };
         var command = new TaughtCommand(
             "backup",
-            "Writes all of group info to a file, at one revision. Secrets stay encrypted."
+            "Writes all of the store to a file, at one revision. Secrets stay encrypted."
         )
         {
             Arguments = { file },
@@ -29,7 +29,7 @@ internal static class InfoBackupCommands
             Examples =
             [
                 ("crux info backup prod.backup", "while the store runs"),
-                ("crux info backup rest.backup --salvage", "after most keepers are lost"),
+                ("crux info backup rest.backup --salvage", "after most store nodes are lost"),
             ],
         };
         command
@@ -63,7 +63,7 @@ internal static class InfoBackupCommands
         };
         var command = new TaughtCommand(
             "restore",
-            "Replaces group info with a backup. Needs the root key, and no keeper.",
+            "Replaces the store with a backup. Needs the root key, and no store node.",
             Traits.OnNamedNode
         )
         {
@@ -71,7 +71,7 @@ internal static class InfoBackupCommands
             Options = { force, hold, noHold },
             Examples =
             [
-                ("crux info backup rest.backup --salvage", "first, if any keeper is left"),
+                ("crux info backup rest.backup --salvage", "first, if any store node is left"),
                 ("crux info restore rest.backup", "a new store; then see 'crux hold'"),
             ],
         };

@@ -9,7 +9,7 @@ namespace Crux.Cli.Info;
 internal static class InfoCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options) =>
-        new TaughtCommand("info", "Reads and changes group info, the flock's key/value store.")
+        new TaughtCommand("info", "Reads and changes the flock's key/value store.")
         {
             InfoReadCommands.CreateGet(terminal, options),
             InfoWriteCommands.CreatePut(terminal, options),

@@ -14,16 +14,16 @@ internal static class InfoKeeperCommands
     {
         var add = new Option<string[]>("--add")
         {
-            Description = "Make this member a keeper. Repeatable",
+            Description = "Make this member a store node. Repeatable",
             HelpName = "NODE",
         };
         var remove = new Option<string[]>("--remove")
         {
-            Description = "Remove this keeper. Repeatable",
+            Description = "Remove this store node. Repeatable",
             HelpName = "NODE",
         };
-        var auto = new Option<bool>("--auto") { Description = "Let Crux choose the keepers again" };
-        var command = new TaughtCommand("keepers", "Adds, removes or moves keepers, and waits until that is done.")
+        var auto = new Option<bool>("--auto") { Description = "Let Crux choose the store nodes again" };
+        var command = new TaughtCommand("keepers", "Adds, removes or moves store nodes, and waits until that is done.")
         {
             Options = { add, remove, auto },
             Examples =
@@ -46,10 +46,10 @@ internal static class InfoKeeperCommands
     {
         var command = new TaughtCommand(
             "check",
-            "Verifies each keeper's log on disk, and repairs it. Exit code 1 unless all were intact."
+            "Verifies each store node's log on disk, and repairs it. Exit code 1 unless all were intact."
         )
         {
-            Examples = [("crux info check", "keepers also do this every hour")],
+            Examples = [("crux info check", "store nodes also do this every hour")],
         };
         command
             .Reads(terminal, options, _ => default(NoRequest))

@@ -14,14 +14,14 @@ internal static class InfoStatusCommand
     {
         var command = new TaughtCommand(
             "status",
-            "Shows the store and its keepers. Exit code 1 if it is unavailable.",
+            "Shows the store and its store nodes. Exit code 1 if it is unavailable.",
             Traits.OnlyReads
         )
         {
             Examples =
             [
-                ("crux info status", "revision, size and keepers"),
-                ("crux info status --json | jq -r .leader", "the node that leads the keepers"),
+                ("crux info status", "revision, size and store nodes"),
+                ("crux info status --json | jq -r .leader", "the node that leads the store nodes"),
             ],
         };
         command

@@ -82,7 +82,7 @@ internal static class TopCommand
         }
         var table = ofNodes
             ? new TextTable("NODE", "CPU", "CORES", "MEMORY", "TOTAL", "INSTANCES", "FREE DISK")
-            : new TextTable("NAME", "INSTANCE", "NODE", "CPU", "LIMIT", "MEMORY", "LIMIT");
+            : new TextTable("NAME", "VERSION", "NODE", "CPU", "LIMIT", "MEMORY", "LIMIT");
         foreach (var it in ofNodes ? top.Nodes : [])
         {
             table.Add(

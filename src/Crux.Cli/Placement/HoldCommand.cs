@@ -14,7 +14,7 @@ internal static class HoldCommand
     {
         var command = new TaughtCommand(
             "hold",
-            "Shows why proctor holds back, and what a release would do.",
+            "Shows why the scheduler holds back, and what a release would do.",
             Traits.OnlyReads
         )
         {
@@ -40,7 +40,7 @@ internal static class HoldCommand
         };
         var command = new TaughtCommand(
             "forget",
-            "Tells proctor not to expect nodes that are gone for good.",
+            "Tells the scheduler not to expect nodes that are gone for good.",
             checkWith: "crux hold"
         )
         {
@@ -55,7 +55,7 @@ internal static class HoldCommand
                 (screen, _, forgotten) =>
                     screen.Out.WriteLine(
                         new Cell(
-                            $"Proctor no longer expects {string.Join(", ", forgotten.Names)}. A node that returns is expected again."
+                            $"The scheduler no longer expects {string.Join(", ", forgotten.Names)}. A node that returns is expected again."
                         ).Text
                     )
             );
@@ -71,7 +71,7 @@ internal static class HoldCommand
         };
         var command = new TaughtCommand(
             "release",
-            "Ends the hold, so that proctor does what 'crux hold' shows.",
+            "Ends the hold, so that the scheduler does what 'crux hold' shows.",
             checkWith: "crux hold"
         )
         {
@@ -86,7 +86,7 @@ internal static class HoldCommand
             .Reads(terminal, options, values => values.Get(done) ?? [])
             .Answers(Holds.ReleaseAsync, (screen, _, change) =>
                 screen.Out.WriteLine(
-                    change.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "Proctor is not on hold."
+                    change.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "The scheduler is not on hold."
                 )
             );
         return command;
@@ -94,8 +94,8 @@ internal static class HoldCommand
 
     private static void Write(Terminal terminal, HoldJson hold, PreviewReply release)
     {
-        var held = new Cell($"Proctor has been on hold since {hold.Since}.", Tone.Strong);
-        terminal.Out.WriteLine(hold.Held ? held.For(terminal) : "Proctor is not on hold.");
+        var held = new Cell($"The scheduler has been on hold since {hold.Since}.", Tone.Strong);
+        terminal.Out.WriteLine(hold.Held ? held.For(terminal) : "The scheduler is not on hold.");
         if (hold.Held)
             terminal.Out.WriteLine(new Cell(hold.Reason!).Text);
         if (hold.Until is not null)

@@ -23,7 +23,7 @@ internal static class PlacementTables
         string[] addressHead = hasAddresses ? ["ADDRESS"] : [];
         var table = new TextTable([
             "NAME",
-            "INSTANCE",
+            "VERSION",
             "NODE",
             "STATE",
             "PID",

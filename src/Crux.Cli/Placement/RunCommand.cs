@@ -22,8 +22,8 @@ internal static class RunCommand
         };
         var instance = new Option<string>("--as")
         {
-            Description = "Its instance name: api, underscore, version",
-            HelpName = "INSTANCE",
+            Description = "The name of the version: api, underscore, version",
+            HelpName = "VERSION",
             Required = true,
         };
         var count = new Option<int>("--count", "-n")

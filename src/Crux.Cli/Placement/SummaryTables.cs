@@ -32,7 +32,7 @@ internal static class SummaryTables
     {
         var services = state.Services.DistinctBy(service => service.Name).ToDictionary(service => service.Name);
         var tallies = state.ServiceTallies.DistinctBy(tally => tally.Name).ToDictionary(tally => tally.Name);
-        var table = new TextTable("NAME", "INSTANCE", "WANTED", "SERVING", "STARTING", "TROUBLE", "OUTDATED", "");
+        var table = new TextTable("NAME", "VERSION", "WANTED", "SERVING", "STARTING", "TROUBLE", "OUTDATED", "");
         // A node's own list, or one that was deleted, has instances but no service.
         foreach (var name in services.Keys.Union(tallies.Keys).Order(StringComparer.Ordinal))
         {

@@ -19,8 +19,8 @@ internal static class UpdateCommand
         };
         var to = new Option<string?>("--to")
         {
-            Description = "The instance to run, which may be an older one. Default: the newest published",
-            HelpName = "INSTANCE",
+            Description = "The version to run, which may be an older one. Default: the newest published",
+            HelpName = "VERSION",
         };
         var waiting = new WaitOptions("the update is done", mayForce: true);
         var command = new TaughtCommand(

@@ -23,7 +23,7 @@ internal static class HealthTable
     public static void Write(Terminal terminal, HealthLevel level, ShowHealthReply window, IReadOnlyList<HealthLine> lines, int pieces)
     {
         var isPlace = level == HealthLevel.Place;
-        var table = isPlace ? new TextTable("INSTANCE", "NODE", "NOW", "UP", "TIMELINE", "") : new TextTable(HealthWords.Of(level).ToUpperInvariant(), "NOW", "COUNT", "UP", "TIMELINE", "");
+        var table = isPlace ? new TextTable("VERSION", "NODE", "NOW", "UP", "TIMELINE", "") : new TextTable(HealthWords.Of(level).ToUpperInvariant(), "NOW", "COUNT", "UP", "TIMELINE", "");
         foreach (var line in lines)
         {
             Cell[] first = isPlace
@@ -47,7 +47,7 @@ internal static class HealthTable
         if (changes.Count == 0)
             return;
         terminal.Out.WriteLine();
-        var table = new TextTable("AT", "INSTANCE", "NODE", "BECAME", "WHY");
+        var table = new TextTable("AT", "VERSION", "NODE", "BECAME", "WHY");
         foreach (var (line, change) in changes)
         {
             var at = DateTimeOffset.FromUnixTimeMilliseconds(change.AtUnixMs).LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);

@@ -62,7 +62,7 @@ internal sealed record AppLink(string Socket, string Name)
         problem switch
         {
             RpcException { StatusCode: StatusCode.Unimplemented } =>
-                $"The node at {Socket} has no group info. It is an older fulcrum, or a TestFlock.",
+                $"The node at {Socket} has no store. It is an older fulcrum, or a TestFlock.",
             RpcException { Status: { DebugException: null, Detail: var detail } } => detail,
             _ =>
                 $"The node at {Socket} can't be reached. Start fulcrum on this machine, let this user open its socket, or set Crux:Socket.",

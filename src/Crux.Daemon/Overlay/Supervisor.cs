@@ -148,7 +148,7 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
                         ? $"did not start within {startLimit.TotalSeconds} s"
                     : daemon.IsReady && silence > _watchdog ? $"hung for {_watchdog.TotalSeconds} s"
                     : onTrial && age >= confirmLimit
-                        ? $"did not reach the flock, group info and the launcher within {confirmLimit.TotalSeconds} s"
+                        ? $"did not reach the flock, the store and the launcher within {confirmLimit.TotalSeconds} s"
                     : null;
             }
             var (code, output) = daemon.End();

@@ -142,7 +142,7 @@ internal sealed class HordeDeskService(NodeContext node, IGroupInfo info, HordeM
         catch (GroupInfoException) when (mirror.Loaded.IsCompleted)
         {
             listing.Warnings.Add(
-                "Group info does not answer, so this is the node's last copy. See 'crux info status'."
+                "The store does not answer, so this is the node's last copy. See 'crux info status'."
             );
         }
     }

@@ -159,7 +159,7 @@ internal sealed class HordeWriter(NodeContext node, IGroupInfo info, HordeMirror
         var left = exists ? [] : await ListCleanupAsync(horde, cancellationToken);
         if (!record.Delete)
             return left is [var first, ..]
-                ? $"group info has keys that would become this horde's, such as {first.Key}. Choose another name, or delete them all with 'crux horde delete {horde}'"
+                ? $"the store has keys that would become this horde's, such as {first.Key}. Choose another name, or delete them all with 'crux horde delete {horde}'"
                 : null;
         if (!exists && left.Count == 0)
             return hordes.FindProblem(horde);

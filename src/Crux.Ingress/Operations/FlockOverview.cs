@@ -151,7 +151,7 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
                 is { } members
         )
             return (members, "");
-        const string Reason = "Proctor does not answer, so the ingress nodes are not known. They serve on.";
+        const string Reason = "The scheduler does not answer, so the ingress nodes are not known. They serve on.";
         return isIngress()
             ? (
                 new() { Nodes = { Google.Protobuf.ByteString.CopyFrom(node.Facts.Id.ToArray()) } },

@@ -25,7 +25,7 @@ internal sealed class IngressPeersService(
         var catalog = snapshot.Situation.Catalog;
         var statement = catalog.Intent.IngressList?.Ingress;
         if (statement is not null && snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
-            throw CallFault.Refused("Proctor is still waiting for the nodes. Try again in a moment.");
+            throw CallFault.Refused("The scheduler is still waiting for the nodes. Try again in a moment.");
         var routed = catalog.Effective.FirstOrDefault(service =>
             service.Statement.Program.Routes.Count > 0
             && NodeOverview.Matches(service.Name, request.Horde, request.Service)

@@ -122,7 +122,7 @@ public static class MusterRules
             : null;
         return difference is null
             ? null
-            : $"{existing.Instance} is already published with {difference}, and a published instance never changes. Publish this under a new version, such as --as {NextAfter(existing.Instance)}.";
+            : $"{existing.Instance} is already published with {difference}, and a published version never changes. Publish this under a new version, such as --as {NextAfter(existing.Instance)}.";
     }
 
     /// <summary>The name of the version that follows an instance.</summary>

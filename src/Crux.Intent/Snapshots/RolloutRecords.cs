@@ -89,7 +89,7 @@ public static class RolloutRecords
             switch (request.Action)
             {
                 case "revert" when record.Previous is null:
-                    return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to INSTANCE'.";
+                    return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to VERSION'.";
                 case "revert":
                     if (!record.IsBackwards)
                         record.Revert(new RolloutFailure(OperatorsReason));

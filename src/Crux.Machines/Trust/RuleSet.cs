@@ -82,7 +82,7 @@ public sealed class RuleSet
                 problem ??= Make(change, ref rules, modes, ref sheet);
         }
         if (rules.Length > MaxRules)
-            problem ??= $"A flock has at most {MaxRules} rules: name apis, groups or '*' instead of many instances.";
+            problem ??= $"A flock has at most {MaxRules} rules: name apis, groups or '*' instead of many versions.";
         if (modes.Count > MaxModes)
             problem ??= $"At most {MaxModes} services have modes of their own: set the flock's with 'crux trust mode'.";
         return problem is null ? new RuleSet(Revision + 1, [.. modes], rules, bans, sheet) : null;

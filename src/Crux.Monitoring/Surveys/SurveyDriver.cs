@@ -161,7 +161,7 @@ internal sealed class SurveyDriver(NodeContext node, PlacementView placement, No
         {
             return new()
             {
-                Warnings = { "Rollouts are left out, because group info did not answer. See 'crux info status'." },
+                Warnings = { "Rollouts are left out, because the store did not answer. See 'crux info status'." },
             };
         }
     }

@@ -39,7 +39,7 @@ internal sealed class NameMap
             else if (who != TrustParty.Any && !uint.TryParse(who, CultureInfo.InvariantCulture, out _))
                 who = (known ??= Users()).GetValueOrDefault(who) ?? throw new FormatException($"Line {index + 1}: there is no user '{who}' in {PasswordFile}; write its number. A cgroup begins with '/'.");
             if (words.Length == 1 || words.Skip(1).Any(name => name != TrustParty.Any && !NameRules.Holds(name)))
-                throw new FormatException($"Line {index + 1}: after the user or cgroup come the names that it may have: apis, instances, clients, or '*'.");
+                throw new FormatException($"Line {index + 1}: after the user or cgroup come the names that it may have: apis, versions, clients, or '*'.");
             var part = who.StartsWith(Separator) ? map._cgroups : map._users;
             if (!part.TryGetValue(who, out var names))
                 part.Add(who, names = new HashSet<string>(StringComparer.Ordinal));

@@ -60,7 +60,7 @@ public static class InfoExports
             );
         if (salvages)
             session.Warn(
-                $"This is the log of {listing.Leader?.Name}. It lacks any write that reached only the missing keepers, and may hold some that were never acknowledged."
+                $"This is the log of {listing.Leader?.Name}. It lacks any write that reached only the missing store nodes, and may hold some that were never acknowledged."
             );
         if (BackupCodec.Fits(backup))
             return written;

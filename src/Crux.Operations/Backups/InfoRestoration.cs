@@ -40,7 +40,7 @@ public static class InfoRestoration
         {
             throw new Failure(
                 ExitCode.Refused,
-                $"Group info works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it."
+                $"The store works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it."
             );
         }
         var restored = backup.Clone();
@@ -70,13 +70,13 @@ public static class InfoRestoration
         session.Warn(limited ?? "");
         if (!known.IsWhole)
             session.Warn(
-                "No keeper answered, so keys and permissions that were removed after the backup may be valid again. Remove them once more."
+                "No store node answered, so keys and permissions that were removed after the backup may be valid again. Remove them once more."
             );
         if (isUnclaimed)
             session.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
         session.Warn(
             holds
-                ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it."
+                ? "The scheduler is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it."
                 : ""
         );
         return await AwaitKeepersAsync(

@@ -62,7 +62,7 @@ internal static class RestoreReview
             yield return $"These jobs had not succeeded at the time of the backup, so the restore runs them: {Names(jobs)}.";
         if (state.Unavailable.Length > 0 && (running.Count > 0 || backup.Services.Any()))
         {
-            yield return "Proctor does not answer, so only this node's instances were compared. "
+            yield return "The scheduler does not answer, so only this node's instances were compared. "
                 + "The restore may stop or replace services on any node.";
         }
     }

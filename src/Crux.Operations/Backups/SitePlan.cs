@@ -86,7 +86,7 @@ internal sealed class SitePlan
         yield return $"Trust rules: {Authority.Rules.Rules.Length}. Admission: {(Authority.NeedsApproval ? "approve" : "open")}.";
         if (Authority.ShutOut.Count + Authority.Bans.Count > 0)
             yield return $"Revoked or denied nodes: {Authority.ShutOut.Count}. Revoked keys of services: {Authority.Bans.Count}.";
-        yield return $"Group info: {Site.Info.Items.Count} keys. Lists: {(Site.Lists.Any() ? string.Join(", ", Site.Lists) : "none")}.";
+        yield return $"The store: {Site.Info.Items.Count} keys. Lists: {(Site.Lists.Any() ? string.Join(", ", Site.Lists) : "none")}.";
         yield return $"Files of programs, images, S3 objects and 'crux files': {Site.Contents.Files}.";
         foreach (var owner in Site.Contents.Missing)
             yield return $"The backup lacks a file of {owner}.";

@@ -76,7 +76,7 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
         }
 
         session.Warn(
-            "Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'."
+            "The scheduler is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'."
         );
         session.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
         return new(JsonOf(!_hasFailed), _hasFailed ? ExitCode.No : ExitCode.Ok);
@@ -154,7 +154,7 @@ public sealed class SiteRestore(Session session, SiteRecovery recovery)
         if (newest.UnixMs > site.Snapshot.UnixMs)
             session.Warn(LimitAccess(site, await TryReadProvenAsync(newest, root, cancellationToken), root));
         DurableFile.Create(recovery.ExportPath!, BackupCodec.Write(site.Info));
-        var text = $"Wrote the group info of {BackupText.Describe(site.Snapshot)} to {recovery.ExportPath}.";
+        var text = $"Wrote the store from {BackupText.Describe(site.Snapshot)} to {recovery.ExportPath}.";
         return new SiteRestoreJson(SnapshotJson.Of(site.Snapshot), [text], false);
     }
 

@@ -71,7 +71,7 @@ public static class QuorumCheck
         if (store.Etcd.Length > 0)
             return null;
         if (store.Problem.Length > 0)
-            return $"Group info is unavailable, so its keepers are not known: {store.Problem}";
+            return $"The store is unavailable, so its store nodes are not known: {store.Problem}";
         var keepers = store
             .Keepers.Where(it => !it.Keeper.Learner)
             .Select(it => new Seat(
@@ -79,7 +79,7 @@ public static class QuorumCheck
                 it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node),
                 KeeperHealth.Describe(it)
             ));
-        return await JudgeAsync(node, "keepers of group info", [.. keepers], target, call);
+        return await JudgeAsync(node, "store nodes", [.. keepers], target, call);
     }
 
     // The view lists a machine for some seconds after it lost power, so each of the others is probed now.

@@ -77,7 +77,7 @@ public static class Rollbacks
         if (body.Name != list.Name || body.Horde != client.Node.Horde)
             throw new Failure(
                 ExitCode.Refused,
-                $"Group info lacks revision {target.Entry.Number} of '{list.Name}'. Choose another with --to."
+                $"The store lacks revision {target.Entry.Number} of '{list.Name}'. Choose another with --to."
             );
 
         using var signer = await ManifestSigner.OpenAsync(client.Node, keyPath, cancellationToken);

@@ -20,7 +20,7 @@ public static class InfoKeepers
         if (isAuto == added.Length + removed.Length > 0)
             throw new Failure(
                 ExitCode.Usage,
-                "Give --add NODE, --remove NODE or both, or only --auto. 'crux info status' shows the keepers."
+                "Give --add NODE, --remove NODE or both, or only --auto. 'crux info status' shows the store nodes."
             );
         var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), node.WithinElection(cancellationToken));
         var joining = await FindMembersAsync(node, added, cancellationToken);
@@ -33,7 +33,7 @@ public static class InfoKeepers
             throw new Failure(
                 ExitCode.Refused,
                 before.Etcd.Length > 0
-                    ? "Group info is in etcd, so there are no keepers. Change its members with etcdctl."
+                    ? "The store is in etcd, so there are no store nodes. Change its members with etcdctl."
                     : before.Problem
             );
         await ReplaceGoneAsync(node, before.Chosen, cancellationToken);
@@ -61,7 +61,7 @@ public static class InfoKeepers
         )
             throw new Failure(
                 ExitCode.No,
-                "Nothing was changed, because another operator has just chosen keepers. See 'crux info status'."
+                "Nothing was changed, because another operator has just chosen store nodes. See 'crux info status'."
             );
         var after = await WaitAsync(
             session,
@@ -72,14 +72,14 @@ public static class InfoKeepers
         )
             ?? throw new Failure(
                 ExitCode.Timeout,
-                "The choice is stored, but the keepers don't match it yet. Is one of the chosen nodes down? See 'crux info status'."
+                "The choice is stored, but the store nodes don't match it yet. Is one of the chosen nodes down? See 'crux info status'."
             );
         var outcome = InfoStoreStatus.Describe(session, after);
         if (chosen.Count is 1 or 2 or 4 or 6)
             session.Warn(
                 chosen.Count < 3
-                    ? "With fewer than 3 keepers, the loss of one stops group info."
-                    : $"{chosen.Count} keepers tolerate no more failures than {chosen.Count - 1}."
+                    ? "With fewer than 3 store nodes, the loss of one stops the store."
+                    : $"{chosen.Count} store nodes tolerate no more failures than {chosen.Count - 1}."
             );
         return outcome;
     }
@@ -128,7 +128,7 @@ public static class InfoKeepers
             if (status.Problem.Length == 0 && !status.Keepers.Any(it => it.Keeper.Learner) && isDone(status))
                 return status;
             progress.Show(
-                $"Keepers so far: {string.Join(", ", status.Keepers.Select(it => it.Keeper.Learner ? $"{it.Keeper.Name} (copying)" : it.Keeper.Name))}"
+                $"Store nodes so far: {string.Join(", ", status.Keepers.Select(it => it.Keeper.Learner ? $"{it.Keeper.Name} (copying)" : it.Keeper.Name))}"
             );
         }
         return null;
@@ -164,7 +164,7 @@ public static class InfoKeepers
                 ? one
                 : throw new Failure(
                     ExitCode.Refused,
-                    $"'{word}' does not name one of the keepers {string.Join(", ", present.Select(it => it.Name))}. Name one of them."
+                    $"'{word}' does not name one of the store nodes {string.Join(", ", present.Select(it => it.Name))}. Name one of them."
                 )
         );
         var chosen = present.Except(leaving).UnionBy(joining, it => it.Node).ToList();
@@ -172,7 +172,7 @@ public static class InfoKeepers
             ? chosen
             : throw new Failure(
                 ExitCode.Refused,
-                $"Group info needs 1 to {InfoLimits.MaxKeepers} keepers, and this leaves {chosen.Count}. See 'crux info status' for the present ones."
+                $"The store needs 1 to {InfoLimits.MaxKeepers} store nodes, and this leaves {chosen.Count}. See 'crux info status' for the present ones."
             );
     }
 

@@ -159,7 +159,7 @@ internal sealed class ManifestClient(
     {
         if (isFirst && TrustParty.ApiOf(app) is { } api)
             session.Warn(
-                $"{app} looks like an instance. Instances read the manifest of their api, which would be {api}."
+                $"{app} looks like a version. All versions read the manifest of their api, which would be {api}."
             );
         return change;
     }

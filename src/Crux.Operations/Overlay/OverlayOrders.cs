@@ -41,7 +41,7 @@ internal sealed class OverlayOrders(NodeConnection node, string keyPath, string 
         if (to is not null && !(InstanceName.TryParse(to, out var named, out _) && named.Api == OverlayRules.Api))
             throw new Failure(
                 ExitCode.Usage,
-                $"'{to}' is not an instance of fulcrum. Give --to a name such as fulcrum_2, or 'image' for the installed one."
+                $"'{to}' is not a version of fulcrum. Give --to a name such as fulcrum_2, or 'image' for the installed one."
             );
         var record = await MusterLookup.FindAsync(node, keyPath, to ?? OverlayRules.Api, cancellationToken);
         if (record?.Api != OverlayRules.Api)
@@ -67,7 +67,7 @@ internal sealed class OverlayOrders(NodeConnection node, string keyPath, string 
     public OverlayOrder Verify(ByteString signed) =>
         OverlayRules.FindProblem(signed, flockId, RoleOf) is { } problem
             ? throw Refused(
-                $"The stored update can't be used: {problem}. Name the build with 'crux update fulcrum --to INSTANCE'."
+                $"The stored update can't be used: {problem}. Name the build with 'crux update fulcrum --to VERSION'."
             )
             : OverlayRules.Read(signed)!;
 

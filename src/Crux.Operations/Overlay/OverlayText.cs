@@ -6,7 +6,7 @@ namespace Crux.Operations.Overlay;
 public static class OverlayText
 {
     public const string NeverUpdated =
-        "This flock has never updated fulcrum: each node runs its image's. See 'crux members'.";
+        "This flock has never updated fulcrum: each node runs the installed one. See 'crux members'.";
 
     private const int BarWidth = 20,
         MaxNames = 5;

@@ -79,7 +79,7 @@ internal static class OverlayWait
                     sinceProgress.Restart();
             }
             var text = status is null
-                ? "Waiting for the node that was asked, or for group info."
+                ? "Waiting for the node that was asked, or for the store."
                 : OverlayText.ProgressOf(status);
             if (sinceProgress.Elapsed > limit)
                 return (status, $"No progress for {SpanText.Brief(limit)}. {text} The update goes on when it can.");

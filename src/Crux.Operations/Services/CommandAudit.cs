@@ -41,7 +41,7 @@ internal static class CommandAudit
                 [],
                 problem.StatusCode == StatusCode.Unimplemented
                     ? ""
-                    : "Changes in hordes and uses of 'crux exec', 'crux cp', 'crux volume rm' and 'crux volume restore' are not shown, because group info did not answer. See 'crux info status'."
+                    : "Changes in hordes and uses of 'crux exec', 'crux cp', 'crux volume rm' and 'crux volume restore' are not shown, because the store did not answer. See 'crux info status'."
             );
         }
     }

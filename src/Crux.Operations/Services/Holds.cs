@@ -55,10 +55,10 @@ public static class Holds
         if (!reply.Changed && state.Hold is not null)
             throw new Failure(
                 ExitCode.Refused,
-                $"Proctor has not stored the hold yet, so it can't be released. {state.StoreProblem} Try again."
+                $"The scheduler has not stored the hold yet, so it can't be released. {state.StoreProblem} Try again."
             );
         if (!reply.Changed && doneJobs.Length > 0)
-            throw new Failure(ExitCode.No, "Proctor is not on hold, so no job was recorded as done. See 'crux jobs'.");
+            throw new Failure(ExitCode.No, "The scheduler is not on hold, so no job was recorded as done. See 'crux jobs'.");
         await Waiting.DemandTakenAsync(client, reply, Summary, cancellationToken);
         return new ChangeJson(reply.Changed, reply.Revision, Done: true, []);
     }
@@ -78,7 +78,7 @@ public static class Holds
                     [var one] => one,
                     [] => throw new Failure(
                         ExitCode.No,
-                        $"Proctor misses no node '{name}', so nothing was changed. 'crux hold' lists the absent nodes."
+                        $"The scheduler misses no node '{name}', so nothing was changed. 'crux hold' lists the absent nodes."
                     ),
                     var several => throw new Failure(
                         ExitCode.Refused,
@@ -111,7 +111,7 @@ public static class Holds
         // These commands usually follow a restore or a power cut, and both start a new proctor.
         for (var watch = Stopwatch.StartNew(); state.Holding.Length > 0 && watch.Elapsed < StartLimit; )
         {
-            progress.Show("waiting for the nodes to report to a new proctor");
+            progress.Show("waiting for the nodes to report to a new scheduler");
             await Task.Delay(LookPeriod, cancellationToken);
             state = await client.GetStateAsync(Summary, cancellationToken);
         }

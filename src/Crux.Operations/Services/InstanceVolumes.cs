@@ -54,7 +54,7 @@ public static class InstanceVolumes
             // 'crux volume ls' asks proctor, which learns of the write a moment later.
             await UntilAsync(
                 state => state.Revision >= released.Revision,
-                $"{id} is released, but proctor has not seen that yet. See 'crux volume ls'."
+                $"{id} is released, but the scheduler has not seen that yet. See 'crux volume ls'."
             );
         }
         return volume;

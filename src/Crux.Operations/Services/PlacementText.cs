@@ -37,11 +37,11 @@ public static class PlacementText
     public static IEnumerable<string> ProctorWarnings(PlacementState state)
     {
         if (state.Hold is { } hold)
-            yield return $"Proctor is on hold. {hold.Reason} See 'crux hold'.";
+            yield return $"The scheduler is on hold. {hold.Reason} See 'crux hold'.";
         if (state.StoreProblem.Length > 0)
-            yield return $"Proctor can't store its decisions, so changes wait. {state.StoreProblem}";
+            yield return $"The scheduler can't store its decisions, so changes wait. {state.StoreProblem}";
         if (state.Unplanned > 0)
-            yield return $"Proctor has yet to plan {Count(state.Unplanned, "service")}.";
+            yield return $"The scheduler has yet to plan {Count(state.Unplanned, "service")}.";
     }
 
     /// <summary>Fails if the service is listed and missing from the answer, which would otherwise read as an unknown name.</summary>
@@ -49,7 +49,7 @@ public static class PlacementText
     public static void DemandPlanned(PlacementState state, string name)
     {
         if (name.Length > 0 && state is { Unplanned: > 0, Services.Count: 0 })
-            throw new Failure(ExitCode.Refused, $"Proctor has yet to plan '{name}'. Try again in a moment.");
+            throw new Failure(ExitCode.Refused, $"The scheduler has yet to plan '{name}'. Try again in a moment.");
     }
 
     public static void WarnOfProctor(Session session, PlacementState state)

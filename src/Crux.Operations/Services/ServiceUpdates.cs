@@ -101,13 +101,13 @@ public static class ServiceUpdates
             return published.Find(instance => instance.ToString() == to || instance.Version == to)
                 ?? throw new Failure(
                     ExitCode.No,
-                    $"'{to}' is not a published instance of {running.Api}; nothing was changed. Publish it first, or choose one of {string.Join(", ", published.Take(MaxNamed))}."
+                    $"'{to}' is not a published version of {running.Api}; nothing was changed. Publish it first, or choose one of {string.Join(", ", published.Take(MaxNamed))}."
                 );
         }
         return published[0].CompareTo(running) < 0
             ? throw new Failure(
                 ExitCode.No,
-                $"The newest published instance, {published[0]}, is older than {running}; nothing was changed. To go back to it, add --to {published[0]}."
+                $"The newest published version, {published[0]}, is older than {running}; nothing was changed. To go back to it, add --to {published[0]}."
             )
             : published[0];
     }

@@ -56,7 +56,7 @@ internal sealed class StopGuard(Session session)
         if (_obstacle is not null && session.AllowsStop)
         {
             session.Warn(
-                $"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
+                $"--allow-stop has no effect: the scheduler could not say what this change stops, because {_obstacle}. "
                     + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop."
             );
         }

@@ -40,7 +40,7 @@ internal static class TroubleWarnings
             var cause =
                 problem is RpcException refused && !limit.IsCancellationRequested
                     ? refused.Status.Detail
-                    : "Proctor did not answer.";
+                    : "The scheduler did not answer.";
             return Of(new PlacementState { Unavailable = cause }, MaxExplained);
         }
     }

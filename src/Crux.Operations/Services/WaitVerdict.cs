@@ -40,7 +40,7 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             return new WaitVerdict(false, "")
             {
                 Problem =
-                    "Proctor does not have these services: the list was changed meanwhile, or the leader's fulcrum is too old to read it. See 'crux lists'.",
+                    "The scheduler does not have these services: the list was changed meanwhile, or the leader's fulcrum is too old to read it. See 'crux lists'.",
             };
         // A 'once' job is waited for, and an 'every' job is not.
         var (services, jobs) = (
@@ -203,7 +203,7 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             {
                 MayPass = true,
                 Problem =
-                    "The node is not connected to proctor, so it is unknown what it still runs. It gets no work when it returns.",
+                    "The node is not connected to the scheduler, so it is unknown what it still runs. It gets no work when it returns.",
             };
         var verdict = new WaitVerdict(
             left.Count == 0,

@@ -156,11 +156,11 @@ public static class Waiting
             pause = LookPace.PauseAfter(waited.Elapsed, look.Elapsed, state);
             var obstacle = state.Unavailable + state.Holding;
             var hindrance = state.Hold is { } hold
-                ? $"Proctor is on hold. {hold.Reason} See 'crux hold'."
+                ? $"The scheduler is on hold. {hold.Reason} See 'crux hold'."
                 : state.StoreProblem;
             var verdict =
                 obstacle.Length > 0 || state.Revision < revision
-                    ? new WaitVerdict(false, "waiting for proctor")
+                    ? new WaitVerdict(false, "waiting for the scheduler")
                     : judge(state);
             // Only an operator ends this hold, so to wait on would hide what has to be done.
             if (!verdict.IsDone && state.Hold is { UntilUnixMs: 0 } && WaitVerdict.IsHeld(state))

@@ -55,7 +55,7 @@ public static class CallExplanation
             question = question with { Verdict = question.Verdict with { Mode = TrustMode.Strict } };
             session.Warn(
                 $"{HordeRules.DescribeMissingRule(caller, target)} This does not hold for a process that you start yourself, "
-                    + "or for an instance that is older than this default."
+                    + "or for a version that is older than this default."
             );
         }
 

@@ -13,6 +13,6 @@ public sealed record RevokedService(string[] Nodes, string Service, string To, b
             ? this
             : throw new Failure(
                 ExitCode.Usage,
-                $"--service is an instance ('galumph2_3') or a client's name, --to an api or an instance; each needs {NameRules.InWords}."
+                $"--service is a version ('galumph2_3') or a client's name, --to an api or a version; each needs {NameRules.InWords}."
             );
 }

@@ -9,7 +9,7 @@ internal static class AuditFindings
         new(
             "files-unchecked",
             false,
-            "The flock's files are not checked, because the leader or group info did not answer.",
+            "The flock's files are not checked, because the leader or the store did not answer.",
             "Try again."
         );
 

@@ -19,7 +19,7 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
         new(
             500,
             "OutcomeUnknown",
-            "Group info stopped answering during the write, so it may or may not have happened. Repeat it, or read the object."
+            "The store stopped answering during the write, so it may or may not have happened. Repeat it, or read the object."
         );
 
     public static S3Exception NoSuchVersion() =>

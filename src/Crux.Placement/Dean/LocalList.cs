@@ -71,7 +71,7 @@ public sealed class LocalList
                         statement.Line,
                         statement.Column,
                         statement.Name.Length,
-                        "A node's own list can't have 'scale', 'sleep', 'restart unhealthy', 'disk' or 'at most', which need proctor.",
+                        "A node's own list can't have 'scale', 'sleep', 'restart unhealthy', 'disk' or 'at most', which need the scheduler.",
                         "Put it in a list for 'crux apply'."
                     )
                 );

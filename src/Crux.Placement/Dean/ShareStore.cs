@@ -47,7 +47,7 @@ public sealed class ShareStore(string flockDirectory)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             problem =
-                $"{_path} can't be used: {failure.Message} Running instances are left alone until proctor sends this node its share again.";
+                $"{_path} can't be used: {failure.Message} Running instances are left alone until the scheduler sends this node its share again.";
             return null;
         }
     }

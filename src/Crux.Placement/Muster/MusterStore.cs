@@ -45,7 +45,7 @@ public sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeCo
 
     public async Task<IEnumerable<FileReference>> ListReferencesAsync(CancellationToken cancellationToken) =>
         (await ReadAsync("", cancellationToken)).SelectMany(it =>
-            MusterRules.FilesOf(it.Record).Select(sum => new FileReference(sum, $"the published instance {it.Name}"))
+            MusterRules.FilesOf(it.Record).Select(sum => new FileReference(sum, $"the published version {it.Name}"))
         );
 
     /// <summary>The reverted builds of the record's api.</summary>
@@ -87,7 +87,7 @@ public sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeCo
                 >= MaxUnapproved
         )
             throw Refused(
-                $"{MaxUnapproved} instances wait for approval, which is the limit. See 'crux muster approve' and 'crux muster rm'."
+                $"{MaxUnapproved} versions wait for approval, which is the limit. See 'crux muster approve' and 'crux muster rm'."
             );
         return entry;
     }

@@ -53,7 +53,7 @@ internal sealed class EnvoysService(NodeContext node, ILocalNames names) : Envoy
             throw CallFault.Refused(
                 ended is RpcException { StatusCode: StatusCode.FailedPrecondition } refused
                     ? refused.Status.Detail
-                    : "Proctor can't be reached."
+                    : "The scheduler can't be reached."
             );
         }
     }

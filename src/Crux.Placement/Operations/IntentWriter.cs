@@ -78,11 +78,11 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
             var name = Find(intent, request.Service).Name;
             if (Find(intent, name).IsJob)
                 throw CallFault.Refused(
-                    $"{name} is a job, which has no rollout. To change what it runs, use 'crux update {name} --to INSTANCE'."
+                    $"{name} is a job, which has no rollout. To change what it runs, use 'crux update {name} --to VERSION'."
                 );
             var stored = intent.Rollouts.GetValueOrDefault(name);
             var record = stored?.Record?.Clone()
-                ?? throw CallFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
+                ?? throw CallFault.Refused($"The scheduler has not started {name} yet. See 'crux ps'.");
             // A further attempt must not promote the next wave, which proctor or another operator has just begun.
             if (request.IfState.Length == 0)
                 request.IfState = record.StateId;

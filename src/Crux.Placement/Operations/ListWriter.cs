@@ -241,10 +241,10 @@ internal sealed class ListWriter(
                 : throw PlacementFault.WouldStop(StopText.Unchanged(reply.Stops));
         if (reply.Unavailable.Length == 0 || allowsStop)
             return [];
-        var outcome = reply.IsUnguarded ? "" : " If it would, proctor refuses it later, and 'crux ps' says so.";
+        var outcome = reply.IsUnguarded ? "" : " If it would, the scheduler refuses it later, and 'crux ps' says so.";
         return
         [
-            $"Proctor has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}",
+            $"The scheduler has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}",
         ];
     }
 

@@ -64,7 +64,7 @@ public static class ProctorFindings
                 new(
                     "proctor-unavailable",
                     true,
-                    "Proctor does not answer, so nothing is placed or replaced.",
+                    "The scheduler does not answer, so nothing is placed or replaced.",
                     state.Unavailable
                 )
             );
@@ -73,22 +73,22 @@ public static class ProctorFindings
                 new(
                     "proctor-stalled",
                     true,
-                    $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.",
+                    $"The scheduler on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.",
                     restart
                 )
             );
         if (state.Hold is { } hold)
-            troubles.Add(new("proctor-hold", true, $"Proctor is on hold. {hold.Reason}", "See 'crux hold'."));
+            troubles.Add(new("proctor-hold", true, $"The scheduler is on hold. {hold.Reason}", "See 'crux hold'."));
         if (state.StoreProblem.Length > 0)
             troubles.Add(
-                new("proctor-store", true, "Proctor can't store its decisions, so changes wait.", state.StoreProblem)
+                new("proctor-store", true, "The scheduler can't store its decisions, so changes wait.", state.StoreProblem)
             );
         var nodes = state.Nodes == 1 ? "1 node" : $"{state.Nodes} nodes";
         if (troubles.Count == 0)
             troubles.Add(
                 state.Holding.Length > 0
                     ? new("proctor-starting", true, state.Holding, "Services and disks are not checked until then.")
-                    : new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", "")
+                    : new("proctor", false, $"The scheduler runs on {leader}, and knows {nodes}.", "")
             );
         return troubles;
     }

@@ -67,7 +67,7 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
                 return reply;
             if (node.Clock.Now() < until)
                 continue;
-            reply.Warnings.Add("Proctor has not seen the last change of a list or a horde, so this leaves it out.");
+            reply.Warnings.Add("The scheduler has not seen the last change of a list or a horde, so this leaves it out.");
             return reply;
         }
     }
@@ -78,7 +78,7 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
             request.Store = await ReadVotersAsync(cancellationToken);
         if (request is { EachNode: true, Store: null })
             throw CallFault.Refused(
-                "Group info does not answer, so its keepers are not known. See 'crux info status'."
+                "The store does not answer, so its store nodes are not known. See 'crux info status'."
             );
         try
         {
@@ -117,7 +117,7 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
         problem switch
         {
             RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
-            _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
+            _ => "The scheduler did not answer. It runs on the flock's leader; see 'crux leader'.",
         };
 
     private static bool MayHaveReplicas(ListBody? list) =>
@@ -204,7 +204,7 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
             throw CallFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
         var leader = ProctorLink.LeaderOf(node.View.Current)
             ?? throw CallFault.Refused(
-                "Proctor can't be asked, because this node knows no elected leader. See 'crux leader'."
+                "The scheduler can't be asked, because this node knows no elected leader. See 'crux leader'."
             );
         return new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader));
     }

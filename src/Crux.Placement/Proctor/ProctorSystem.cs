@@ -155,7 +155,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw CallFault.Refused(
-                $"Proctor is not running on {node.Facts.Name}: it needs an elected leader and a majority of the keepers. See 'crux leader' and 'crux info status'."
+                $"The scheduler is not running on {node.Facts.Name}: it needs an elected leader and a majority of the store nodes. See 'crux leader' and 'crux info status'."
             );
         }
     }
@@ -207,7 +207,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
         {
             _reporter.StoreUnavailable(problem.Message);
             var lacking =
-                problem.Fault == InfoFault.Refused ? "room in group info" : "a majority of the keepers of group info";
+                problem.Fault == InfoFault.Refused ? "room in the store" : "a majority of the store nodes";
             _term.Publish(new Term(null, Standing.Waiting(lacking)));
             return null;
         }

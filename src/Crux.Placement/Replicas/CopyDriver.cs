@@ -157,7 +157,7 @@ internal sealed class CopyDriver
         catch (GroupInfoException problem)
         {
             // It may yet be stored. The arbiter counts only a swap whose success it has heard.
-            throw new InstanceRefusedException($"Group info does not take the record of the copies: {problem.Message}");
+            throw new InstanceRefusedException($"The store does not take the record of the copies: {problem.Message}");
         }
     }
 }

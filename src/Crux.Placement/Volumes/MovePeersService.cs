@@ -127,7 +127,7 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             )
                 return duty;
             if (node.Clock.Now() >= until)
-                throw new RpcException(new Status(StatusCode.Unavailable, "Proctor has not told it of this move."));
+                throw new RpcException(new Status(StatusCode.Unavailable, "The scheduler has not told it of this move."));
         }
     }
 }

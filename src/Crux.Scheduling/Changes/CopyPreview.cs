@@ -65,11 +65,11 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
         if (refusals.Count > 0 && situation.Restraint == Restraint.Starting)
             refusals =
             [
-                "Proctor has just started, and does not know yet which nodes can keep a copy. Try again in a few seconds.",
+                "The scheduler has just started, and does not know yet which nodes can keep a copy. Try again in a few seconds.",
             ];
         if (gainsAny && store is { IsEtcd: true })
             reply.CopyWarnings.Add(
-                "Group info is in etcd, whose members Crux can't see. A volume fails over only if etcd keeps its majority without the lost machine."
+                "The store is in etcd, whose members Crux can't see. A volume fails over only if etcd keeps its majority without the lost machine."
             );
         reply.Objections.AddRange(refusals.Distinct().Select(text => new ListObjection { Text = text }));
     }
@@ -122,8 +122,8 @@ internal sealed class CopyPreview(Situation situation, AppliedList list, Plannin
         if (table.Nodes.Count < LeastNodes)
             return $"Two copies need {LeastNodes} nodes, {Why}, and the flock has {table.Nodes.Count}. Add a node, or remove 'copies 2'.";
         return store is { IsEtcd: false, Voters.Count: < LeastNodes }
-            ? $"Two copies need {LeastNodes} keepers of group info, {Why}, and the flock has {store.Voters.Count}. "
-                + "New nodes become keepers by themselves unless 'crux info keepers' has chosen others; see 'crux info status'."
+            ? $"Two copies need {LeastNodes} store nodes, {Why}, and the flock has {store.Voters.Count}. "
+                + "New nodes become store nodes by themselves unless 'crux info keepers' has chosen others; see 'crux info status'."
             : null;
     }
 

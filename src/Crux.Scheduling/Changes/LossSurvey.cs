@@ -91,7 +91,7 @@ internal sealed class LossSurvey
         if (_downAlready.Count > 0)
             yield return $"No node can take {HoldText.Names(_downAlready)} even now, so the answer leaves that out. See 'crux status'.";
         if (_request.Store is { IsEtcd: true })
-            yield return "Group info is in etcd. This assumes that etcd keeps its majority without any one of these machines.";
+            yield return "The store is in etcd. This assumes that etcd keeps its majority without any one of these machines.";
         foreach (var assumption in _effects.Assumptions)
             yield return assumption;
     }

@@ -13,7 +13,7 @@ internal static class Majorities
         var keepers = store.Voters.Count(voter => voter.Healthy && !IsGone(voter.NodeId));
         var electors = store.Electors.Count(id => !IsGone(id));
         if (store.Voters.Any(voter => IsGone(voter.NodeId)) && 2 * keepers <= store.Voters.Count)
-            yield return Of("store", "group info", $"{keepers} of its {store.Voters.Count} keepers would be left");
+            yield return Of("store", "the store", $"{keepers} of its {store.Voters.Count} store nodes would be left");
         else if (electors < store.Electors.Count && 2 * electors <= store.Electors.Count)
             yield return Of(
                 "leader",

@@ -32,7 +32,7 @@ public sealed class PlanPreview
         // Nodes that have yet to report would seem to run nothing.
         if (request.EachNode && situation.Restraint == Restraint.Starting)
             throw new RefusalException(
-                "Proctor has just started, and waits for the nodes to report. Try again in a moment."
+                "The scheduler has just started, and waits for the nodes to report. Try again in a moment."
             );
         _situation = situation with { Restraint = Restraint.None };
         _request = request;

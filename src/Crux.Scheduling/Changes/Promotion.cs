@@ -20,7 +20,7 @@ public sealed class Promotion(VolumeState volume, ReplicaSet set, string node)
         set switch
         {
             { Restored: true } =>
-                $"Group info was restored, so nobody can tell which copy of {Name} is newer. Any write that only {Other.Node} has is lost.",
+                $"The store was restored, so nobody can tell which copy of {Name} is newer. Any write that only {Other.Node} has is lost.",
             { Mirrored: true } =>
                 $"Both copies of {Name} are recorded as current, so perhaps nothing is lost. But nobody can tell without the copy on {Other.Node}: any write that only that has is lost.",
             _ when IsPrimary =>

@@ -79,7 +79,7 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
         notes.AddRange(ordered.Take(MaxNotes).Select(it => DescribeWait(it, book, refusals)));
         if (_last is { } last && !_restarting.Contains(last.Id))
             notes.Add(
-                $"Proctor has {(last.IsReplaced ? "restarted" : "stopped")} {service.Name}.{last.Index}, because {last.Cause}."
+                $"The scheduler has {(last.IsReplaced ? "restarted" : "stopped")} {service.Name}.{last.Index}, because {last.Cause}."
             );
         if (waiting > 0)
             notes.Add(

@@ -8,15 +8,15 @@ internal static class HoldText
     private const int MaxNamed = 8;
 
     private const string InDoubt =
-        "Until the hold is released, proctor stops nothing, runs no job and binds no volume.";
+        "Until the hold is released, the scheduler stops nothing, runs no job and binds no volume.";
 
     public static string ReasonOf(HoldCause cause, IReadOnlyList<Absence> awaited) =>
         cause switch
         {
             HoldCause.PowerCut => $"The flock has restarted, and {Missing(awaited)}",
             HoldCause.ManyMissing => $"A large part of the flock went missing, and {Missing(awaited)}",
-            HoldCause.Restore => $"Group info was restored from a backup, which may be older than what runs. {InDoubt}",
-            _ => $"Group info is not the store that the nodes last obeyed, so it may lack what they run. {InDoubt}",
+            HoldCause.Restore => $"The store was restored from a backup, which may be older than what runs. {InDoubt}",
+            _ => $"The store is not the store that the nodes last obeyed, so it may lack what they run. {InDoubt}",
         };
 
     /// <summary>The first names, and how many more there are.</summary>
@@ -28,5 +28,5 @@ internal static class HoldText
     }
 
     private static string Missing(IReadOnlyList<Absence> awaited) =>
-        $"proctor waits for {Names(awaited.Select(it => it.Record.Name))}. Until then it changes only services of which nothing runs.";
+        $"the scheduler waits for {Names(awaited.Select(it => it.Record.Name))}. Until then it changes only services of which nothing runs.";
 }

@@ -64,7 +64,7 @@ internal sealed class MovePhases(
         var bindings = MoveRecords.BindingsOf(situation.Intent, moves.OwnerOf(index));
         var hasStopped = _move.Phase == MovePhase.Cutover && !moves.IsAssigned(index);
         if (moves.IsRestored(index))
-            return "Group info was restored.";
+            return "The store was restored.";
         if (bindings.Exists(it => VolumeBook.NodeOf(it.Binding) != From))
             return $"Its volumes are no longer on {_move.From}.";
         if (_move.ForDrain && !hasStopped && !situation.Intent.Drains.ContainsKey(From))

@@ -135,7 +135,7 @@ internal sealed class PairDecisions(string owner, Situation situation, VolumeBoo
     {
         // A node that nobody has heard since a restore may have copies, which new ones would push aside.
         if (!volumes.IsSettled(_index) || situation.Absent.Any(it => it.Record.Unheard))
-            return "not all nodes have been heard since group info was restored";
+            return "not all nodes have been heard since the store was restored";
         if (!volumes.Moves.IsConnected(home))
             return "its node is away";
         var node = situation.Book.Nodes[home];

@@ -57,7 +57,7 @@ internal sealed class Healer
 
         var current = instances.Where(instance => instance.Assignment.Digest == service.Digest).ToList();
         var delay =
-            situation.Restraint != Restraint.None ? "proctor is on hold"
+            situation.Restraint != Restraint.None ? "the scheduler is on hold"
             : versions.Record?.IsGuarded == true ? "an update is under way"
             : null;
         var health = watch.Crashes.Look(

@@ -25,8 +25,8 @@ internal static class LostNodeText
         {
             [] => "",
             [var one] =>
-                $"Proctor has lost {one}, and no longer counts its instances. If it is only frozen or cut off, they still run.",
-            _ => $"Proctor has lost {HoldText.Names(names)}, and no longer counts their instances. "
+                $"The scheduler has lost {one}, and no longer counts its instances. If it is only frozen or cut off, they still run.",
+            _ => $"The scheduler has lost {HoldText.Names(names)}, and no longer counts their instances. "
                 + "On a node that is only frozen or cut off, they still run.",
         };
     }

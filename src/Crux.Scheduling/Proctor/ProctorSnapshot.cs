@@ -45,9 +45,9 @@ public sealed record ProctorSnapshot(
         get
         {
             if (Hold is not null)
-                yield return $"Proctor is on hold. {Hold.Reason} See 'crux hold'.";
+                yield return $"The scheduler is on hold. {Hold.Reason} See 'crux hold'.";
             if (StoreProblem.Length > 0)
-                yield return $"Proctor can't store its decisions, so changes wait. {StoreProblem}";
+                yield return $"The scheduler can't store its decisions, so changes wait. {StoreProblem}";
         }
     }
 }

@@ -22,7 +22,7 @@ internal static class ReplicaViews
         var note = NoteOf(owner, snapshot);
         var weakness = ReplicaText.FindOutage(folder) ?? ReplicaText.FindWeakness(folder);
         if (weakness is not null && situation.Restraint == Restraint.Starting)
-            weakness = "proctor, which has just started, to hear from the nodes";
+            weakness = "the scheduler, which has just started, to hear from the nodes";
         return new()
         {
             Stage = folder.Set.Stage,

@@ -67,7 +67,7 @@ public static class StateView
     private static string HoldingOf(Situation situation, string horde)
     {
         if (situation.Restraint == Restraint.Starting)
-            return "Proctor has just started on a new leader, and waits for the nodes to report what they run.";
+            return "The scheduler has just started on a new leader, and waits for the nodes to report what they run.";
         return situation.Catalog.Signatures.Hordes.FindProblem(horde) is { } problem
             ? $"Nothing is started or moved, because {problem}."
             : "";

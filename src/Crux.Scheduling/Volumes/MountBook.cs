@@ -95,7 +95,7 @@ public sealed class MountBook
             _mounts.Select(mount => IdOf(slot.Index, mount)).FirstOrDefault(id => !IsBound(id, slot.Node)) is
             { Name: not null } unbound
         )
-            return $"group info to record the mount {unbound}";
+            return $"the store to record the mount {unbound}";
 
         // Such an instance is about to stop, except during a hold.
         var unlisted = _book

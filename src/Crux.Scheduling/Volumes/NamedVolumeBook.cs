@@ -78,7 +78,7 @@ public sealed class NamedVolumeBook
         if (ids.Count == 0)
             return null;
         if (!_storage.IsRecorded)
-            return $"group info to record the volume {ids[0]}";
+            return $"the store to record the volume {ids[0]}";
         return ids.Select(id => BookOf(id).FindWait(id, slot.Node)).OfType<string>().FirstOrDefault()
             ?? FindSecondWriter(slot, version)
             ?? FindUnlistedWriter(slot.Node, ids);

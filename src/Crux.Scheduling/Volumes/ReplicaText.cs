@@ -20,13 +20,13 @@ internal static class ReplicaText
         if (folder.IsPausing && folder.IsConnected(folder.Home) && folder.PrimaryCopy is not null)
             return DescribePause(folder);
         if (folder.IsReadyOn(folder.Home))
-            return set.Stage == ReplicaStage.Starting ? $"group info to record {LabelOf(folder)}" : null;
+            return set.Stage == ReplicaStage.Starting ? $"the store to record {LabelOf(folder)}" : null;
         if (set.Stage == ReplicaStage.Leaving || folder.Home != folder.Primary)
             return $"{folder.NameOf(folder.Home)}, which has {LabelOf(folder)}{ProblemOn(folder, folder.Home)}";
         if (set.IsNew)
             return DescribeCreation(folder);
         if (set.Restored)
-            return $"both copies of {LabelOf(folder)} to meet, because the restored group info may name the wrong one. "
+            return $"both copies of {LabelOf(folder)} to meet, because the restored store may name the wrong one. "
                 + OfferForce(folder, folder.PrimaryCopy is null ? folder.Secondary : folder.Primary);
         if (folder.PrimaryCopy is { Attaching: true })
             return $"{folder.NameOf(folder.Primary)} to open its copy of {LabelOf(folder)}";
@@ -43,7 +43,7 @@ internal static class ReplicaText
         if (set.IsNew)
             return DescribeCreation(folder);
         if (set.Restored)
-            return $"both copies of {LabelOf(folder)} to meet after the restore of group info";
+            return $"both copies of {LabelOf(folder)} to meet after the restore of the store";
         if (folder.IsPlain)
             return "its files to be copied into the two copies";
         return StateOf(folder, folder.Secondary) switch
@@ -134,7 +134,7 @@ internal static class ReplicaText
     {
         var name = folder.NameOf(folder.Primary);
         if (copy.Frozen)
-            return $"{name} to record in group info that its copy of {LabelOf(folder)} goes on alone";
+            return $"{name} to record in the store that its copy of {LabelOf(folder)} goes on alone";
         if (copy is { Disk: not DiskState.UpToDate, Link: not CopyLink.Connected } && !folder.Set.Forced)
             return $"the copy of {LabelOf(folder)} on {folder.NameOf(folder.Secondary)}. That on {name} has restarted since "
                 + $"they last met, and can't tell alone whether it has every write. {OfferForce(folder, folder.Primary)}";

@@ -283,7 +283,7 @@ public sealed class VolumeBook
             return null;
         if (_absent.Where(it => it.Record.Unheard).Select(it => it.Record.Name).ToList() is [var first, ..] unheard)
         {
-            return $"{HoldText.Names(unheard)}, not seen since group info was restored, and so perhaps holding the volume {id}. "
+            return $"{HoldText.Names(unheard)}, not seen since the store was restored, and so perhaps holding the volume {id}. "
                 + $"If a node is gone for good, run 'crux node forget {first}'";
         }
         return _copies[id].Count() > 1 && FindUser(id) is null
@@ -295,10 +295,10 @@ public sealed class VolumeBook
     private string? FindObstacle(VolumeId id, NodeId node) =>
         _bindings.GetValueOrDefault(id) switch
         {
-            null => $"group info to record the volume {id}",
+            null => $"the store to record the volume {id}",
             // Once its instance has stopped, nothing else would say which copy is the right one.
             _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null =>
-                $"group info to record the volume {id}",
+                $"the store to record the volume {id}",
             var binding when NodeOf(binding) != node || !IsConnected(node) =>
                 $"{binding.Node}, which has the volume {id}",
             // The restore of a site may be bringing it back, so this advises no removal.

@@ -26,7 +26,7 @@ internal static class FlockInquiry
         var findings = await Task.WhenAll(
             GuardAsync("voters", PingVotersAsync(standing, view, orders, limit.Token)),
             GuardAsync(
-                "keepers and files",
+                "store nodes and files",
                 systems?.AskOthersAsync(limit.Token) ?? Task.FromResult<IEnumerable<Finding>>([])
             )
         );

@@ -121,8 +121,8 @@ internal sealed class AppInfoService(
         var problem =
             verdict.IsPermitted ? caller.FindBan(current, node.Facts.Id)
             : verdict.Ground == TrustGround.Denied
-                ? $"A rule denies {caller.Name} this call to group info. See 'crux trust rules'."
-            : $"No rule allows {caller.Name} this call to group info. Run 'crux trust allow {inRules} {Target}'.";
+                ? $"A rule denies {caller.Name} this call to the store. See 'crux trust rules'."
+            : $"No rule allows {caller.Name} this call to the store. Run 'crux trust allow {inRules} {Target}'.";
         if (problem is not null)
             throw new RpcException(new Status(StatusCode.PermissionDenied, problem));
     }
@@ -166,7 +166,7 @@ internal sealed class AppInfoService(
             throw new RpcException(
                 new Status(
                     StatusCode.InvalidArgument,
-                    $"{caller.App} has used its {InfoLimits.MaxAppBytes >> 20} MiB of group info. Delete keys under {RootOf(caller)}, "
+                    $"{caller.App} has used its {InfoLimits.MaxAppBytes >> 20} MiB of the store. Delete keys under {RootOf(caller)}, "
                         + "and keep large data in a volume or in S3."
                 )
             );

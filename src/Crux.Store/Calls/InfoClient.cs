@@ -31,7 +31,7 @@ internal sealed class InfoClient(
         request = new Request(request) { Flock = session.Peers.Flock, Store = session.Births.Birth!.Store };
         lock (_gate)
             request.Commit?.AfterIndex = _applied;
-        var (isUncertain, problem) = (false, "No majority of group info's keepers answered. See 'crux info status'.");
+        var (isUncertain, problem) = (false, "No majority of the store nodes answered. See 'crux info status'.");
         for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested; )
         {
             var change = changed.Next;
@@ -57,7 +57,7 @@ internal sealed class InfoClient(
                     continue;
                 case ReplyCode.NoSpace:
                     problem =
-                        $"The disk of group info's leader {reply.Leader?.Name} has no room: {reply.Problem.TrimEnd('.')}. Free space there.";
+                        $"The disk of the store's leader {reply.Leader?.Name} has no room: {reply.Problem.TrimEnd('.')}. Free space there.";
                     break;
                 case not ReplyCode.NotLeader:
                     isUncertain |= request.Commit is not null;

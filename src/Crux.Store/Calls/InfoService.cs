@@ -15,7 +15,7 @@ internal sealed class InfoService(GroupInfoSystem system) : Info.InfoBase
                 ? GroupInfoSystem.NotSealed()
                 : new GroupInfoException(
                     InfoFault.Refused,
-                    "Group info is in etcd, so there are no keepers. Use etcd's own tools."
+                    "The store is in etcd, so there are no store nodes. Use etcd's own tools."
                 )
         );
 

@@ -20,7 +20,7 @@ internal sealed class EtcdBackend : IInfoBackend
         RestoreBytes = 512 << 10;
 
     private const string Missing =
-        "etcd does not hold this flock's current group info. Check Crux:Etcd, or move the store there with 'crux info restore FILE'.";
+        "etcd does not hold this flock's current store. Check Crux:Etcd, or move the store there with 'crux info restore FILE'.";
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200),
         ProbePause = TimeSpan.FromSeconds(1);

@@ -241,7 +241,7 @@ internal sealed class KeeperDriver(
             if (_problem is null)
                 reporter.DiskFailed(file.Path, problem.Message);
             _problem =
-                $"Group info can't use {file.Path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
+                $"The store can't use {file.Path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
             _diskFailure = problem.Message;
             _writeFailed |= _replica is { Raft.Log.Roster.Keepers.Count: > 1 };
             _replica?.Close();
@@ -265,7 +265,7 @@ internal sealed class KeeperDriver(
                 var kept = file.SetAside();
                 reporter.LogDamaged(kept, damage.Message);
                 _problem =
-                    $"This node's log of group info is unusable, because {damage.Message}. It was moved to {kept}. See 'crux info status'.";
+                    $"This node's log of the store is unusable, because {damage.Message}. It was moved to {kept}. See 'crux info status'.";
             }
             _diskFailure = null;
             (_id, _ledAt) = (_unstarted?.Store.Replica ?? 0, clock.Now());
@@ -324,7 +324,7 @@ internal sealed class KeeperDriver(
             return null;
         reporter.LogRepaired(file.Path, damage);
         _repair = (
-            $"This node's log of group info was repaired, because {damage}. Check the disk, or move the keeper with 'crux info keepers'.",
+            $"This node's log of the store was repaired, because {damage}. Check the disk, or move the store node with 'crux info keepers'.",
             _verifiedAt + RepairWarningTime
         );
         return damage;
@@ -352,7 +352,7 @@ internal sealed class KeeperDriver(
         var space = FindSpaceProblem(now);
         var full = space is null
             ? null
-            : $"Group info has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'.";
+            : $"The store has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'.";
         var problem = _problem ?? full ?? (now < _repair.Until ? _repair.Warning : null);
         _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, problem)
         {

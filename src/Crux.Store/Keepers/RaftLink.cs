@@ -55,7 +55,7 @@ internal sealed class RaftLink(
         Dispose();
         stopping.ThrowIfCancellationRequested();
         return isLate
-            ? throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The keeper did not answer."))
+            ? throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The store node did not answer."))
             : null;
     }
 

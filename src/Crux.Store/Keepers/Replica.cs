@@ -186,8 +186,8 @@ internal sealed class Replica
 
     private static string FullProblem(Command command) =>
         command.ByApplication
-            ? $"Group info is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
-            : $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
+            ? $"The store is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
+            : $"The store is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
 
     private KeeperStatus DescribeFollower(Keeper keeper, Progress follower, Instant now) =>
         new()

@@ -10,7 +10,7 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
 {
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ImmutableDictionary<string, byte[]>? _documents;
-    private volatile string _problem = "This node has not read group info yet. See 'crux info status'.";
+    private volatile string _problem = "This node has not read the store yet. See 'crux info status'.";
 
     public ChangeSignal Changed { get; } = new();
 

@@ -42,7 +42,7 @@ internal sealed class KeeperRecovery(InfoSession session, InfoFiles files, Monot
         )
             throw new GroupInfoException(
                 InfoFault.Unavailable,
-                "No keeper with a log answered. Start one, or restore an earlier backup. See 'crux info status'."
+                "No store node with a log answered. Start one, or restore an earlier backup. See 'crux info status'."
             );
         reply.Leader = best;
         return reply;

@@ -35,7 +35,7 @@ public sealed class BackupTests
             var (target, warning) in new[]
             {
                 (server.Options, "etcd does not hold"),
-                (null, "kept its group info in etcd"),
+                (null, "kept its store in etcd"),
             }
         )
         {

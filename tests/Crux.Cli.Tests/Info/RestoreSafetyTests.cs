@@ -30,7 +30,7 @@ public sealed class RestoreSafetyTests : IAsyncLifetime
         await Root.RunAsync($"info restore {backup} --force --hold --no-hold", "exclude each other", ExitCode.Usage);
         await Root.RunAsync($"info backup {backup}");
 
-        await Root.RunAsync($"info restore {backup} --force", "Proctor is on hold");
+        await Root.RunAsync($"info restore {backup} --force", "The scheduler is on hold");
         Assert.True(await IsHeldAsync());
 
         await Root.RunAsync($"info restore {backup} --force --no-hold");

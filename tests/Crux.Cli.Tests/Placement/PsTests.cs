@@ -97,7 +97,7 @@ public sealed class PsTests
         node.AfterPart = async stop =>
         {
             await output.Written.Task.WaitAsync(stop);
-            throw new RpcException(new Status(StatusCode.Aborted, "Proctor stopped."));
+            throw new RpcException(new Status(StatusCode.Aborted, "The scheduler stopped."));
         };
         var terminal = new Terminal
         {
@@ -117,7 +117,7 @@ public sealed class PsTests
         Assert.Contains("s0.99.a", lines[0]);
         Assert.ThrowsAny<JsonException>(() => JsonDocument.Parse(lines[0]));
         Assert.ThrowsAny<JsonException>(() => JsonDocument.Parse(output.ToString()));
-        Assert.Contains("\"message\":\"Proctor stopped. See", lines[1]);
+        Assert.Contains("\"message\":\"The scheduler stopped. See", lines[1]);
     }
 
     [Fact]

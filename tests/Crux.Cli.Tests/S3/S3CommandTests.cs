@@ -247,7 +247,7 @@ public sealed class S3CommandTests : IAsyncDisposable
 
         var archive = (await RunAsync("muster --api db --json")).Json.GetProperty("records")[0].GetProperty("checksum");
         Assert.Contains(
-            "belongs to the published instance db_1",
+            "belongs to the published version db_1",
             (await RunAsync($"files rm {archive}")).Error,
             StringComparison.Ordinal
         );

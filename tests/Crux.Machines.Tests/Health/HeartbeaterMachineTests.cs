@@ -202,7 +202,7 @@ public sealed class HeartbeaterMachineTests
 
     [Theory]
     [InlineData("galumph2_", "'galumph2_' has no version: write api, underscore, version, such as 'galumph2_1'.")]
-    [InlineData("", "'' is not an instance name: it needs 1 to 64 characters of a-z, A-Z, 0-9, '-', '_' and '.', starting with a letter or digit, such as 'galumph2_3'.")]
+    [InlineData("", "'' is not a version name: it needs 1 to 64 characters of a-z, A-Z, 0-9, '-', '_' and '.', starting with a letter or digit, such as 'galumph2_3'.")]
     [InlineData("orders_ui", "'orders_ui' has version 'ui': a version begins with a digit, as in 'galumph2_3'. Where 'ui' belongs to the service's name, write 'orders_ui_1'.")]
     public void A_name_that_cannot_be_parsed_is_refused_with_its_own_sentence(string instance, string sentence)
     {

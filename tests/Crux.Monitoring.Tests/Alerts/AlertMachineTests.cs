@@ -173,12 +173,12 @@ public sealed class AlertMachineTests
     {
         var first = new Signs(new PlacementState { Unavailable = "No leader." })
         {
-            Findings = [new(AlertKinds.NoMajority, true, "Group info has no majority.", "Bring them back.")],
+            Findings = [new(AlertKinds.NoMajority, true, "The store has no majority.", "Bring them back.")],
         };
         Run(15, first);
         Run(900, first with { NoLeader = new("no-majority", true, "No fenced leader.", "Bring one back.") });
 
-        Assert.StartsWith("Group info has no majority.", Assert.Single(_texts));
+        Assert.StartsWith("The store has no majority.", Assert.Single(_texts));
     }
 
     [Fact]

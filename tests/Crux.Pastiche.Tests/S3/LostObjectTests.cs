@@ -19,7 +19,7 @@ public sealed class LostObjectTests
         await flock.Nodes.StartNodeAsync(3);
         await Eventually.HoldsAsync(
             Limit,
-            async () => await CountKeepersAsync(flock) == 3 ? null : "three keepers",
+            async () => await CountKeepersAsync(flock) == 3 ? null : "three store nodes",
             Cancel
         );
         using var client = flock.Client();

@@ -104,7 +104,7 @@ internal sealed class ChaosProctor
         _isWriting = false;
         _stored = batch?.Revision ?? _stored;
         if (isFull)
-            Machine.NoteRefusal(transaction, "Group info is full.", _world.Now);
+            Machine.NoteRefusal(transaction, "The store is full.", _world.Now);
     }
 
     private void Detach(NodeId node)

@@ -191,7 +191,7 @@ internal sealed class ChaosRun
             || state.Services.Any(service => service.Ready < service.Wanted);
         var hasOrders = _world.Leader?.Machine.Intent.StopOrders.IsEmpty != true;
         return isBusy || hasOrders || state is not { Unavailable: "", Holding: "", Hold: null, Rebalancing: false }
-            ? "proctor is not at rest"
+            ? "the scheduler is not at rest"
             : null;
     }
 }

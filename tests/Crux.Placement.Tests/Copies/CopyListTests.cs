@@ -115,7 +115,7 @@ public sealed class CopyListTests
 
         Equip("n2");
         var one = new StoreVoters { Voters = { new Voter() } };
-        Assert.Contains("3 keepers", RefusalOf(new() { List = list, Store = one }));
+        Assert.Contains("3 store nodes", RefusalOf(new() { List = list, Store = one }));
         var withEtcd = _flock.Preview(
             new()
             {

@@ -126,7 +126,7 @@ public sealed class LossTests
         var lines = Survey(unhealthy: "n3").Select(line => line.Split(',')[0]);
 
         Assert.Equal(
-            ["n1: group info", "n1: db1", "n2: group info", "n2: db1"],
+            ["n1: the store", "n1: db1", "n2: the store", "n2: db1"],
             lines.Where(line =>
                 !line.Contains("app1", StringComparison.Ordinal) && !line.Contains("shop", StringComparison.Ordinal)
             )

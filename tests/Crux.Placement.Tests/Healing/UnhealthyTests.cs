@@ -30,7 +30,7 @@ public sealed class UnhealthyTests
         _flock.Run(30);
         Assert.Equal((1, 2, node.Name), (_flock.Serving("web1"), Starts, _flock.Where("web1")));
         var why = StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0];
-        Assert.StartsWith("Proctor has restarted web1.0, because it stayed unhealthy", Assert.Single(why.Healing));
+        Assert.StartsWith("The scheduler has restarted web1.0, because it stayed unhealthy", Assert.Single(why.Healing));
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class UnhealthyTests
         var pids = _flock.Pids("web1");
         _flock.Nodes[0].Frozen.Add(pids[0]);
         _flock.Nodes[0].DiskProblem = "No space left on device.";
-        _flock.Invariant = () => Assert.DoesNotContain("Proctor has", Why);
+        _flock.Invariant = () => Assert.DoesNotContain("The scheduler has", Why);
         _flock.Run(300);
         Assert.Equal(pids, _flock.Pids("web1"));
         Assert.Equal(
@@ -105,7 +105,7 @@ public sealed class UnhealthyTests
         _flock.Invariant = () => { };
         _flock.Nodes[0].DiskProblem = null;
         _flock.RunUntil(() => _flock.Serving("web1") == 1);
-        Assert.Equal("Proctor has restarted web1.0, because it stayed unhealthy.", Why);
+        Assert.Equal("The scheduler has restarted web1.0, because it stayed unhealthy.", Why);
     }
 
     [Theory]

@@ -347,7 +347,7 @@ internal sealed class SimulatedFlock
         if (Store.TryCommit(transaction, out var isFull) is { } batch)
             Proctor.Take(batch, Now);
         else if (isFull)
-            Proctor.NoteRefusal(transaction, "Group info is full.", Now);
+            Proctor.NoteRefusal(transaction, "The store is full.", Now);
     }
 
     private OperatorRole PresentRoleOf(Id128 signer) => _removed.Contains(signer) ? OperatorRole.None : RoleOf(signer);

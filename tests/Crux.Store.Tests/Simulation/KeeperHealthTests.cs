@@ -7,7 +7,7 @@ namespace Crux.Store.Tests.Simulation;
 
 public sealed class KeeperHealthTests
 {
-    private const string AllAnswer = "Group info answers from 3 keepers, and is 0 % full.";
+    private const string AllAnswer = "The store answers from 3 store nodes, and is 0 % full.";
 
     private readonly SimulatedCluster _cluster = new(new SeededRandom(7));
     private int _writes;
@@ -27,7 +27,7 @@ public sealed class KeeperHealthTests
         _cluster.RunFor(TimeSpan.FromSeconds(2));
         Assert.Equal("info", Examine().Code);
         Assert.Contains(
-            $"from 2 of 3 keepers, and is 0 % full. {Follower} is stalled",
+            $"from 2 of 3 store nodes, and is 0 % full. {Follower} is stalled",
             Examine().What,
             StringComparison.Ordinal
         );

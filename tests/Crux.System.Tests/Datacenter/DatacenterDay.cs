@@ -151,7 +151,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
                 after.Starts == Instances && after.Stops == 0,
                 $"{Instances} instances needed {after.Starts} starts and {after.Stops} stops."
             );
-            Demand(!(await site.Real.JsonAsync("hold")).GetProperty("held").GetBoolean(), "Proctor is still on hold.");
+            Demand(!(await site.Real.JsonAsync("hold")).GetProperty("held").GetBoolean(), "The scheduler is still on hold.");
         });
 
     /// <summary>Returns when proctor has planned nothing for a while.</summary>
@@ -159,7 +159,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     {
         var plans = -1L;
         var quiet = Stopwatch.StartNew();
-        await site.WhenAsync("proctor is at rest", _ =>
+        await site.WhenAsync("the scheduler is at rest", _ =>
         {
             if (site.Files.Plans.Read()![0] is var now && now != plans)
                 quiet.Restart();

@@ -41,7 +41,7 @@ internal sealed partial class OperatorWatch(
 
     /// <summary>A sentence with which a command says that its answer is incomplete.</summary>
     [GeneratedRegex(
-        @"Proctor (did not answer|is not running|stopped in the middle)|(leader|\d+ nodes?) did not answer"
+        @"The scheduler (did not answer|is not running|stopped in the middle)|(leader|\d+ nodes?) did not answer"
             + "|no elected leader|has yet to plan|No applied list"
     )]
     private static partial Regex Lack { get; }

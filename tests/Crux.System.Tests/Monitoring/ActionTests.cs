@@ -286,7 +286,7 @@ public sealed class ActionTests
             "--wait"
         );
         await flock.CruxAsync("info", "restore", backup, "--force", "--hold");
-        await dashboard.OpenAsync("flock", "Proctor is on hold");
+        await dashboard.OpenAsync("flock", "The scheduler is on hold");
         await DashboardRun.LookAsync(dashboard.Page, "hold");
         await dashboard.ActAsync("Release the hold", "late1 1 to stop", "Released the hold", verb: "Release");
         await flock.WhenRunningAsync("/bin/sleep 7112", 0);

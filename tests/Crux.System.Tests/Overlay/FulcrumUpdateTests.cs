@@ -39,7 +39,7 @@ public sealed class FulcrumUpdateTests
         Assert.Equal(0, flock.Nodes.Sum(node => node.Count(HandedOver)));
 
         var halted = await flock.CruxAsync(1, "update", "fulcrum", "--to", "fulcrum_1", "--wait");
-        Assert.Contains("went back to the image's fulcrum, because fulcrum_1 exited with code 7", halted);
+        Assert.Contains("went back to the installed fulcrum, because fulcrum_1 exited with code 7", halted);
         Assert.Contains("| no such table", halted);
         Assert.Equal(1, flock.Nodes.Sum(node => node.Count(HandedOver)));
 

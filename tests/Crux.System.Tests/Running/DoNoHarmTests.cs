@@ -130,7 +130,7 @@ public sealed class DoNoHarmTests
         var leader = await flock.Flock.LeaderAsync(flock.Asked, Cancel);
         flock.Asked = flock.Nodes.Last(node => node != leader);
         await flock.UntilAsync(["status"], output => output.Contains("crux hold", StringComparison.Ordinal));
-        Assert.Contains("Proctor is on hold", await flock.CruxAsync(1, "doctor"));
+        Assert.Contains("The scheduler is on hold", await flock.CruxAsync(1, "doctor"));
         Assert.Equal(pids, flock.Pids("/bin/sleep"));
 
         await flock.CruxAsync("apply", late);

@@ -70,7 +70,7 @@ public sealed class HealingTests
         await flock.CruxAsync("apply", Write("restart unhealthy for 1s"), "--wait");
         Assert.NotEqual(frozen, Assert.Single(await flock.PsAsync("page1")).Pid);
         Assert.Contains(
-            "Proctor has restarted page1.0, because it stayed unhealthy",
+            "The scheduler has restarted page1.0, because it stayed unhealthy",
             await flock.CruxAsync("why", "page1")
         );
 

@@ -145,7 +145,7 @@ export const release = () => ({
     planView({ services: hold.release }),
     hold.release.some(it => it.totals.run) && notice("A job would run. If it has already succeeded, use 'crux hold release --done JOB'."),
   ],
-  obstacle: hold => !hold.held && 'Proctor is not on hold.',
+  obstacle: hold => !hold.held && 'The scheduler is not on hold.',
   run: () => call('POST', '/hold/release', ''),
   done: () => 'Released the hold.',
 });

@@ -9,7 +9,7 @@ import { conditionOf, isTroubled, servicesOf } from './services.js';
 import { lossCard } from './volumes.js';
 
 const keeperAwayMs = 3000, maxServiceWarnings = 20, maxNamedTroubles = 200, maxSurveyedNodes = 500, maxFound = 12;
-const onHold = 'Proctor is on hold.';
+const onHold = 'The scheduler is on hold.';
 
 export function flockPage(visit, { status, horde }) {
   const members = visit.watch('members', {}, 3000);
@@ -85,12 +85,12 @@ function troubleItem({ kind, subject, text, advice }) {
 }
 
 function keepers(visit) {
-  return card('Keepers of group info', null, loaded(visit.watch('keepers', {}, 5000), store => [
+  return card('Store nodes', null, loaded(visit.watch('keepers', {}, 5000), store => [
     !store.warnings.length && notice(store.problem, 'bad'),
     table(store.keepers.toSorted((a, b) => byName(a.keeper.name, b.keeper.name)), {
       Node: it => link('flock', it.keeper.name),
       Role: it => it.leads ? 'Raft leader' : it.keeper.learner ? 'learner' : 'voter',
       State: it => badge(store.problem ? 'unknown' : it.lost ? 'lost' : it.silentMs > keeperAwayMs ? 'away' : 'up'),
-    }, store.etcd ? `etcd holds group info, at ${store.etcd}.` : 'No keeper is known.'),
+    }, store.etcd ? `etcd holds the store, at ${store.etcd}.` : 'No store node is known.'),
   ]));
 }
