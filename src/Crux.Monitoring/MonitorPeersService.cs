@@ -12,7 +12,9 @@ internal sealed class MonitorPeersService(OverviewSource overviews, SurveyDriver
     public override Task<Overview> GetOverview(StateRequest request, ServerCallContext context) =>
         Task.FromResult(
             overviews.Find(request)
-                ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, "The scheduler is not running here."))
+                ?? throw new RpcException(
+                    new Status(StatusCode.FailedPrecondition, "The scheduler is not running here.")
+                )
         );
 
     public override Task<DiskReply> MeasureDisk(MeasureDiskRequest request, ServerCallContext context) =>

@@ -11,7 +11,8 @@ public static class OverlayStates
     /// <param name="why">What the build did, such as "exited with code 1".</param>
     public static OverlayState GoBack(this OverlayState state, string why, string lastOutput)
     {
-        var failed = state.Wanted() ?? throw new InvalidOperationException("There is no build before the installed one.");
+        var failed = state.Wanted()
+            ?? throw new InvalidOperationException("There is no build before the installed one.");
         var next = state.Trial is null
             ? new OverlayState(state) { Current = state.Previous, Previous = null }
             : new OverlayState(state) { Trial = null, TrialStarts = 0 };

@@ -24,7 +24,11 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     )]
     public partial void StoreUnavailable(string problem);
 
-    [LoggerMessage(EventId = 6304, Level = LogLevel.Debug, Message = "The connection to the scheduler ended: {Problem}")]
+    [LoggerMessage(
+        EventId = 6304,
+        Level = LogLevel.Debug,
+        Message = "The connection to the scheduler ended: {Problem}"
+    )]
     public partial void LinkEnded(string problem);
 
     [LoggerMessage(EventId = 6305, Level = LogLevel.Warning, Message = "This node can't run {Id}: {Reason}")]
@@ -40,7 +44,11 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     )]
     public partial void PicketUnavailable(string id, string problem);
 
-    [LoggerMessage(EventId = 6308, Level = LogLevel.Warning, Message = "The scheduler is on hold. {Reason} See 'crux hold'.")]
+    [LoggerMessage(
+        EventId = 6308,
+        Level = LogLevel.Warning,
+        Message = "The scheduler is on hold. {Reason} See 'crux hold'."
+    )]
     private partial void HoldBegan(string reason);
 
     [LoggerMessage(EventId = 6309, Level = LogLevel.Information, Message = "The scheduler's hold has ended.")]

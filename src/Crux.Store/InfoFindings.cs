@@ -29,10 +29,7 @@ internal static class InfoFindings
             return findings;
         // Without a warning it has not lasted: an election, or the store's creation.
         if (status.Problem.Length > 0)
-            return
-            [
-                new("info-slow", false, "The store did not answer within two seconds.", "See 'crux info status'."),
-            ];
+            return [new("info-slow", false, "The store did not answer within two seconds.", "See 'crux info status'.")];
         var count = unhealthy.Count > 0 ? $"{voters.Count - unhealthy.Count} of {voters.Count}" : $"{voters.Count}";
         var where =
             status.Etcd.Length > 0 ? "etcd"

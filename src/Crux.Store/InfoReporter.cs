@@ -14,11 +14,7 @@ internal sealed partial class InfoReporter(ILogger logger)
     )]
     public partial void Created(string keepers);
 
-    [LoggerMessage(
-        EventId = 6001,
-        Level = LogLevel.Information,
-        Message = "This node leads the store in term {Term}."
-    )]
+    [LoggerMessage(EventId = 6001, Level = LogLevel.Information, Message = "This node leads the store in term {Term}.")]
     public partial void Leading(long term);
 
     [LoggerMessage(
@@ -28,11 +24,7 @@ internal sealed partial class InfoReporter(ILogger logger)
     )]
     public partial void LearnerAdded(string node);
 
-    [LoggerMessage(
-        EventId = 6003,
-        Level = LogLevel.Information,
-        Message = "Node {Node} is now a store node."
-    )]
+    [LoggerMessage(EventId = 6003, Level = LogLevel.Information, Message = "Node {Node} is now a store node.")]
     public partial void Promoted(string node);
 
     [LoggerMessage(

@@ -22,17 +22,26 @@ public sealed class ProductionChecklistTests
     {
         ["a volume with one copy"] = (
             "machines",
-            Ready with { Losses = new(false, 3, [new("n1", [new("service", "db1", "its volume is there")], 0)], 0) }
+            Ready with
+            {
+                Losses = new(false, 3, [new("n1", [new("service", "db1", "its volume is there")], 0)], 0),
+            }
         ),
         ["a first backup that is still to come"] = ("backups", Ready with { Backups = Backups("pending") }),
         ["a volume that nothing schedules"] = ("backups", Ready with { Backups = Backups("unscheduled") }),
         ["a mount in no snapshot"] = (
             "backups",
-            Ready with { Backups = new(Backups()) { Unprotected = { new UnprotectedMount { Path = "/srv" } } } }
+            Ready with
+            {
+                Backups = new(Backups()) { Unprotected = { new UnprotectedMount { Path = "/srv" } } },
+            }
         ),
         ["volumes that were only verified"] = (
             "restore",
-            Ready with { Backups = new(Backups()) { RestoredUnixMs = 0, VerifiedUnixMs = 1 } }
+            Ready with
+            {
+                Backups = new(Backups()) { RestoredUnixMs = 0, VerifiedUnixMs = 1 },
+            }
         ),
         ["an untested receiver"] = ("alerts", Ready with { Receivers = [Phone with { LastDelivered = null }] }),
         ["a failing receiver"] = ("alerts", Ready with { Receivers = [Phone with { Failure = "404" }] }),
@@ -72,6 +81,14 @@ public sealed class ProductionChecklistTests
         {
             Target = new(),
             RestoredUnixMs = 1,
-            Parts = { new PartState { Subject = "db1.0", State = state, Volumes = { "data" } } },
+            Parts =
+            {
+                new PartState
+                {
+                    Subject = "db1.0",
+                    State = state,
+                    Volumes = { "data" },
+                },
+            },
         };
 }

@@ -49,10 +49,7 @@ internal static class MusterChangeCommands
     public static Command CreateApprove(Terminal terminal, GlobalOptions options)
     {
         var instance = InstanceArgument();
-        var command = new TaughtCommand(
-            "approve",
-            "Signs a version that was uploaded through S3, so that it can run."
-        )
+        var command = new TaughtCommand("approve", "Signs a version that was uploaded through S3, so that it can run.")
         {
             Arguments = { instance },
             Examples = [("crux muster approve galumph2_4", "for an S3 key without --publish")],
@@ -74,7 +71,8 @@ internal static class MusterChangeCommands
             terminal.Out.WriteLine($"The retention rule removed {new Cell(NameList.Brief(instances)).Text}.");
     }
 
-    private static Argument<string> InstanceArgument() => new("INSTANCE") { HelpName = "VERSION", Description = "Such as galumph2_3" };
+    private static Argument<string> InstanceArgument() =>
+        new("INSTANCE") { HelpName = "VERSION", Description = "Such as galumph2_3" };
 
     private static void Write(RetentionJson rules, Terminal terminal)
     {

@@ -86,7 +86,9 @@ internal static class HoldCommand
             .Reads(terminal, options, values => values.Get(done) ?? [])
             .Answers(Holds.ReleaseAsync, (screen, _, change) =>
                 screen.Out.WriteLine(
-                    change.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "The scheduler is not on hold."
+                    change.Changed
+                        ? "Released the hold. Follow the changes with 'crux ps'."
+                        : "The scheduler is not on hold."
                 )
             );
         return command;

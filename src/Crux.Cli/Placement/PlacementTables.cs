@@ -21,17 +21,7 @@ internal static class PlacementTables
         var ordered = PlacementText.InOrder(instances).ToList();
         var hasAddresses = ordered.Exists(instance => instance.Status.Address.Length > 0);
         string[] addressHead = hasAddresses ? ["ADDRESS"] : [];
-        var table = new TextTable([
-            "NAME",
-            "VERSION",
-            "NODE",
-            "STATE",
-            "PID",
-            .. addressHead,
-            "PORTS",
-            "RESTARTS",
-            "",
-        ]);
+        var table = new TextTable(["NAME", "VERSION", "NODE", "STATE", "PID", .. addressHead, "PORTS", "RESTARTS", ""]);
         foreach (var instance in ordered)
         {
             var status = instance.Status;

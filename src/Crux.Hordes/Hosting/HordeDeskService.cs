@@ -141,9 +141,7 @@ internal sealed class HordeDeskService(NodeContext node, IGroupInfo info, HordeM
         }
         catch (GroupInfoException) when (mirror.Loaded.IsCompleted)
         {
-            listing.Warnings.Add(
-                "The store does not answer, so this is the node's last copy. See 'crux info status'."
-            );
+            listing.Warnings.Add("The store does not answer, so this is the node's last copy. See 'crux info status'.");
         }
     }
 }

@@ -45,8 +45,13 @@ public static class ProductionChecklist
                 $"No snapshot holds {mount.Path}, to which {mount.Service} writes.",
                 "Add 'snapshot' or 'snapshot never' to that mount."
             );
-        return backups.Parts.FirstOrDefault(part => part.State is not (PartStates.Ok or PartStates.Unwanted)) is { } part
-            ? Open(Code, $"The backup of {part.Subject} is {part.State}.", "Run 'crux backup now', and 'crux backup status'.")
+        return
+            backups.Parts.FirstOrDefault(part => part.State is not (PartStates.Ok or PartStates.Unwanted)) is { } part
+            ? Open(
+                Code,
+                $"The backup of {part.Subject} is {part.State}.",
+                "Run 'crux backup now', and 'crux backup status'."
+            )
             : Met(Code, "The flock and its volumes have current backups.");
     }
 
@@ -60,7 +65,11 @@ public static class ProductionChecklist
             return backups.VerifiedUnixMs > 0
                 ? Met(Code, $"The backups were read back at {Words.At(backups.VerifiedUnixMs)}.")
                 : Open(Code, "The backups were never read back.", "Run 'crux backup verify'.");
-        return Open(Code, "No snapshot was ever restored.", "Run 'crux volume restore VOLUME --as drill1.0', which stops nothing.");
+        return Open(
+            Code,
+            "No snapshot was ever restored.",
+            "Run 'crux volume restore VOLUME --as drill1.0', which stops nothing."
+        );
     }
 
     private static FindingJson JudgeAlerts(ProductionFacts facts)
@@ -73,10 +82,16 @@ public static class ProductionChecklist
         return general switch
         {
             [] => Open(Code, "No receiver gets all alerts.", "Run 'crux alert add NAME URL'."),
-            [{ MutedUntil: { } until } muted, ..] => Open(Code, $"{muted.Name} is muted until {until}.", "See 'crux alert ls'."),
+            [{ MutedUntil: { } until } muted, ..] => Open(
+                Code,
+                $"{muted.Name} is muted until {until}.",
+                "See 'crux alert ls'."
+            ),
             [var first, ..] => Open(
                 Code,
-                first.Failure is null ? $"{first.Name} has never taken a message." : $"{first.Name} takes no messages now.",
+                first.Failure is null
+                    ? $"{first.Name} has never taken a message."
+                    : $"{first.Name} takes no messages now.",
                 $"Run 'crux alert test {first.Name}'."
             ),
         };

@@ -58,7 +58,10 @@ public static class Holds
                 $"The scheduler has not stored the hold yet, so it can't be released. {state.StoreProblem} Try again."
             );
         if (!reply.Changed && doneJobs.Length > 0)
-            throw new Failure(ExitCode.No, "The scheduler is not on hold, so no job was recorded as done. See 'crux jobs'.");
+            throw new Failure(
+                ExitCode.No,
+                "The scheduler is not on hold, so no job was recorded as done. See 'crux jobs'."
+            );
         await Waiting.DemandTakenAsync(client, reply, Summary, cancellationToken);
         return new ChangeJson(reply.Changed, reply.Revision, Done: true, []);
     }

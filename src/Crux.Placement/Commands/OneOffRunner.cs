@@ -165,7 +165,8 @@ internal sealed class OneOffRunner(
 
     private async Task<T> AskLeaderAsync<T>(Func<OneOffPeers.OneOffPeersClient, AsyncUnaryCall<T>> ask)
     {
-        const string Away = "A one-off command needs the scheduler, which runs on the flock's leader. See 'crux leader'.";
+        const string Away =
+            "A one-off command needs the scheduler, which runs on the flock's leader. See 'crux leader'.";
         try
         {
             var leader = leaderOf(node.View.Current) ?? throw CallFault.Refused(Away);

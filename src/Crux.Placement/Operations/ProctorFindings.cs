@@ -81,7 +81,12 @@ public static class ProctorFindings
             troubles.Add(new("proctor-hold", true, $"The scheduler is on hold. {hold.Reason}", "See 'crux hold'."));
         if (state.StoreProblem.Length > 0)
             troubles.Add(
-                new("proctor-store", true, "The scheduler can't store its decisions, so changes wait.", state.StoreProblem)
+                new(
+                    "proctor-store",
+                    true,
+                    "The scheduler can't store its decisions, so changes wait.",
+                    state.StoreProblem
+                )
             );
         var nodes = state.Nodes == 1 ? "1 node" : $"{state.Nodes} nodes";
         if (troubles.Count == 0)

@@ -67,7 +67,9 @@ internal sealed class ProctorQueries(NodeContext node, IGroupInfo info, DeanSyst
                 return reply;
             if (node.Clock.Now() < until)
                 continue;
-            reply.Warnings.Add("The scheduler has not seen the last change of a list or a horde, so this leaves it out.");
+            reply.Warnings.Add(
+                "The scheduler has not seen the last change of a list or a horde, so this leaves it out."
+            );
             return reply;
         }
     }

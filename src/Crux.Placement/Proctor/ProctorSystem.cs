@@ -206,8 +206,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
         catch (GroupInfoException problem)
         {
             _reporter.StoreUnavailable(problem.Message);
-            var lacking =
-                problem.Fault == InfoFault.Refused ? "room in the store" : "a majority of the store nodes";
+            var lacking = problem.Fault == InfoFault.Refused ? "room in the store" : "a majority of the store nodes";
             _term.Publish(new Term(null, Standing.Waiting(lacking)));
             return null;
         }

@@ -127,7 +127,9 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             )
                 return duty;
             if (node.Clock.Now() >= until)
-                throw new RpcException(new Status(StatusCode.Unavailable, "The scheduler has not told it of this move."));
+                throw new RpcException(
+                    new Status(StatusCode.Unavailable, "The scheduler has not told it of this move.")
+                );
         }
     }
 }

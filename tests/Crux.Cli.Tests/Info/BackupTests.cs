@@ -32,11 +32,7 @@ public sealed class BackupTests
         await crux.RunAsync("secret allow shop4 --all");
 
         foreach (
-            var (target, warning) in new[]
-            {
-                (server.Options, "etcd does not hold"),
-                (null, "kept its store in etcd"),
-            }
+            var (target, warning) in new[] { (server.Options, "etcd does not hold"), (null, "kept its store in etcd") }
         )
         {
             await crux.RunAsync($"info backup {backup} --force");

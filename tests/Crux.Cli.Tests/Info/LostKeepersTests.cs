@@ -27,7 +27,11 @@ public sealed class LostKeepersTests
         await crux.RunAsync("info put a one");
         var first = await KeepersAsync("info status");
         var (leader, added, lost) = (first[0], Enumerable.Range(1, 4).Except(first).Single(), first[1..]);
-        await crux.RunAsync($"info keepers --remove n{added}", "does not name one of the store nodes", ExitCode.Refused);
+        await crux.RunAsync(
+            $"info keepers --remove n{added}",
+            "does not name one of the store nodes",
+            ExitCode.Refused
+        );
         Assert.Equal(
             lost.Append(added).Order(),
             (await KeepersAsync($"info keepers --remove n{leader} --add n{added}")).Order()

@@ -30,7 +30,10 @@ public sealed class UnhealthyTests
         _flock.Run(30);
         Assert.Equal((1, 2, node.Name), (_flock.Serving("web1"), Starts, _flock.Where("web1")));
         var why = StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0];
-        Assert.StartsWith("The scheduler has restarted web1.0, because it stayed unhealthy", Assert.Single(why.Healing));
+        Assert.StartsWith(
+            "The scheduler has restarted web1.0, because it stayed unhealthy",
+            Assert.Single(why.Healing)
+        );
     }
 
     [Fact]

@@ -151,7 +151,10 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
                 after.Starts == Instances && after.Stops == 0,
                 $"{Instances} instances needed {after.Starts} starts and {after.Stops} stops."
             );
-            Demand(!(await site.Real.JsonAsync("hold")).GetProperty("held").GetBoolean(), "The scheduler is still on hold.");
+            Demand(
+                !(await site.Real.JsonAsync("hold")).GetProperty("held").GetBoolean(),
+                "The scheduler is still on hold."
+            );
         });
 
     /// <summary>Returns when proctor has planned nothing for a while.</summary>

@@ -38,7 +38,10 @@ public sealed class ManualTests
     [Fact]
     public Task The_concepts_and_the_checklist_show_what_that_flock_prints() =>
         FollowAsync([
-            .. PagesIn("concepts", "README running-services safety healing updates order history jobs volumes containers"),
+            .. PagesIn(
+                "concepts",
+                "README running-services safety healing updates order history jobs volumes containers"
+            ),
             .. PagesIn("concepts", "networks connecting hordes manifests files group-info publishing envoys security"),
             .. PagesIn("guides", "before-production"),
         ]);
