@@ -1,7 +1,8 @@
 using Crux.Node.Security;
 using Crux.Operations.Alerts;
-using Crux.Operations.Backups;
+using Crux.Operations.Info;
 using Crux.Operations.Lists;
+using Crux.Operations.Services;
 
 namespace Crux.Operations.Flock;
 
