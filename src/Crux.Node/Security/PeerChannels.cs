@@ -23,6 +23,8 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
 
     // Until the other's kernel has taken the connection, to give up and come again costs that node nothing.
     private static readonly TimeSpan ReachLimit = TimeSpan.FromSeconds(2);
+    // The longer one is for the links to the voters, and below the 130 s of the other side.
+    private static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(1), LongIdleLimit = TimeSpan.FromMinutes(2);
     // Whoever dies is found out by the flock, in less time. This finds what only a connection suffers from, such as a firewall that forgot it.
     private static readonly TimeSpan KeepAliveDelay = TimeSpan.FromSeconds(30);
     // A leader that is slow to answer is not helped by thousands who hang up and shake hands again.
@@ -165,6 +167,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             AllowAutoRedirect = false,
             UseCookies = false,
             ConnectTimeout = IPeers.TurnLimit,
+            PooledConnectionIdleTimeout = _view?.Size >= Stagger.LargeFlock ? LongIdleLimit : IdleLimit,
             KeepAlivePingDelay = KeepAliveDelay,
             KeepAlivePingTimeout = KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

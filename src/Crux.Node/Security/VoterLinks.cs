@@ -11,13 +11,15 @@ namespace Crux.Node.Security;
 /// <param name="seekVoters">Has the voters' keys fetched, which a large view may lack.</param>
 internal sealed class VoterLinks(IGroupView view, IPeers peers, Action seekVoters, TimeProvider time)
 {
-    /// <summary>Below the minute after which either side closes an idle connection.</summary>
+    /// <summary>Less than half of the time after which either side closes an idle connection, so one call may fail.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(45);
 
     /// <summary>The first calls are spread so that their handshakes take less than half of a voter's core.</summary>
     private static readonly TimeSpan FirstPerMember = TimeSpan.FromMilliseconds(10);
 
     private static readonly TimeSpan SeekTime = TimeSpan.FromSeconds(2);
+
+    private NodeId? _lastLeader;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -45,7 +47,11 @@ internal sealed class VoterLinks(IGroupView view, IPeers peers, Action seekVoter
         var current = view.Current;
         var others = current.Voters.Where(voter => voter != current.Self && voter != current.Leader);
         var alive = others.Select(current.Find).OfType<Member>().Where(it => it.Status == MemberStatus.Alive);
-        await Task.WhenAll(alive.Select(voter => CallAsync(voter, cancellationToken)));
+        // A dead leader's place goes to a new voter. Those handshakes wait a round, until the new leader has heard every node.
+        var hasNewLeader = _lastLeader is not null && _lastLeader != current.Leader;
+        _lastLeader = current.Leader ?? _lastLeader;
+        var due = alive.Where(voter => !hasNewLeader || peers.IsConnected(voter.Id));
+        await Task.WhenAll(due.Select(voter => CallAsync(voter, cancellationToken)));
     }
 
     private async Task CallAsync(Member voter, CancellationToken cancellationToken)

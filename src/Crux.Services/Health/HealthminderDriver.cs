@@ -28,6 +28,9 @@ public sealed class HealthminderDriver : IAsyncDisposable
     /// <summary>Time between two looks at <see cref="PlacedServices"/>.</summary>
     private static readonly TimeSpan ExpectPeriod = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A look at a large flock in which much is starting takes long. Then the next one waits so many times as long.</summary>
+    private const int ExpectShare = 50;
+
     /// <summary>A smaller step of the wall clock is ignored.</summary>
     private const long SmallestStepMs = 1000;
 
@@ -330,9 +333,10 @@ public sealed class HealthminderDriver : IAsyncDisposable
     {
         if (now >= _expectDue)
         {
-            _expectDue = _leads ? now + ExpectPeriod : Instant.Never;
             if (_leads)
                 Expect();
+            var share = (_clock.Now() - now) * ExpectShare;
+            _expectDue = _leads ? now + (share > ExpectPeriod ? share : ExpectPeriod) : Instant.Never;
         }
         if (now >= _missDue)
         {

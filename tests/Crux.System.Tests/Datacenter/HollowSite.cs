@@ -13,7 +13,7 @@ internal sealed class HollowSite : IAsyncDisposable
     {
         // 400 MB between collections, each of which stops thousands of nodes.
         ["DOTNET_GCgen0size"] = "18000000",
-        ["DOTNET_GCgen0MaxBudget"] = "18000000",
+        ["DOTNET_GCGen0MaxBudget"] = "18000000",
         ["DOTNET_gcConcurrent"] = "0",
         ["DOTNET_ThreadPool_ForceMaxWorkerThreads"] = "2",
         // .NET would read every authority that the machine trusts, and no node needs one.
