@@ -59,7 +59,7 @@ internal static class InfoKeeperCommands
 
     private static void Write(InfoCheckJson check, Terminal terminal)
     {
-        var table = new TextTable("KEEPER", "LOG");
+        var table = new TextTable("NODE", "LOG");
         foreach (var it in check.Keepers)
         {
             table.Add(

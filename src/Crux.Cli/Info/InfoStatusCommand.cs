@@ -53,7 +53,7 @@ internal static class InfoStatusCommand
         if (status.Keepers.Count == 0)
             return;
         terminal.Out.WriteLine();
-        var table = new TextTable("KEEPER", "ADDRESS", "RACK", "ROLE", "BEHIND", "STATE");
+        var table = new TextTable("NODE", "ADDRESS", "RACK", "ROLE", "BEHIND", "STATE");
         foreach (var keeper in status.Keepers)
         {
             var state =
