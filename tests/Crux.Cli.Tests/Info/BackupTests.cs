@@ -55,7 +55,7 @@ public sealed class BackupTests
             Assert.Equal(
                 etcd is null,
                 (await crux.RunAsync("node safe-to-stop n1", code: ExitCode.No)).Out.Contains(
-                    "keepers",
+                    "store nodes",
                     StringComparison.Ordinal
                 )
             );
