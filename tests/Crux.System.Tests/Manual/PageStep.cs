@@ -18,7 +18,7 @@ internal sealed partial record PageStep(string Machine, string Command, List<str
     private static partial Regex FileName { get; }
 
     // Ids, times, counts and the numbers of nodes differ from run to run.
-    [GeneratedRegex(@"\b[0-9a-f]{6,}\b|\d+([.,:]\d+)*")]
+    [GeneratedRegex(@"sha256:[0-9a-f]+|\b[0-9a-f]{6,}\b|\d+([.,:]\d+)*")]
     private static partial Regex Varying { get; }
 
     [GeneratedRegex(@" +")]
