@@ -57,7 +57,6 @@ internal sealed class CommandTour(
         "info get colour",
         "info delete colour",
         "info backup site.backup",
-        "files put team0.khan",
         $"trust allow {Small} {Large}",
         $"node assign {Node} tier=gold",
         $"node drain {Node}",

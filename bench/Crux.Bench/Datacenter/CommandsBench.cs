@@ -6,8 +6,8 @@ namespace Crux.Bench.Datacenter;
 /// <summary>Times what users call, on a site and on one ten times as large.</summary>
 internal static class CommandsBench
 {
-    private const int SmallNodes = 100,
-        LargeNodes = 1_000;
+    private const int SmallNodes = 80,
+        LargeNodes = 800;
 
     /// <summary>The job grows tenfold, and sorting it a little more.</summary>
     private const double GrowthAim = 12;
@@ -17,9 +17,9 @@ internal static class CommandsBench
     public static Bench Bench { get; } =
         new(
             "commands",
-            "Sites of 100 and of 1,000 hollow nodes have one list with 20 instances for each node, as in 'datacenter'. Each command, and each "
+            "Sites of 80 and of 800 hollow nodes have one list with 20 instances for each node, as in 'datacenter'. Each command, and each "
                 + "route of the API and the dashboard that reads, is called on a node that does not lead. A time is the median of three calls, "
-                + "or one call if it changes something. Hollow nodes have no processes, volumes or routes; other benchmarks time those.",
+                + "or one call if it changes something. Hollow nodes have no processes, files, volumes or routes; other benchmarks time those.",
             RunAsync
         );
 
