@@ -33,7 +33,8 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
             site.Switch(site.Layout.All.Where(node => node % (site.Layout.Nodes / nodes) == 0), isOn: true);
             await site.WhenAsync("all nodes are connected", tally => tally.Connected == nodes);
             await WhenPlanningAsync();
-            await site.WhenAsync("all nodes are connected to the voters", tally => tally.Linked == nodes);
+            if (site.Layout.Nodes >= Crux.Services.Stagger.LargeFlock)
+                await site.WhenAsync("all nodes are connected to the voters", tally => tally.Linked == nodes);
         });
 
     /// <summary>Applies the lists that the nodes lack, and returns when proctor reports all their instances as serving.</summary>
