@@ -8,6 +8,9 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>The parts of a datacenter's day. Each throws if what must hold does not, and returns what it used.</summary>
 internal sealed class DatacenterDay(HollowSite site, SiteLists lists, CancellationToken cancellationToken)
 {
+    /// <summary>The nodes of a smaller flock keep no connections to the voters.</summary>
+    private const int MinLinkedNodes = 100;
+
     /// <summary>A lease that nobody has renewed is over after this time.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(22);
 
@@ -33,7 +36,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
             site.Switch(site.Layout.All.Where(node => node % (site.Layout.Nodes / nodes) == 0), isOn: true);
             await site.WhenAsync("all nodes are connected", tally => tally.Connected == nodes);
             await WhenPlanningAsync();
-            if (site.Layout.Nodes >= Crux.Services.Stagger.LargeFlock)
+            if (site.Layout.Nodes >= MinLinkedNodes)
                 await site.WhenAsync("all nodes are connected to the voters", tally => tally.Linked == nodes);
         });
 
