@@ -112,6 +112,27 @@ public sealed class StagingScriptTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData("-n user.colour -v blue", "done")]
+    [InlineData("-n user.size -v large", "done")]
+    [InlineData("-x user.colour", null)]
+    public async Task A_copy_is_given_up_if_its_folder_keeps_an_attribute_that_the_source_has_lost(
+        string change,
+        string? answer
+    )
+    {
+        using var stage = StartStage();
+        await stage.StandardOutput.ReadLineAsync(Cancel);
+        var since = await RunAsync("source/data", $"mkdir a; setfattr -n user.colour -v red a\n{Tick}");
+        await PassAsync(stage, isFrozen: false, since);
+        since = await RunAsync("source/data", $"setfattr {change} a\n{Tick}");
+        await PassAsync(stage, isFrozen: false, since);
+
+        await stage.StandardInput.WriteAsync($"frozen {since}");
+
+        Assert.Equal(answer, await stage.StandardOutput.ReadLineAsync(Cancel));
+    }
+
     // .NET can't delete a name that is not UTF-8.
     public void Dispose()
     {

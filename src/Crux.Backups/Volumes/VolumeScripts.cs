@@ -31,6 +31,7 @@ internal static class VolumeScripts
     /// That is checked after each running pass, so a frozen one walks only the source, and names to <c>cp</c> what is missing.
     /// <c>tar</c> gives folders their attributes, which <c>cp</c> can't without their content. If a missing file has several names,
     /// or anything fails, <c>cp</c> walks both trees. Paths that are too long are left out, and a <see cref="TreeSurvey"/> names them.
+    /// Neither program can take an extended attribute from a folder, so the script fails if the copy has one too many.
     /// </remarks>
     public const string Stage = $$"""
         set -e
@@ -41,7 +42,7 @@ internal static class VolumeScripts
         if cp --reflink=always "$sample" "$1/sample" 2>/dev/null; then echo clones; else echo copies; fi
         rm -f "$1/sample"
         cd "$work"
-        : >copied; : >lacking; : >extra
+        : >copied; : >lacking; : >extra; : >changed
         pass=0 is_compared=yes
         shapes() { cut -z -d ' ' -f 3- | sort -z; }
         paths() { grep -z "$1" | cut -z -d ' ' -f 4- | sort -z -u; }
@@ -59,6 +60,10 @@ internal static class VolumeScripts
             tar -c -f "$work/folders.tar" {{TarOptions}} --no-recursion --null -T "$work/folders" &&
             tar -x -f "$work/folders.tar" {{TarOptions}} -p --delay-directory-restore -C "$copy"
         }
+        count_attributes() {
+          tar -c -f - {{TarOptions}} --no-recursion --null -T "$work/changed" 2>/dev/null |
+            tar -t -vv -f - {{TarOptions}} | grep -c '^  x: ' || true
+        }
         while read -r state since; do
           pass=$((pass + 1))
           [ -n "$is_compared" ] || compare "$@"
@@ -70,6 +75,7 @@ internal static class VolumeScripts
           { comm -z -23 lacking old; comm -z -13 copied listed | shapes; } >missing
           paths '^[^d]' <missing >files
           { paths '^d' <missing; sed -z 's,/[^/]*$,,' files; } | sort -z -u >folders
+          [ $pass = 1 ] || sort -z -u -o changed changed folders
           { paths '^[^d]' <stale; paths '^d' <stale | comm -z -23 - folders; } >doomed
           (cd "$copy"; xargs -0 -r rm -rf --) <doomed
           mv listed copied
@@ -81,6 +87,10 @@ internal static class VolumeScripts
             cp -a -u --remove-destination -t "$copy" "$@" 2>"$work/errors" || {
               [ $? = 1 ] && [ -s "$work/errors" ] && ! grep -v ': File name too long$' "$work/errors" >&2 || exit 1
             }
+          fi
+          if [ "$state" = frozen ] && [ "$(cd "$copy"; count_attributes)" -gt "$(count_attributes)" ]; then
+            echo "A folder has lost an extended attribute meanwhile." >&2
+            exit 1
           fi
           cd "$work"
           is_compared=

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Crux.Contracts.Instances;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
@@ -31,7 +32,7 @@ public static class InstanceVolumes
         var volumes = (await ReadAsync(client, cancellationToken)).Volumes;
         var id = VolumeNames.IdOf(removal.Id, volumes);
         var volume = (removal with { Id = id }).Choose(volumes);
-        if (volume.Path.Length > 0)
+        if (MayHaveFiles(volume))
             await SignedCall.RunAsync(
                 client,
                 session.KeyPath,
@@ -72,6 +73,11 @@ public static class InstanceVolumes
             }
         }
     }
+
+    // A node reports a restored volume a moment after it has the files. The id of a mount is none of a volume.
+    private static bool MayHaveFiles(VolumeState volume) =>
+        volume.Path.Length > 0
+        || (volume.State is VolumeStates.Pending or VolumeStates.Missing && VolumeId.TryParse(volume.Id, out _));
 
     private static async Task<PlacementState> ReadAsync(PlacementClient client, CancellationToken cancellationToken)
     {

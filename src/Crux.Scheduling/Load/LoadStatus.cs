@@ -12,6 +12,9 @@ public sealed record LoadStatus(CountRecord Record, LoadLimit Limit)
     /// <summary>Of all instances together; null unless every ingress node counts them.</summary>
     public double? Requests { get; init; }
 
+    /// <summary>Whether requests have given up waiting for it to wake.</summary>
+    public bool IsLateToWake { get; init; }
+
     /// <summary>The rule that last kept a further instance from a node.</summary>
     public string Shortage { get; init; } = "";
 }

@@ -1,5 +1,4 @@
 using Crux.Intent;
-using Crux.Khan.Model;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Load;
@@ -20,9 +19,13 @@ internal sealed class ScaledService(CountRecord first)
     /// <summary>Requests wait so long after a failed start, since the next attempt may succeed.</summary>
     private static readonly TimeSpan FailureGrace = TimeSpan.FromSeconds(3);
 
+    /// <summary>A little less than a request waits in the ingress, so that the alert follows the first refusal closely.</summary>
+    private static readonly TimeSpan WakeLimit = TimeSpan.FromSeconds(50);
+
     private readonly Scaler _scaler = new(first.Count);
     private CountDecision? _rise;
-    private Instant? _failingSince;
+    private Instant? _failingSince,
+        _awaitedSince;
     private string _shortage = "";
     private bool _hasScaled;
 
@@ -50,7 +53,7 @@ internal sealed class ScaledService(CountRecord first)
         if (situation.Restraint != Restraint.Starting && _rise is null)
         {
             Decide(facts, outcome, situation);
-            NoteFailure(statement, outcome, situation);
+            NoteFailure(facts, outcome, situation);
         }
         var (load, limitMillis) = (facts.Load, statement.Program.CpuMillis);
         return new(Record, _scaler.Limit)
@@ -61,6 +64,7 @@ internal sealed class ScaledService(CountRecord first)
                     : null,
             Requests = facts.HasAllRequests ? load.Requests : null,
             Shortage = _shortage,
+            IsLateToWake = situation.Now >= _awaitedSince + WakeLimit,
         };
     }
 
@@ -113,15 +117,18 @@ internal sealed class ScaledService(CountRecord first)
     }
 
     // The first reason stays until an instance serves, so a crash loop writes to the store once.
-    private void NoteFailure(Service statement, ServiceOutcome? outcome, Situation situation)
+    private void NoteFailure(LoadFacts facts, ServiceOutcome? outcome, Situation situation)
     {
-        if (!statement.Sleeps || Count == 0 || outcome is not { Plan: not null, ServingIndexes: 0 })
+        if (!facts.Statement.Sleeps || Count == 0 || outcome is not { Plan: not null, ServingIndexes: 0 })
         {
             _failingSince = null;
+            _awaitedSince = null;
             if (Record.WakeProblem.Length > 0)
                 Record = new(Record) { WakeProblem = "" };
             return;
         }
+        if (facts.Load.ActiveNodes > 0)
+            _awaitedSince ??= situation.Now;
         if (Record.WakeProblem.Length > 0 || Troubles.FindStartFailure(outcome, situation) is not { } problem)
             return;
         _failingSince ??= situation.Now;

@@ -47,7 +47,7 @@ internal static class Troubles
         // Those of which nothing serves first.
         var troubles = nodes
             .Select(OfDisk)
-            .Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, situation)));
+            .Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, snapshot)));
         state.Troubles.AddRange(troubles.Concat(others).Take(request.ForAlerts ? MaxForAlerts : MaxListed));
         state.FurtherTroubles = nodes.Count + services.Count + others.Count - state.Troubles.Count;
         if (request.ForAlerts)
@@ -179,8 +179,9 @@ internal static class Troubles
         };
     }
 
-    private static Trouble OfService(ServiceOutcome outcome, Situation situation)
+    private static Trouble OfService(ServiceOutcome outcome, ProctorSnapshot snapshot)
     {
+        var situation = snapshot.Situation;
         var name = outcome.Name;
         if (outcome.Job is { } job)
         {
@@ -209,7 +210,8 @@ internal static class Troubles
             Service = name,
             Down = outcome.ServingIndexes == 0,
             Recovering = outcome.ServingIndexes >= wanted,
-            Changing = !HasFailure(outcome, situation),
+            Changing =
+                !HasFailure(outcome, situation) && snapshot.Load.GetValueOrDefault(name) is not { IsLateToWake: true },
             Text =
                 $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
             Advice = $"See 'crux why {name}'.",

@@ -116,6 +116,21 @@ public sealed class SleepTests
         Assert.Equal("", site.Flock.Proctor.Intent.Counts["web1"].WakeProblem);
     }
 
+    [Fact]
+    public void One_whose_start_hangs_has_no_excuse_once_a_request_has_waited_for_most_of_a_minute()
+    {
+        var site = Asleep();
+        site.Flock.Nodes.ForEach(node => node.FailsChecks.Add("web1"));
+
+        site.Open = 1;
+        site.Flock.Run(20);
+        site.Open = 0;
+        Assert.True(Assert.Single(site.Troubles).Changing);
+        site.Flock.Run(35);
+
+        Assert.True(Assert.Single(site.Troubles) is { Kind: "service-short", Down: true, Changing: false });
+    }
+
     [Theory]
     [InlineData("web", "done", "2")]
     [InlineData("crash", "reverted", "1")]

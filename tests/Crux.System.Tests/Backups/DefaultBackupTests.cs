@@ -122,6 +122,9 @@ public sealed class DefaultBackupTests
             Unwrap(await shell.RunAsync("crux volume restore shop-bound.0", expected: 5))
         );
         await shell.RunAsync("crux volume restore shop-named.0 --overwrite");
+        await shell.RunAsync("crux volume restore shop-named.0 --as drill1.0; crux volume rm drill1.0.data");
+        await Task.Delay(TimeSpan.FromSeconds(3), TestContext.Current.CancellationToken);
+        Assert.DoesNotContain("drill1", await shell.RunAsync("crux volume ls"));
         Assert.Contains(
             "lacks 1 of the entries",
             await shell.RunAsync("crux volume restore shop-bound.0 --overwrite", expected: 1)
