@@ -80,6 +80,5 @@ internal sealed partial class CruxJson : JsonSerializerContext
 
     public static string Text(JsonObject answer) => answer.ToJsonString(Form);
 
-    /// <summary>An answer to which keys can be added.</summary>
-    public static JsonObject Node<T>(T answer) => JsonSerializer.SerializeToNode(answer, Form.GetTypeInfo(answer!.GetType()))!.AsObject();
+    public static string TextOfAny(object answer) => JsonSerializer.Serialize(answer, Form.GetTypeInfo(answer.GetType()));
 }

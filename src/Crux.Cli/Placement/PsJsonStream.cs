@@ -1,5 +1,6 @@
 using System.Text;
 using Crux.Cli.Json;
+using Crux.Cli.Running;
 using Crux.Operations.Services;
 
 namespace Crux.Cli.Placement;
@@ -17,7 +18,11 @@ internal sealed class PsJsonStream(TextWriter output)
         var stream = new PsJsonStream(output);
         try
         {
-            var rest = CruxJson.Text(await read(stream.Write));
+            var ps = await read(stream.Write);
+            var answer = new JsonAnswer();
+            answer.Set(ps);
+            answer.Warnings.AddRange(ps.Warnings);
+            var rest = answer.ToText()!;
             output.WriteLine(stream._hasBegun ? rest[Opening.Length..] : rest);
         }
         catch (Exception problem) when (stream._hasBegun && problem is not IOException)

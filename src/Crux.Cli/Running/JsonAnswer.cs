@@ -6,13 +6,14 @@ namespace Crux.Cli.Running;
 /// <summary>Collects the one JSON object of a command: its answer, its warnings and its error.</summary>
 internal sealed class JsonAnswer
 {
-    private JsonObject? _answer;
+    private string? _answer;
 
     public List<string> Warnings { get; } = [];
 
     public ErrorJson? Error { get; private set; }
 
-    public void Set<T>(T answer) => _answer = CruxJson.Node(answer);
+    /// <param name="answer">It has no key <c>error</c> or <c>warnings</c>.</param>
+    public void Set<T>(T answer) => _answer = CruxJson.TextOfAny(answer!);
 
     public void Fail(int code, string message) => Error = new(code, message);
 
@@ -21,9 +22,12 @@ internal sealed class JsonAnswer
     {
         if (_answer is null)
             return Error is null ? null : CruxJson.Text(new ErrorAnswerJson(Error));
+        var notes = new JsonObject();
         if (Error is not null)
-            _answer["error"] = CruxJson.Node(Error);
-        _answer["warnings"] = new JsonArray([.. Warnings.Select(text => JsonValue.Create(text))]);
-        return CruxJson.Text(_answer);
+            notes["error"] = JsonNode.Parse(CruxJson.Text(Error));
+        notes["warnings"] = new JsonArray([.. Warnings.Select(text => JsonValue.Create(text))]);
+        // The two objects are joined as text, because an answer may have megabytes.
+        var tail = CruxJson.Text(notes);
+        return _answer == "{}" ? tail : string.Concat(_answer.AsSpan(..^1), ",", tail.AsSpan(1));
     }
 }

@@ -27,8 +27,10 @@ internal sealed class OperatorGate(
     private const string Turn = "/crux.v1.KeyTurns/Turn";
 
     private readonly OperatorReporter _reporter = new(loggers);
-    private readonly Dictionary<string, OperatorRole> _systemRoles = VerbRoles.Of(systemServices ?? []);
-    private readonly HashSet<string> _processMethods = [.. VerbRoles.Of(processServices ?? []).Keys];
+
+    // The descriptors take about 10 MB, and most nodes never get such a call.
+    private readonly Lazy<Dictionary<string, OperatorRole>> _systemRoles = new(() => VerbRoles.Of(systemServices ?? []));
+    private readonly Lazy<HashSet<string>> _processMethods = new(() => [.. VerbRoles.Of(processServices ?? []).Keys]);
 
     /// <summary>The name of the flock's own group.</summary>
     public string Flock { get; init; } = "";
@@ -50,10 +52,10 @@ internal sealed class OperatorGate(
         {
             (not null, Lookup) => OperatorRole.View,
             (not null, Turn) => OperatorRole.Operate,
-            _ => _systemRoles.TryGetValue(path.TrimEnd('/'), out var listed) ? listed : VerbRoles.For(path),
+            _ => VerbRoles.For(path) ?? FindSystemRole(path),
         };
         // A service that is mapped but has no roles must not be open to everybody.
-        if (needed is null && !VerbRoles.IsForProcesses(path) && !_processMethods.Contains(path))
+        if (needed is null && !VerbRoles.IsForProcesses(path) && !_processMethods.Value.Contains(path))
         {
             BareAnswer.Refuse(context, StatusCode.Unimplemented, "This node has no such method.");
             return Task.CompletedTask;
@@ -87,6 +89,9 @@ internal sealed class OperatorGate(
             : $"{who} has the role '{Word(role)}', and this takes '{Word(needed.Value)}'. {(session is not null ? "Ask whoever holds the root key; see 'crux operator list'." : "Run it as root, or set Crux:SocketGroupRole for whom the socket's group lets in.")}");
         return Task.CompletedTask;
     }
+
+    private OperatorRole? FindSystemRole(string path) =>
+        !VerbRoles.IsForProcesses(path) && _systemRoles.Value.TryGetValue(path.TrimEnd('/'), out var role) ? role : null;
 
     // A dashboard with a viewer's key shows only what a viewer may read, also on root's socket.
     private OperatorRole Lower(OperatorRole role, HttpContext context)

@@ -19,6 +19,9 @@ public sealed class VolumeProcess : IAsyncDisposable
     /// <summary>Writes go to its standard input, and reads come from its standard output.</summary>
     public Stream Stream => _stream;
 
+    /// <summary>Whether a read would return data at once.</summary>
+    public bool HasOutput => _stream.DataAvailable;
+
     /// <summary>Lets the program read the end of its input.</summary>
     public void EndInput()
     {

@@ -10,6 +10,11 @@ internal static class CopyStreams
     /// <summary>The receiver allocates each message, so it must stay off the large object heap.</summary>
     private const int ChunkBytes = 64 << 10;
 
+    /// <summary>So many chunks may go out together. Only a flush waits for the receiver.</summary>
+    private const int ChunksPerFlush = 4;
+
+    private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
+
     /// <summary>Until the program's output ends.</summary>
     public static async Task SendAsync(
         VolumeProcess from,
@@ -19,8 +24,9 @@ internal static class CopyStreams
     )
     {
         var buffer = new byte[ChunkBytes];
-        while (await ReadAsync(from, buffer, cancellationToken) is > 0 and var count)
+        for (var chunks = 1L; await ReadAsync(from, buffer, cancellationToken) is > 0 and var count; chunks++)
         {
+            to.WriteOptions = chunks % ChunksPerFlush != 0 && from.HasOutput ? Buffered : null;
             await to.WriteAsync(
                 new CopyPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) },
                 cancellationToken
