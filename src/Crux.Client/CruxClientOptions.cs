@@ -9,7 +9,7 @@ public sealed class CruxClientOptions
     public const string DefaultSocket = "/run/crux/reeve.sock";
 
     /// <summary>The Unix socket of the local reeve. Default <c>/run/crux/reeve.sock</c>.</summary>
-    [Required(ErrorMessage = "Crux:Socket is empty: name the local reeve's Unix socket, such as " + DefaultSocket + ".")]
+    [Required(ErrorMessage = "Crux:Socket is empty: name fulcrum's Unix socket, such as " + DefaultSocket + ".")]
     public string Socket { get; set; } = DefaultSocket;
 
     /// <summary>What the process is called in its identity, and in an operator's rules. Default: the first service that it serves, else the program's name.</summary>

@@ -15,7 +15,7 @@ public sealed class CruxServiceOptions : IValidatableObject
     private static readonly TimeSpan ShortestValidity = TimeSpan.FromSeconds(1);
 
     /// <summary>The Unix socket of the local reeve. Default <c>/run/crux/reeve.sock</c>.</summary>
-    [Required(ErrorMessage = "Crux:Socket is empty: name the local reeve's Unix socket, such as " + CruxClientOptions.DefaultSocket + ".")]
+    [Required(ErrorMessage = "Crux:Socket is empty: name fulcrum's Unix socket, such as " + CruxClientOptions.DefaultSocket + ".")]
     public string Socket { get; set; } = CruxClientOptions.DefaultSocket;
 
     /// <summary>Address and port to listen on; port 0 takes a free one, and <c>*</c> is every address of the machine, IPv6 and IPv4. Default <c>*:0</c>.</summary>

@@ -60,8 +60,8 @@ public static class Words
     public static string About(StewardState steward, string note) => steward switch
     {
         _ when note.Length > 0 => $"{char.ToUpperInvariant(note[0])}{note[1..].TrimEnd('.')}.{(steward == StewardState.Ready ? "" : " See 'crux leader'.")}",
-        StewardState.Absent => "The steward is unreachable: this answer comes from the node's cache. See 'crux leader'.",
-        StewardState.Rebuilding => "The steward is rebuilding the registry: this answer may be incomplete. See 'crux leader'.",
+        StewardState.Absent => "The registry is unreachable: this answer comes from the node's cache. See 'crux leader'.",
+        StewardState.Rebuilding => "The leader is rebuilding the registry: this answer may be incomplete. See 'crux leader'.",
         _ => "",
     };
 

@@ -40,7 +40,7 @@ public sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(
         EventId = 6307,
         Level = LogLevel.Debug,
-        Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}"
+        Message = "The supervisor did not take a request for {Id}, which will be repeated: {Problem}"
     )]
     public partial void PicketUnavailable(string id, string problem);
 

@@ -41,6 +41,7 @@ public sealed class HealthTests
     [InlineData("health", HealthLevel.Service, "", "", 12 * 3_600_000L)]
     [InlineData("health galumph2 --since 1h30m", HealthLevel.Place, "galumph2", "", 5_400_000L)]
     [InlineData("health galumph2_3 --by instance", HealthLevel.Instance, "galumph2", "3", 12 * 3_600_000L)]
+    [InlineData("health galumph2_3 --by version", HealthLevel.Instance, "galumph2", "3", 12 * 3_600_000L)]
     [InlineData("health --node node2", HealthLevel.Place, "", "", 12 * 3_600_000L)]
     [InlineData("health --by group", HealthLevel.Group, "", "", 12 * 3_600_000L)]
     public async Task The_node_is_asked_what_was_meant(string line, HealthLevel level, string api, string version, long since)

@@ -10,7 +10,7 @@ public sealed class LeaderTests
     {
         await using var node = await StaticNode.StartAsync();
         var run = await node.RunAsync("leader");
-        Assert.Equal("node2 (10.0.0.2:23123) leads main/prod for 2h 5m.\nVoters elected it: fenced, term 4 of lineage 2a5c71d9, lease claimed.\nIts steward is ready.\n", run.Out);
+        Assert.Equal("node2 (10.0.0.2:23123) leads main/prod for 2h 5m.\nVoters elected it: fenced, term 4 of lineage 2a5c71d9, lease claimed.\nIts registry is ready.\n", run.Out);
         Assert.Equal(ExitCode.Ok, run.Code);
         var json = (await node.RunAsync("leader", "--json")).Json;
         Assert.Equal("10.0.0.2:23123", json.GetProperty("address").GetString());
@@ -31,7 +31,7 @@ public sealed class LeaderTests
             node1 (10.0.0.1:23123) leads main/prod for 2h 5m: this node.
             Voters elected it: fenced, term 4 of lineage 2a5c71d9, lease 2.4s left.
             The voters are node1, node10, node2.
-            Its steward is ready.
+            Its registry is ready.
 
             """,
             run.Out);
@@ -50,7 +50,7 @@ public sealed class LeaderTests
             it.Desk.Standing = StaticDesk.Elected(StaticNode.Id(1));
         });
         var run = await node.RunAsync("leader");
-        Assert.Equal("node2 (10.0.0.2:23123) leads main/prod for 2h 5m.\nNobody elected it yet: provisional, term 4.\nIts steward is ready.\n", run.Out);
+        Assert.Equal("node2 (10.0.0.2:23123) leads main/prod for 2h 5m.\nNobody elected it yet: provisional, term 4.\nIts registry is ready.\n", run.Out);
         Assert.Equal(ExitCode.Ok, run.Code);
     }
 

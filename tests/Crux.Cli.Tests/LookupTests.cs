@@ -71,10 +71,10 @@ public sealed class LookupTests
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.Reeve.Reply.Steward = StewardState.Absent;
-            it.Reeve.Reply.Note = "steward is away; this is what node1 last heard";
+            it.Reeve.Reply.Note = "the registry is away; this is what node1 last heard";
         });
         var run = await node.RunAsync("lookup", "galumph2");
-        Assert.EndsWith("! Steward is away; this is what node1 last heard. See 'crux leader'.\n", run.Out, StringComparison.Ordinal);
+        Assert.EndsWith("! The registry is away; this is what node1 last heard. See 'crux leader'.\n", run.Out, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, run.Code);
     }
 

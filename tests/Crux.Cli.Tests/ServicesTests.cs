@@ -29,7 +29,7 @@ public sealed class ServicesTests
         await using var node = await StaticNode.StartAsync(it => it.Registry.Steward = StewardState.Absent);
         var run = await node.RunAsync("services");
         Assert.Contains("galumph2_10", run.Out, StringComparison.Ordinal);
-        Assert.EndsWith("! The steward is unreachable: this answer comes from the node's cache. See 'crux leader'.\n", run.Out, StringComparison.Ordinal);
+        Assert.EndsWith("! The registry is unreachable: this answer comes from the node's cache. See 'crux leader'.\n", run.Out, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, run.Code);
         var json = (await node.RunAsync("services", "--json")).Json;
         Assert.Equal("absent", json.GetProperty("steward").GetString());

@@ -129,7 +129,7 @@ public sealed class StatusTests
         });
         var run = await node.RunAsync("status");
         Assert.Contains("alone in its flock", run.Out, StringComparison.Ordinal);
-        Assert.Contains("The steward is rebuilding the registry", run.Out, StringComparison.Ordinal);
+        Assert.Contains("The leader is rebuilding the registry", run.Out, StringComparison.Ordinal);
         Assert.Contains("(this node)", run.Out, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, run.Code);
     }

@@ -59,7 +59,7 @@ public sealed class TcpPathTests
             State(it, ProbeOutcome.Silence, StewardState.Absent);
             it.View.Start(view => view with { Leader = view.Self });
         });
-        Assert.Contains("This node leads, but can't reach its own steward. (no-steward)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
+        Assert.Contains("This node leads, but can't reach its own registry. (no-steward)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

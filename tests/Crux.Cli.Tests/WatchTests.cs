@@ -63,10 +63,10 @@ public sealed class WatchTests
         await using var node = await StaticNode.StartAsync();
         using var watch = await LiveRun.StartAsync(node, "watch", "--json");
         node.Events.Publish("service", "galumph2_3 at node2:41000 is up.");
-        node.Events.Publish("steward", "Steward is ready.");
+        node.Events.Publish("steward", "The registry is ready.");
         await watch.UntilAsync(lines => lines.Count == 2);
         Assert.Equal("""{"at":"2026-05-04T05:07:01.000Z","kind":"service","text":"galumph2_3 at node2:41000 is up."}""", watch.Lines[0]);
-        Assert.Equal("""{"at":"2026-05-04T05:07:01.000Z","kind":"steward","text":"Steward is ready."}""", watch.Lines[1]);
+        Assert.Equal("""{"at":"2026-05-04T05:07:01.000Z","kind":"steward","text":"The registry is ready."}""", watch.Lines[1]);
         Assert.Equal("", watch.Error);
     }
 

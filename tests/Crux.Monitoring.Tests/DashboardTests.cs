@@ -59,7 +59,7 @@ public sealed class DashboardTests
         Assert.NotEqual(link, await dashboard.LinkAsync());
 
         node.Steward = StewardState.Absent;
-        await dashboard.ShowsAsync("The steward is away");
+        await dashboard.ShowsAsync("The registry is away");
         dashboard.Process.Signal(LabSignal.Terminate);
         Assert.Equal(0, await dashboard.Process.WaitForExitAsync(DashboardRun.Limit, Cancel));
         await dashboard.ShowsAsync("Not connected crux dashboard does not answer.*Nodes 10,000");
@@ -85,7 +85,7 @@ public sealed class DashboardTests
         await DashboardRun.LookAsync(dashboard.Page, "hangs");
         node.Steward = StewardState.Absent;
         tunnel.Hangs = false;
-        await dashboard.ShowsAsync("Live through n0 The steward is away(?!.*does not answer)");
+        await dashboard.ShowsAsync("Live through n0 The registry is away(?!.*does not answer)");
         Assert.Empty(dashboard.Errors);
     }
 

@@ -46,7 +46,7 @@ class Route {
   }
 
   lost(problem) {
-    const news = `the reeve is away: ${problem.details || problem.message}`;
+    const news = `fulcrum is away: ${problem.details || problem.message}`;
     if (news !== this.lostBefore) this.told(news);
     this.lostBefore = news;
   }

@@ -17,8 +17,8 @@ internal static class HealthCommand
     {
         var selector = new Argument<string?>("SELECTOR") { Description = "Only an api ('galumph2') or one version ('galumph2_3')", Arity = ArgumentArity.ZeroOrOne };
         var since = new Option<string?>("--since") { Description = "How far back [default: 12h]", HelpName = "TIME" };
-        var by = new Option<string?>("--by") { Description = "How to group the lines. Default: 'place' with a SELECTOR or --node, otherwise 'service'", HelpName = "LEVEL" };
-        by.CompletionSources.Add([.. HealthWords.Levels]);
+        var by = new Option<string?>("--by") { Description = "One line for each 'service', 'version', 'node' or 'place' (a version on a node), or for the 'group'. Default: 'place' with a SELECTOR or --node, otherwise 'service'", HelpName = "LEVEL" };
+        by.CompletionSources.Add([.. HealthWords.Choices]);
         var node = new Option<string?>("--node") { Description = "Only this node, by name or id", HelpName = "NODE" };
         var watch = new Option<bool>("--watch") { Description = "Show it again every two seconds, until Ctrl-C" };
         var command = new TaughtCommand("health", "Shows the availability history of services, with a timeline and the causes of outages.",

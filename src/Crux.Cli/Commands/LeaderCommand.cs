@@ -12,7 +12,7 @@ internal static class LeaderCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("leader", "Shows the leader, the voters and the state of the registry (steward).", Traits.OnlyReads)
+        var command = new TaughtCommand("leader", "Shows the leader, the voters and the state of the registry.", Traits.OnlyReads)
         {
             Examples = [("crux leader", "exit code 1 if there is no leader"), ("crux leader --json | jq -r .address", "where")],
         };
@@ -33,6 +33,6 @@ internal static class LeaderCommand
                 terminal.Out.WriteLine(status.LeaderFenced ? $"Voters elected it: fenced, {Words.TermOf(status)}." : $"Nobody elected it yet: provisional, {Words.TermOf(status)}.");
                 if (status.Voters.Count > 0)
                     terminal.Out.WriteLine($"The voters are {OneLine.Of(string.Join(", ", status.Voters))}.");
-                terminal.Out.WriteLine($"Its steward is {Paint.Of(status.Steward).For(terminal)}.");
+                terminal.Out.WriteLine($"Its registry is {Paint.Of(status.Steward).For(terminal)}.");
     }
 }

@@ -17,7 +17,7 @@ internal static class WatchCommand
         {
             Examples =
             [
-                ("crux watch", "members, leaders, services, steward, start-up, alarms"),
+                ("crux watch", "members, leaders, services, the registry, start-up, alarms"),
                 ("crux watch --json | jq -r 'select(.kind == \"leader\").text'", "leaders only"),
             ],
         };

@@ -23,7 +23,7 @@ internal static class HealthTable
     public static void Write(Terminal terminal, HealthLevel level, ShowHealthReply window, IReadOnlyList<HealthLine> lines, int pieces)
     {
         var isPlace = level == HealthLevel.Place;
-        var table = isPlace ? new TextTable("VERSION", "NODE", "NOW", "UP", "TIMELINE", "") : new TextTable(HealthWords.Of(level).ToUpperInvariant(), "NOW", "COUNT", "UP", "TIMELINE", "");
+        var table = isPlace ? new TextTable("VERSION", "NODE", "NOW", "UP", "TIMELINE", "") : new TextTable(HealthWords.HeadingOf(level), "NOW", "COUNT", "UP", "TIMELINE", "");
         foreach (var line in lines)
         {
             Cell[] first = isPlace

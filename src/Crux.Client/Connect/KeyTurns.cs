@@ -55,7 +55,7 @@ internal sealed class KeyTurns(ReeveLink link)
         using var call = link.Reeve.WatchKeys(new WatchKeysRequest(), cancellationToken: stop);
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
             Apply(reply);
-        throw new IOException("the reeve ended its answer");
+        throw new IOException("fulcrum ended its answer");
     }
 
     private void Apply(WatchKeysReply reply)

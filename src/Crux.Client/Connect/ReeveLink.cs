@@ -62,7 +62,7 @@ internal sealed class ReeveLink : IDisposable
     }
 
     /// <summary>The sentence for errors: which socket, what is wrong, what to do.</summary>
-    public string Describe() => $"the local reeve can't be reached at {Socket} ({Problem}): start fulcrum on this machine, or set Crux:Socket";
+    public string Describe() => $"the local fulcrum can't be reached at {Socket} ({Problem}): start fulcrum on this machine, or set Crux:Socket";
 
     public void ReportUp()
     {

@@ -28,11 +28,11 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
         {
             var steward = _book.Steward switch
             {
-                StewardState.Absent => "; the steward is away, so only what this node has heard is known",
-                StewardState.Rebuilding => "; the steward is still hearing from the nodes",
+                StewardState.Absent => "; the registry is away, so only what this node has heard is known",
+                StewardState.Rebuilding => "; the registry is still hearing from the nodes",
                 _ => "",
             };
-            return $"the reeve offers no instance of it{steward}{(_book.Note.Length > 0 ? $" ({_book.Note})" : "")}: is the service running? See crux lookup {selector.Name} --why";
+            return $"fulcrum offers no instance of it{steward}{(_book.Note.Length > 0 ? $" ({_book.Note})" : "")}: is the service running? See crux lookup {selector.Name} --why";
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
             isNewReeve = false;
             _isAnswering = true;
         }
-        throw new IOException("the reeve ended its answer");
+        throw new IOException("fulcrum ended its answer");
     }
 
     private async Task RescanAsync(CancellationToken stop)

@@ -159,7 +159,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
                 link.ReportUp();
             isNewReeve = false;
         }
-        throw new IOException("the reeve ended its answer");
+        throw new IOException("fulcrum ended its answer");
     }
 
     private static IEnumerable<NodeId> Read(IEnumerable<ByteString> ids) => ids.Where(id => id.Length == NodeId.SizeBytes).Select(id => NodeId.Read(id.Span));

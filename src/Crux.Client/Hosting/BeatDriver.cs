@@ -152,7 +152,7 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
             if (await Task.WhenAny(answers, changed, callsDue) == answers)
             {
                 await answers;
-                throw new IOException("the reeve ended its answer");
+                throw new IOException("fulcrum ended its answer");
             }
         }
     }

@@ -157,7 +157,7 @@ internal sealed class CallGate
         using var call = _link.Rules.Watch(new WatchRulesRequest { Targets = { _targets } }, cancellationToken: stop);
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
             Apply(reply);
-        throw new IOException("the reeve ended its answer");
+        throw new IOException("fulcrum ended its answer");
     }
 
     private void Apply(WatchRulesReply reply)

@@ -26,7 +26,7 @@ internal sealed class Absence(Selector selector, ReeveLink link, ReeveWatch watc
                 ? Because(CruxTrailers.NoInstance, $"No instance of {selector}: {watch.Describe()}.")
                 : Because(CruxTrailers.NoReeve, $"No instance of {selector} is known: {link.Describe()}.");
         if (!identity.Enrolled.IsCompleted)
-            return Because(CruxTrailers.NoReeve, $"No instance of {selector} can be called yet: the local reeve has not signed this process's key ({identity.Problem ?? link.Problem ?? "it was asked"}).");
+            return Because(CruxTrailers.NoReeve, $"No instance of {selector} can be called yet: the local fulcrum has not signed this process's key ({identity.Problem ?? link.Problem ?? "it was asked"}).");
         var list = string.Join("; ", tried.Select(attempt => $"{attempt.NetId} ({attempt.Instance}): {attempt.Problem}"));
         return tried.Count == 0
             ? Because(CruxTrailers.Unreachable, $"No instance of {selector} is connected yet; {offered} on offer.{reeve}")

@@ -255,7 +255,7 @@ internal sealed class Endpoint : IDisposable
         catch (Exception exception) when (exception is RpcException or IOException or InvalidOperationException)
         {
             stop.ThrowIfCancellationRequested();
-            Fall($"the local reeve has signed no key for calling it ({(exception is RpcException rpc ? rpc.Status.Detail : exception.Message)})");
+            Fall($"the local fulcrum has signed no key for calling it ({(exception is RpcException rpc ? rpc.Status.Detail : exception.Message)})");
             return false;
         }
     }

@@ -39,7 +39,7 @@ internal static class MachineCheck
             return Finding.Ok("descriptors", "This process may open as many files as it likes.");
         return limit >= EnoughFileDescriptors
             ? Finding.Ok("descriptors", $"This process may open {limit} files.")
-            : Finding.Warn("descriptors", $"This process may open {limit} files only, and a steward of a large flock needs one for each node: set LimitNOFILE={EnoughFileDescriptors} or more.");
+            : Finding.Warn("descriptors", $"This process may open {limit} files only, and the leader of a large flock needs one for each node: set LimitNOFILE={EnoughFileDescriptors} or more.");
     }
 
     private static Finding Receive() => ReadNumber(ReceivePath) switch

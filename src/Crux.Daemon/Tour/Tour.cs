@@ -125,8 +125,8 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
 
         await started.WaitAsync(cancel);
         await using var reeve = new ReeveEye(flock.Nodes[^1].Socket);
-        await UntilAsync("steward is ready", async () => (await reeve.ListAsync(cancel)).Steward == StewardState.Ready, cancel);
-        story.Held($"Steward serves on {leader.Name}; a reeve serves on every node");
+        await UntilAsync("the registry is ready", async () => (await reeve.ListAsync(cancel)).Steward == StewardState.Ready, cancel);
+        story.Held($"The registry is on {leader.Name}, and every node answers look-ups");
     }
 
     private async Task RegisterAsync(TourFlock flock, CancellationToken cancel)
@@ -184,13 +184,13 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         await UntilAsync("the survivors have one leader", flock.IsLed, cancel);
         story.Held($"{flock.Leader!.Name} leads");
 
-        await UntilAsync("the new steward lists every surviving service", async () =>
+        await UntilAsync("the new registry lists every surviving service", async () =>
         {
             var known = await reeve.ListAsync(cancel);
             return known.Steward == StewardState.Ready && known.Entries.Count >= survivors && !known.Entries.Any(entry => entry.NetId.StartsWith(lostPrefix, StringComparison.Ordinal));
         }, cancel);
         _summary.SecondsToRecover = (story.Elapsed - before).TotalSeconds;
-        story.Held($"A new steward lists all {survivors} surviving service points");
+        story.Held($"A new registry lists all {survivors} surviving service points");
         await CallsGoOnAsync(cancel);
         story.Held($"The calls went on: {_callers!.ServedBy}");
     }
@@ -215,7 +215,7 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
     private static async Task ListedAsync(TourFlock flock, string instance, int count, CancellationToken cancel)
     {
         await using var reeve = new ReeveEye(flock.Up.Last().Socket);
-        await UntilAsync($"steward lists {instance} {count} times", async () => (await reeve.ListAsync(cancel)).Entries.Count(entry => entry.Instance == instance) == count, cancel);
+        await UntilAsync($"the registry lists {instance} {count} times", async () => (await reeve.ListAsync(cancel)).Entries.Count(entry => entry.Instance == instance) == count, cancel);
     }
 
     private async Task CallsGoOnAsync(CancellationToken cancel)

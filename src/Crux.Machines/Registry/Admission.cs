@@ -14,11 +14,11 @@ internal sealed class Admission(StewardOptions options)
         if (count > options.MaxEntriesPerNode)
             return $"It reports {count} entries, and {options.MaxEntriesPerNode} is the most for one node.";
         if (others + count > options.MaxEntries)
-            return $"The steward holds {others} entries of other nodes, and {options.MaxEntries} is the most in all.";
+            return $"The registry holds {others} entries of other nodes, and {options.MaxEntries} is the most in all.";
         if (entries.FirstOrDefault(entry => entry.Node != reeve.Node) is { } foreign)
             return $"It reports {foreign.Instance} of node {foreign.Node.Brief}, and may speak of its own node only.";
         return entries.FirstOrDefault(entry => entry.Group != group) is { } stray
-            ? $"It reports {stray.Instance} in group '{stray.Group}', and this is the steward of '{group}'."
+            ? $"It reports {stray.Instance} in group '{stray.Group}', and this is the registry of '{group}'."
             : null;
     }
 

@@ -27,10 +27,10 @@ internal static class Answering
         var name = view.Find(view.Self)?.Name ?? view.Self.Brief;
         return steward switch
         {
-            StewardPhase.Absent => $"steward is away; this is what {name} last heard",
-            StewardPhase.Rebuilding => $"steward is hearing from the nodes again; this is what {name} knows so far",
+            StewardPhase.Absent => $"the registry is away; this is what {name} last heard",
+            StewardPhase.Rebuilding => $"the registry is hearing from the nodes again; this is what {name} knows so far",
             _ when lacksKeys => $"{name} is fetching the keys of nodes that run it; this is what it can offer so far",
-            _ => followed.IsComplete ? "" : $"steward has not answered yet; this is what {name} knows so far",
+            _ => followed.IsComplete ? "" : $"the registry has not answered yet; this is what {name} knows so far",
         };
     }
 }

@@ -99,7 +99,7 @@ public sealed class StewardMachine
         var reeve = _roster.Of(node);
         if (reeve.Stream != 0)
         {
-            outbox.End(reeve.Stream, "The node's reeve has opened another stream.", isFault: false);
+            outbox.End(reeve.Stream, "The node has opened another stream.", isFault: false);
             Detach(reeve);
         }
         _roster.Open(reeve, stream);

@@ -61,8 +61,8 @@ internal static class Standings
     private static Standing Of(ReeveState state, GroupSnapshot snapshot) => state.Steward switch
     {
         StewardPhase.Ready => Standing.Done,
-        StewardPhase.Rebuilding => Standing.Waiting("the steward to hear from every node"),
-        _ => Standing.Waiting(snapshot.Leader is null ? "a leader, whose steward lists what runs here" : "the steward to answer"),
+        StewardPhase.Rebuilding => Standing.Waiting("the registry to hear from every node"),
+        _ => Standing.Waiting(snapshot.Leader is null ? "a leader, whose registry lists what runs here" : "the registry to answer"),
     };
 
     // What the sources say is read afresh each time, so a signal lost to a newer one is no loss.

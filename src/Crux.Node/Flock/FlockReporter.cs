@@ -137,7 +137,7 @@ internal sealed partial class FlockReporter : IDisposable
     [LoggerMessage(EventId = 1107, Level = LogLevel.Information, Message = "The leader is now {Leader}, elected in term {Term}.")]
     private partial void LogLeaderElected(NodeId leader, ulong term);
 
-    [LoggerMessage(EventId = 1116, Level = LogLevel.Information, Message = "The leader is {Leader}, provisionally: no voters have elected it, and it has no steward.")]
+    [LoggerMessage(EventId = 1116, Level = LogLevel.Information, Message = "The leader is {Leader}, provisionally: no voters have elected it, and it has no registry.")]
     private partial void LogLeaderProvisional(NodeId leader);
 
     [LoggerMessage(EventId = 1115, Level = LogLevel.Information, Message = "There is no leader now; it was {Former}.")]

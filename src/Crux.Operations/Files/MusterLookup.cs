@@ -73,7 +73,7 @@ public static class MusterLookup
         )
             throw new Failure(
                 ExitCode.Refused,
-                $"The muster record of {record.Instance} can't be used: {problem}. Publish the same files again to sign it yourself, or ask another node."
+                $"The published record of {record.Instance} can't be used: {problem}. Publish the same files again to sign it yourself, or ask another node."
             );
     }
 

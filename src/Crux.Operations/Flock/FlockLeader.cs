@@ -33,10 +33,10 @@ public static class FlockLeader
             );
         else if (status.Steward == StewardState.Absent)
             session.Warn(
-                "This node has no connection to the leader's steward, so look-ups come from its cache. See 'crux doctor' if that lasts."
+                "This node has no connection to the leader's registry, so look-ups come from its cache. See 'crux doctor' if that lasts."
             );
         else if (status.Steward == StewardState.Rebuilding)
-            session.Warn("A new steward is rebuilding the registry, which takes seconds. See 'crux watch'.");
+            session.Warn("A new leader is rebuilding the registry, which takes seconds. See 'crux watch'.");
         return new(answer, leads ? ExitCode.Ok : ExitCode.No);
     }
 }

@@ -21,7 +21,7 @@ internal static class DiskThreads
                 return;
             }
         }
-        new Thread(Run) { IsBackground = true, Name = "pastiche disk" }.UnsafeStart(work);
+        new Thread(Run) { IsBackground = true, Name = "file store" }.UnsafeStart(work);
     }
 
     private static void Run(object? first)

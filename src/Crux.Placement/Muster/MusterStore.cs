@@ -169,7 +169,7 @@ public sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeCo
             throw new RpcException(
                 new Status(
                     StatusCode.InvalidArgument,
-                    "The muster record is malformed or too large. Compare 'crux --version' with 'fulcrum --version'."
+                    "The published record is malformed or too large. Compare 'crux --version' with 'fulcrum --version'."
                 )
             );
         if (MusterRules.FindSignatureProblem(document, record, node.Facts.FlockId, PublishersOf(record)) is { } problem)

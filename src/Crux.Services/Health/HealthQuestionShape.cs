@@ -27,7 +27,7 @@ internal static class HealthQuestionShape
         var selector = request.Selector ?? new Protos.Selector();
         problem = selector.Group.Length > 0 && selector.Group != group ? $"This is group '{group}', and it knows nothing of '{selector.Group}'."
             : selector.Api.Length == 0 && selector.Version.Length > 0 ? "A version alone selects nothing: name its api."
-            : request.Level is < Protos.HealthLevel.Place or > Protos.HealthLevel.Group ? "Say what each line should be about: a place, an instance, a service, a node or the group."
+            : request.Level is < Protos.HealthLevel.Place or > Protos.HealthLevel.Group ? "Say what each line should be about: a place, a version, a service, a node or the group."
             : request.SinceMs <= 0 || request.SinceMs > (long)LongestWindow.TotalMilliseconds ? $"Look back by more than nothing and at most {LongestWindow.TotalDays:0} days."
             : request.Pieces > HealthQuestion.MaxPieces ? $"A timeline has at most {HealthQuestion.MaxPieces} signs."
             : null;

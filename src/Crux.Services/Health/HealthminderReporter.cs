@@ -64,7 +64,7 @@ internal sealed partial class HealthminderReporter : IDisposable
     [LoggerMessage(EventId = 1254, Level = LogLevel.Error, Message = "{Count} changes were not recorded, because too many services are on record; raise MaxSubjects.")]
     private partial void LogUnrecorded(long count);
 
-    [LoggerMessage(EventId = 1255, Level = LogLevel.Critical, Message = "The healthminder stopped: an invariant is broken.")]
+    [LoggerMessage(EventId = 1255, Level = LogLevel.Critical, Message = "The availability history stopped: an invariant is broken.")]
     private partial void LogStopped(Exception exception);
 
     [LoggerMessage(EventId = 1256, Level = LogLevel.Information, Message = "The availability history of this node's last run is there: {Subjects} services.")]

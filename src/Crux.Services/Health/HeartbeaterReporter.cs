@@ -81,6 +81,6 @@ internal sealed partial class HeartbeaterReporter : IDisposable
     [LoggerMessage(EventId = 1205, Level = LogLevel.Warning, Message = "A reader of verdicts fell behind by {Limit} and was cut off; it may subscribe again.")]
     private partial void LogFellBehind(int limit);
 
-    [LoggerMessage(EventId = 1206, Level = LogLevel.Critical, Message = "The heartbeater stopped: an invariant is broken.")]
+    [LoggerMessage(EventId = 1206, Level = LogLevel.Critical, Message = "The monitor of heartbeats stopped: an invariant is broken.")]
     private partial void LogStopped(Exception exception);
 }

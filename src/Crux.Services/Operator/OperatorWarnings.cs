@@ -34,9 +34,9 @@ internal static class OperatorWarnings
                 : $"This node has lost all its peers: they have stopped, or it is cut off from them. See 'crux doctor {lastToLeave.Name}'.";
         }
         if (status.Steward == StewardState.Absent)
-            yield return "The steward is unreachable: look-ups are answered from this node's cache. See 'crux leader'.";
+            yield return "The registry is unreachable: look-ups are answered from this node's cache. See 'crux leader'.";
         if (status.Steward == StewardState.Rebuilding)
-            yield return "The steward is rebuilding the registry: its entries are correct, but some may be missing. See 'crux services'.";
+            yield return "The leader is rebuilding the registry: its entries are correct, but some may be missing. See 'crux services'.";
     }
 
     /// <summary>What is wrong with the node itself, be it a member or not.</summary>

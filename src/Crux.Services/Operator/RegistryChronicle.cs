@@ -69,9 +69,9 @@ internal sealed class RegistryChronicle(HeartbeaterDriver? heartbeater, ReeveDri
 
     private static string Sentence(StewardPhase steward) => steward switch
     {
-        StewardPhase.Ready => "Steward is ready.",
-        StewardPhase.Rebuilding => "Steward is being rebuilt.",
-        _ => "Steward is away.",
+        StewardPhase.Ready => "The registry is ready.",
+        StewardPhase.Rebuilding => "The registry is being rebuilt.",
+        _ => "The registry is away.",
     };
 
     private static string Word(ServiceStatus status) => status switch

@@ -13,7 +13,7 @@ internal static class TcpPath
     /// <summary>What to say of an alive member that takes no TCP connection; null where it does.</summary>
     public static Finding? OfMember(Member member, ProbeResult probe) => probe.Tcp == ProbeOutcome.Answer
         ? null
-        : new("no-tcp", true, $"{member.Address} is {member.Name}, an alive member, and {Refusal(probe)}. While it leads, this node has no steward.", Remedy(member, probe));
+        : new("no-tcp", true, $"{member.Address} is {member.Name}, an alive member, and {Refusal(probe)}. While it leads, this node has no registry.", Remedy(member, probe));
 
     /// <summary>The elected leader, where it is alive and this node does not have its steward, be it its own; null otherwise.</summary>
     /// <param name="leaderFor">How long it has led, as far as this node saw.</param>
@@ -27,14 +27,14 @@ internal static class TcpPath
     {
         const string Meanwhile = "Meanwhile look-ups come from this node's cache, and other nodes don't find its services.";
         return probe.Tcp == ProbeOutcome.Answer
-            ? new("no-steward", true, $"{leader.Name} leads and accepts TCP connections, but its steward does not serve this node. {Meanwhile}",
+            ? new("no-steward", true, $"{leader.Name} leads and accepts TCP connections, but its registry does not serve this node. {Meanwhile}",
                 $"'journalctl -u fulcrum' here tells why. If calls time out, the path may drop large packets: if 'ping -s 9000 {leader.Address.ToIPAddress()}' gets no answer and a plain ping does, "
                 + "give machines and switches one MTU.")
             : new("no-steward", true, $"{leader.Name} leads, and {Refusal(probe)}. {Meanwhile}", Remedy(leader, probe));
     }
 
     /// <summary>The same where this node leads: its reeve goes to its steward by TCP like any other.</summary>
-    public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, but can't reach its own steward.",
+    public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, but can't reach its own registry.",
         $"Allow TCP port {self.Address.Port} into this machine, also from itself: 'nft list ruleset' shows what blocks it. If nothing does, check that the node gets CPU time.");
 
     /// <summary>Either of those, with a word more while so many members may still stand in line at a new leader: that looks like a firewall, or a wrong MTU.</summary>

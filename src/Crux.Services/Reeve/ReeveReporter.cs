@@ -19,8 +19,8 @@ internal sealed partial class ReeveReporter : IDisposable
         _logger = loggers.CreateLogger(Name);
         _slowLookups = _meter.CreateCounter<long>("crux.reeve.lookups.first", "{lookup}", "Look-ups of a selector that nobody followed yet.");
         _watches = _meter.CreateCounter<long>("crux.reeve.watches", "{watch}", "Watches opened.");
-        _attaches = _meter.CreateCounter<long>("crux.reeve.attaches", "{stream}", "Streams opened to a steward.");
-        _refused = _meter.CreateCounter<long>("crux.reeve.refused_pushes", "{push}", "Pushes of a deposed steward, refused.");
+        _attaches = _meter.CreateCounter<long>("crux.reeve.attaches", "{stream}", "Streams opened to a registry.");
+        _refused = _meter.CreateCounter<long>("crux.reeve.refused_pushes", "{push}", "Pushes of a deposed registry, refused.");
         _overflowed = _meter.CreateCounter<long>("crux.reeve.overflowed", "{entry}", "Pushed entries that found the cache full.");
         _enrolled = _meter.CreateCounter<long>("crux.reeve.enrolled", "{key}", "Keys of processes signed.");
         _meter.CreateObservableGauge("crux.reeve.entries.own", () => state().OwnEntries, "{entry}", "Points alive on this node.");
@@ -72,13 +72,13 @@ internal sealed partial class ReeveReporter : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    [LoggerMessage(EventId = 1300, Level = LogLevel.Information, Message = "Steward is {Phase} for this node.")]
+    [LoggerMessage(EventId = 1300, Level = LogLevel.Information, Message = "The registry is {Phase} for this node.")]
     private partial void LogSteward(StewardPhase phase);
 
-    [LoggerMessage(EventId = 1301, Level = LogLevel.Debug, Message = "Attending the steward on {Leader} at {Address}.")]
+    [LoggerMessage(EventId = 1301, Level = LogLevel.Debug, Message = "Connected to the registry on {Leader} at {Address}.")]
     private partial void LogAttaching(string leader, NetAddress address);
 
-    [LoggerMessage(EventId = 1302, Message = "The steward on {Leader} can't be attended: {Why} That was try {Tries}; the next is in {Milliseconds} ms.")]
+    [LoggerMessage(EventId = 1302, Message = "The registry on {Leader} can't be reached: {Why} That was try {Tries}; the next is in {Milliseconds} ms.")]
     private partial void LogAttachFailed(LogLevel level, string leader, string why, long tries, long milliseconds);
 
     [LoggerMessage(EventId = 1303, Level = LogLevel.Warning, Message = "A push of term {Term} in lineage {Lineage} was refused: a later leader has spoken.")]
@@ -87,12 +87,12 @@ internal sealed partial class ReeveReporter : IDisposable
     [LoggerMessage(EventId = 1304, Level = LogLevel.Error, Message = "{Count} entries found the cache full; raise MaxCachedEntries.")]
     private partial void LogOverflowed(int count);
 
-    [LoggerMessage(EventId = 1305, Level = LogLevel.Warning, Message = "{Count} entries that the steward sent could not be read and were left out.")]
+    [LoggerMessage(EventId = 1305, Level = LogLevel.Warning, Message = "{Count} entries that the registry sent could not be read and were left out.")]
     private partial void LogBadEntries(int count);
 
     [LoggerMessage(EventId = 1306, Level = LogLevel.Debug, Message = "Signed the key of {Service}.")]
     private partial void LogEnrolled(string service);
 
-    [LoggerMessage(EventId = 1307, Level = LogLevel.Critical, Message = "The reeve stopped: an invariant is broken.")]
+    [LoggerMessage(EventId = 1307, Level = LogLevel.Critical, Message = "This node's part of the registry stopped: an invariant is broken.")]
     private partial void LogStopped(Exception exception);
 }

@@ -39,7 +39,7 @@ public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers pe
         {
             Steward = StewardState.Absent,
             Revision = reeve.Current.Revision,
-            Note = $"steward is away; this is what {name} last heard, and only of what is watched here",
+            Note = $"the registry is away; this is what {name} last heard, and only of what is watched here",
         };
         reply.Entries.AddRange((await reeve.ListKnownAsync(cancellationToken)).Select(EntryShape.ToProto));
         return reply;
@@ -57,7 +57,7 @@ public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers pe
             reply.Revision = part.Revision;
             reply.Note = part.Standing.State == StewardState.Ready
                 ? ""
-                : $"steward is hearing from the nodes again: {part.Standing.ReevesHeard} of {part.Standing.ReevesExpected} so far";
+                : $"the registry is hearing from the nodes again: {part.Standing.ReevesHeard} of {part.Standing.ReevesExpected} so far";
         }
         return reply;
     }

@@ -17,10 +17,10 @@ internal sealed partial class StewardReporter : IDisposable
     public StewardReporter(ILoggerFactory loggers, Func<StewardStatus> status)
     {
         _logger = loggers.CreateLogger(Name);
-        _attended = _meter.CreateCounter<long>("crux.steward.attended", "{stream}", "Streams that reeves opened.");
-        _resyncs = _meter.CreateCounter<long>("crux.steward.resyncs", "{request}", "Reeves asked for a snapshot.");
+        _attended = _meter.CreateCounter<long>("crux.steward.attended", "{stream}", "Streams that nodes opened.");
+        _resyncs = _meter.CreateCounter<long>("crux.steward.resyncs", "{request}", "Nodes asked for a snapshot.");
         _pushes = _meter.CreateCounter<long>("crux.steward.pushes", "{push}", "Pushes, counted per stream.");
-        _ended = _meter.CreateCounter<long>("crux.steward.ended", "{stream}", "Streams that the steward ended.");
+        _ended = _meter.CreateCounter<long>("crux.steward.ended", "{stream}", "Streams that the registry ended.");
         _meter.CreateObservableGauge("crux.steward.entries", () => status().Entries, "{entry}", "Entries held.");
         _meter.CreateObservableGauge("crux.steward.heard", () => status().Heard, "{node}", "Nodes heard.");
     }
@@ -69,22 +69,22 @@ internal sealed partial class StewardReporter : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    [LoggerMessage(EventId = 1400, Level = LogLevel.Information, Message = "This node leads: its steward starts empty under term {Term} of lineage {Lineage}.")]
+    [LoggerMessage(EventId = 1400, Level = LogLevel.Information, Message = "This node leads: its registry starts empty under term {Term} of lineage {Lineage}.")]
     private partial void LogBegins(ulong lineage, ulong term);
 
-    [LoggerMessage(EventId = 1409, Level = LogLevel.Information, Message = "This node leads: its steward answers at once with {Entries} entries that this node followed, under term {Term} of lineage {Lineage}; the nodes confirm them now.")]
+    [LoggerMessage(EventId = 1409, Level = LogLevel.Information, Message = "This node leads: its registry answers at once with {Entries} entries that this node followed, under term {Term} of lineage {Lineage}; the nodes confirm them now.")]
     private partial void LogInherits(int entries, ulong term, ulong lineage);
 
-    [LoggerMessage(EventId = 1401, Level = LogLevel.Information, Message = "Steward is ready: {Heard} of {Expected} nodes heard, {Entries} entries.")]
+    [LoggerMessage(EventId = 1401, Level = LogLevel.Information, Message = "The registry is ready: {Heard} of {Expected} nodes heard, {Entries} entries.")]
     private partial void LogReady(int heard, int expected, int entries);
 
-    [LoggerMessage(EventId = 1402, Level = LogLevel.Information, Message = "This node's steward ends: {Why}")]
+    [LoggerMessage(EventId = 1402, Level = LogLevel.Information, Message = "This node's registry ends: {Why}")]
     private partial void LogEnds(string why);
 
-    [LoggerMessage(EventId = 1403, Level = LogLevel.Debug, Message = "The reeve of {Node} attends.")]
+    [LoggerMessage(EventId = 1403, Level = LogLevel.Debug, Message = "{Node} has connected to the registry.")]
     private partial void LogAttended(NodeId node);
 
-    [LoggerMessage(EventId = 1404, Level = LogLevel.Debug, Message = "The reeve on stream {Stream} is asked for a snapshot: what is known of its node is not what it has.")]
+    [LoggerMessage(EventId = 1404, Level = LogLevel.Debug, Message = "The node on stream {Stream} is asked for a snapshot: the registry's record of it differs from its own.")]
     private partial void LogResync(ulong stream);
 
     [LoggerMessage(EventId = 1405, Level = LogLevel.Warning, Message = "The stream of {Node} was refused: {Why}")]
@@ -96,6 +96,6 @@ internal sealed partial class StewardReporter : IDisposable
     [LoggerMessage(EventId = 1407, Level = LogLevel.Warning, Message = "{Count} entries from {Node} could not be read and were left out.")]
     private partial void LogBadEntries(int count, NodeId node);
 
-    [LoggerMessage(EventId = 1408, Level = LogLevel.Critical, Message = "The steward stopped: an invariant is broken.")]
+    [LoggerMessage(EventId = 1408, Level = LogLevel.Critical, Message = "The registry stopped: an invariant is broken.")]
     private partial void LogStopped(Exception exception);
 }

@@ -37,7 +37,7 @@ internal sealed class StewardService(StewardDriver driver, IGroupView view, IPee
         }
         finally
         {
-            stream.End(new StreamEnd(stream.Id, "The reeve can't be told any more.", IsFault: false));
+            stream.End(new StreamEnd(stream.Id, "The node can't be told any more.", IsFault: false));
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await driver.CloseAsync(stream);
         }
@@ -79,7 +79,7 @@ internal sealed class StewardService(StewardDriver driver, IGroupView view, IPee
         finally
         {
             // A reeve that says nothing more is gone; what still waits for it is of no use.
-            stream.End(new StreamEnd(stream.Id, "The reeve has ended its stream.", IsFault: false));
+            stream.End(new StreamEnd(stream.Id, "The node has ended its stream.", IsFault: false));
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class StewardService(StewardDriver driver, IGroupView view, IPee
         if (snapshot.Leader is not { } id)
             return RpcFault.WrongPlace("This node does not lead, and knows of no leader.");
         if (id == snapshot.Self)
-            return RpcFault.NotYet($"This node's steward does not take the reeve of {caller.Brief} yet: try again.");
+            return RpcFault.NotYet($"This node's registry does not take {caller.Brief} yet: try again.");
         var leader = snapshot.Find(id);
         return RpcFault.WrongPlace($"This node does not lead: {leader?.Name ?? id.Brief} at {leader?.Address.ToString() ?? "an unknown address"} does.");
     }

@@ -277,7 +277,7 @@ public sealed class RegistryStories
         net.Beat(net[1], 1, Point("galumph2_3", 4000));
 
         Assert.Single(Offered(net[1]));
-        Assert.Equal("steward is away; this is what node1 last heard", net[1].Answers[Galumph].Note);
+        Assert.Equal("the registry is away; this is what node1 last heard", net[1].Answers[Galumph].Note);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class ReeveServiceTests
         var reply = await node.ReeveClient.FindAsync(new FindRequest { Selector = new Protos.Selector { Api = "galumph2" } }, cancellationToken: Quit);
 
         Assert.Single(reply.Offers);
-        Assert.Equal("steward is away; this is what node1 last heard", reply.Note);
+        Assert.Equal("the registry is away; this is what node1 last heard", reply.Note);
     }
 
     [Fact]

@@ -228,12 +228,12 @@ public sealed class StewardServiceTests
         Assert.Equal((Protos.StewardState.Ready, ""), (reply.Steward, reply.Note));
 
         var closed = new RegistryReport(flock[2].View, flock[2].Reeve, new ClosedPeers());
-        Assert.StartsWith("steward is away", (await closed.ListAsync(Quit)).Note);
+        Assert.StartsWith("the registry is away", (await closed.ListAsync(Quit)).Note);
 
         await flock[0].StopPeerHostAsync();
         reply = await report.ListAsync(Quit);
         Assert.Equal(Protos.StewardState.Absent, reply.Steward);
-        Assert.StartsWith("steward is away", reply.Note);
+        Assert.StartsWith("the registry is away", reply.Note);
     }
 
     private static async Task ReadyAsync(TestFlock flock, int entries)

@@ -83,7 +83,7 @@ public sealed class MonitoringTests
         await dashboard.ShowsAsync(@"1 lost in the last hour.*rack-node3 node3 lost");
         Assert.Matches(@"node3 at \S+ fell silent", await flock.CruxAsync("events"));
         await flock.PowerOffAsync(flock.Nodes[1]);
-        await dashboard.ShowsAsync("The steward is away");
+        await dashboard.ShowsAsync("The registry is away");
         Assert.Empty(dashboard.Errors);
     }
 

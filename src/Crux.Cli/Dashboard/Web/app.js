@@ -80,8 +80,8 @@ function hordeSwitch(hordes) {
 
 function banner(status, error) {
   if (error) return notice(status && error.status !== 401 ? `${error.message} This page shows the answers of ${clock(connection.heardAt)}.` : error.message, 'bad');
-  if (status?.steward === 'rebuilding') return notice('The steward is rebuilding the registry, so this page may be incomplete.');
-  return status && status.steward !== 'ready' && notice(`The steward is away, so this page may be incomplete or out of date. See 'crux leader'.`, 'bad');
+  if (status?.steward === 'rebuilding') return notice('The leader is rebuilding the registry, so this page may be incomplete.');
+  return status && status.steward !== 'ready' && notice(`The registry is away, so this page may be incomplete or out of date. See 'crux leader'.`, 'bad');
 }
 
 async function navigate() {

@@ -13,7 +13,7 @@ export function filesPage(visit) {
   const usersOf = file => uses.get(file.checksum)?.map(([, instance]) => instance).join(', ') ?? '–';
   const isComplete = listing.data && !listing.data.truncated && !listing.data.partial;
   return [
-    card('Muster: published programs', filterBox(visit, 'Find a name or checksum'), loaded(muster, records =>
+    card('Published programs', filterBox(visit, 'Find a name or checksum'), loaded(muster, records =>
       table(records.filter(({ record }) => matches(visit, record.instance, record.filename, record.checksum)), {
         Service: it => link('services', it.record.api),
         Version: it => [it.record.instance, notice(sentence(it.problem))],
@@ -23,7 +23,7 @@ export function filesPage(visit) {
         Published: it => ago(it.record.publishedUnixMs),
         By: it => it.publisher,
       }, visit.state.filter ? 'No program matches.' : "Nothing is published. Start with 'crux publish PATH --as NAME'."))),
-    card("Pastiche: files in the nodes' caches", null, loaded(listing, data => [
+    card("Files in the nodes' caches", null, loaded(listing, data => [
       !isComplete && notice("This list is incomplete. See 'crux files ls'."),
       table(data.files.filter(it => matches(visit, it.checksum, usersOf(it))), {
         Checksum: it => h('span.inline', checksum(it.checksum), (it.marks & pinnedMark) > 0 && badge('pinned', 'busy')),

@@ -87,7 +87,7 @@ export function servicePage(visit, { name, status }) {
     h('div.stats',
       service?.job ? stat('Job', conditionOf(service), service.job.problem || service.job.record?.runs[0]?.failure || service.job.record?.schedule)
         : stat('State', shown && conditionOf(shown), service && link('lists', service.list)),
-      !service?.job && stat('Ready', shown && (shown.isUnknown ? '–' : `${number(shown.ready)} of ${number(shown.wanted)}`), service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
+      !service?.job && stat('Ready', shown && (shown.isUnknown ? '–' : `${number(shown.ready)} of ${number(shown.wanted)}`), service ? versionOf(service) : status?.steward === 'absent' && 'when the registry was last heard'),
       stat('Availability, last hour', percent(health), timeline(health)),
       stat('CPU', usage && `${total('cpu').toFixed(2)} cores`, scope),
       stat('Memory', usage && size(total('memoryBytes')), scope)),
