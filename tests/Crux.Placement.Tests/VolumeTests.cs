@@ -69,6 +69,35 @@ public sealed class VolumeTests
     }
 
     [Fact]
+    public void The_data_of_a_node_that_returns_too_late_is_named_until_it_is_deleted()
+    {
+        Start();
+        _flock.Nodes[1].PowerOff();
+        _flock.Run(90);
+        _flock.Write(IntentKeys.Volumes + "web1.1.data", null);
+        _flock.Run(10);
+        Assert.Empty(FindOrphans());
+
+        _flock.Nodes[1].PowerOn();
+        _flock.Run(10);
+        var orphan = Assert.Single(FindOrphans());
+        Assert.Equal(
+            "n2 keeps an earlier copy of web1.1.data. It may have writes that the volume on n3 lacks.",
+            orphan.Text
+        );
+        Assert.EndsWith("Then run 'crux volume rm web1.1.data --node n2'.", orphan.Advice);
+
+        _flock.Nodes[1].Volumes.Clear();
+        _flock.Run(10);
+        Assert.Empty(FindOrphans());
+
+        IEnumerable<Scheduling.Trouble> FindOrphans() =>
+            StateView
+                .Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true })
+                .Troubles.Where(it => it.Kind == "copy-orphaned");
+    }
+
+    [Fact]
     public void Nothing_starts_before_its_binding_is_stored_and_a_node_that_refuses_is_not_bound()
     {
         (_flock.IsStoreUp, _flock.Nodes[0].Refusal) = (false, "No such program.");

@@ -188,7 +188,7 @@ public sealed class StorageRules(IntentSnapshot intent, AppliedList list, Func<s
             return null;
         var text =
             $"{last.Image} now names another image than the one with which {NameOf(service)} wrote its data. "
-            + $"Name the earlier version, or add {Objection.Pull} to upgrade.";
+            + $"That has the id {last.Checksum}. Name it by a fixed tag or a digest, or add {Objection.Pull} to upgrade.";
         return StoredBy(service).Count > 0 ? Object(service, text, Objection.Pull) : null;
     }
 }

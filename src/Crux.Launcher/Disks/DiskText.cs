@@ -14,6 +14,8 @@ public static class DiskText
         {
             >= 1L << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 30):0.0} GiB"),
             >= 1L << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 20):0.0} MiB"),
+            // "0 KiB" would say that a snapshot is empty.
+            > 0 and < 1L << 10 => "1 KiB",
             _ => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 10} KiB"),
         };
 

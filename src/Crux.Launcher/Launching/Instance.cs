@@ -250,10 +250,14 @@ public sealed class Instance
             return "the previous check is still running";
         try
         {
-            return ExecCheck.Run(
+            var failure = ExecCheck.Run(
                 output => Enter("check", command: null, new(output)),
                 CheckTimes.Timeout(Spec.Check ?? new())
             );
+            // Only the runtime names that path, when it has no such container yet, or no longer.
+            return failure?.Contains(Folder.RuntimeState, StringComparison.Ordinal) is true
+                ? "the container is not running"
+                : failure;
         }
         finally
         {

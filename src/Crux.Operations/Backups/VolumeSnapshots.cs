@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Operations.Services;
@@ -11,6 +12,9 @@ namespace Crux.Operations.Backups;
 /// <summary>Takes, lists and restores snapshots. Each has all volumes of one folder.</summary>
 public static class VolumeSnapshots
 {
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100),
+        ReportLimit = TimeSpan.FromSeconds(10);
+
     public static async Task<Outcome<List<Snapshot>>> TakeAsync(
         Session session,
         string volume,
@@ -116,6 +120,7 @@ public static class VolumeSnapshots
             recovery.Overwrites ? CopyRestores.FindRefusal(owner, replicas, node.Name, bytes)
             : recovery.IsLost ? CopyRestores.FindBetterCopy(owner, replicas)
             : null;
+        refusal ??= recovery.Overwrites ? null : RestoredVolumes.FindOldCopy(owner, node.Name, volumes);
         if (refusal is not null)
             throw new Failure(ExitCode.Refused, $"Nothing was changed. {refusal}");
         var order = new RestoreOrder
@@ -146,7 +151,37 @@ public static class VolumeSnapshots
             throw new Failure(code, $"{cause} {DescribeUnfinished(order, owner, node.Name)}");
         }
 
+        if (replicas is null)
+            await WhenReportedAsync(session, owner, node.Name, cancellationToken);
         return new(new(snapshot, owner, node.Name), result.IsPartial ? ExitCode.No : ExitCode.Ok);
+    }
+
+    // Until then the next command would call the volume missing. The restore has succeeded, whatever this finds.
+    private static async Task WhenReportedAsync(
+        Session session,
+        string owner,
+        string node,
+        CancellationToken cancellationToken
+    )
+    {
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
+        try
+        {
+            for (
+                var watch = Stopwatch.StartNew();
+                watch.Elapsed < ReportLimit;
+                await Task.Delay(LookPeriod, cancellationToken)
+            )
+            {
+                var state = await new PlacementClient(session).GetStateAsync(request, cancellationToken);
+                if (state.Unavailable.Length > 0 || RestoredVolumes.AreReported(owner, node, state.Volumes))
+                    return;
+            }
+        }
+        catch (RpcException)
+        {
+            // As when the leader changes.
+        }
     }
 
     // A restore replaces the whole folder. Who names only a cache must not lose the uploads beside it.

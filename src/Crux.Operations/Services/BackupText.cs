@@ -1,7 +1,6 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Launcher.Disks;
-using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;
@@ -33,13 +32,11 @@ public static class BackupText
             // The node or the leader is of an earlier release.
             return;
         }
-        var lost = state.Parts.Where(part =>
-            part.NodeIsAway && part.Subject[..part.Subject.LastIndexOf('.')] == service
-        );
-        IReadOnlyCollection<VolumeState>? volumes = null;
-        foreach (var part in lost.Where(_ => state.Target is not null).Take(MaxLostShown))
+        if (state.Target is null || state.Parts.FirstOrDefault(part => part.NodeIsAway) is not { } away)
+            return;
+        var volumes = await VolumeNames.ReadAsync(client.Session, away.Subject, client.Cancellation);
+        foreach (var part in LostVolumes.Of(service, state.Parts, volumes).Take(MaxLostShown))
         {
-            volumes ??= await VolumeNames.ReadAsync(client.Session, part.Subject, client.Cancellation);
             // That copy may be newer, and the service's own line offers it.
             if (CopyRestores.FindUsable(CopyRestores.ReplicasOf(part.Subject, volumes)) is not null)
                 continue;

@@ -77,7 +77,9 @@ internal sealed class PsWarnings
             yield return service.Serving >= service.Wanted
                 ? $"{service.Name} has served for under a minute since repeated crashes. {why}"
                 : $"{service.Name} keeps crashing. {why}";
-        if (service.Unplaced > 0)
+        if (service is { Unplaced: 1, Wanted: 1 })
+            yield return $"No node can take {service.Name}. {why}";
+        else if (service.Unplaced > 0)
             yield return $"No node can take {service.Unplaced} of the {wanted} of {service.Name}. {why}";
         else if (service.WaitsFor.Length > 0)
             yield return $"{service.Name} waits for {service.WaitsFor.TrimEnd('.')}. {why}";

@@ -42,6 +42,15 @@ public static class RolloutText
     public static string Brief(ServiceState service) =>
         $"{service.Name} is {service.Rollout.State}: of {service.Rollout.Instances}, {string.Join(", ", RungTitles.Zip(service.Rollout.Rungs, (title, count) => $"{count} {title}"))}";
 
+    /// <summary>A line of progress, with what each rollout waits for.</summary>
+    public static string WithWaits(string progress, IReadOnlyCollection<ServiceState> services)
+    {
+        var waits = services
+            .Where(it => it.Rollout.WaitsFor.Length > 0)
+            .Select(it => services.Count > 1 ? $"{it.Name}: {it.Rollout.WaitsFor}" : it.Rollout.WaitsFor);
+        return string.Join("; ", waits.Prepend(progress));
+    }
+
     /// <summary>A title, a bar for each rung, and what holds the rollout up.</summary>
     public static IEnumerable<string> Ladder(ServiceState service)
     {

@@ -45,7 +45,8 @@ public sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost =
             ),
             [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(
                 ExitCode.Refused,
-                $"{Id} is on {away.Node}, which is away. If that node is gone for good, add --lost."
+                $"{Id} is on {away.Node}, which is away. If that node is gone for good, 'crux volume restore {Id} --lost --to NODE' brings back a snapshot. "
+                    + "To start without the data, add --lost."
             ),
             [{ Path.Length: > 0 } present] when IsLost => throw new Failure(
                 ExitCode.Refused,

@@ -79,7 +79,8 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             return verdict with
             {
                 FailedRun = (failed.Name, failed.Job.Record.Runs[0]),
-                Problem = $"{JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0])} So does the next apply.",
+                Problem =
+                    $"{JobRuns.FailureOf(failed.Name, failed.Job.Record.Runs[0]).TrimEnd('.')}, and so does the next apply.",
             };
         if (FindEndedServer(state) is { } gone)
             return verdict with
@@ -104,7 +105,8 @@ public sealed record WaitVerdict(bool IsDone, string Progress)
             {
                 Crashed = crashed,
                 Problem =
-                    $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'.",
+                    $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. "
+                    + $"See 'crux logs {crashed.Name}'; 'crux restart {crashed.Name}' tries again at once.",
             };
         if (FindStray(state) is { } stray && state.Services.All(service => service.Unplaced == 0))
             return verdict with { MayPass = true, Problem = stray };

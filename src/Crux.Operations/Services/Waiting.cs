@@ -186,15 +186,7 @@ public static class Waiting
             var showsLadders = progress.HasRoomForLines && verdict.HasOwnDeadline && verdict.Rollouts.Count > 0;
             progress.ShowLines(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
             if (!showsLadders)
-                progress.Show(
-                    string.Join(
-                        "; ",
-                        verdict
-                            .Rollouts.Select(service => service.Rollout.WaitsFor)
-                            .Where(text => text.Length > 0)
-                            .Prepend(verdict.Progress)
-                    )
-                );
+                progress.Show(RolloutText.WithWaits(verdict.Progress, verdict.Rollouts));
         }
     }
 

@@ -5,6 +5,9 @@ namespace Crux.Pastiche.Audit;
 /// <summary>What <c>crux status</c> and <c>crux doctor</c> say of the leader's audit.</summary>
 internal static class AuditFindings
 {
+    /// <summary>One missing node of three concerns every file, and the remedy is the same for all.</summary>
+    private const int MaxScarceNamed = 3;
+
     public static Finding NoAnswer { get; } =
         new(
             "files-unchecked",
@@ -20,7 +23,7 @@ internal static class AuditFindings
             yield return new(
                 "file-lost",
                 true,
-                $"No reachable node has the content of {Names(lost)}.",
+                $"No reachable node has the content of {Names(lost, lost.Owners.Count)}.",
                 "Bring back a node that has it, put or publish it again, or delete what names it."
             );
         }
@@ -29,7 +32,7 @@ internal static class AuditFindings
             yield return new(
                 "file-few-copies",
                 true,
-                $"Nodes are missing, so there are too few copies of {Names(scarce)}.",
+                $"Nodes are missing, so some stored images, programs or files have too few copies. They belong to {Names(scarce, MaxScarceNamed)}.",
                 "Bring the nodes back, or add one. See 'crux files ls'."
             );
         }
@@ -44,7 +47,9 @@ internal static class AuditFindings
             );
     }
 
-    private static string Names(AuditedFiles files) =>
-        string.Join(", ", files.Owners)
-        + (files.Count > files.Owners.Count ? $" and {files.Count - files.Owners.Count} more" : "");
+    private static string Names(AuditedFiles files, int most)
+    {
+        var named = files.Owners.Take(most).ToList();
+        return string.Join(", ", named) + (files.Count > named.Count ? $" and {files.Count - named.Count} more" : "");
+    }
 }

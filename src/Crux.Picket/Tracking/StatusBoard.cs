@@ -23,6 +23,9 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter, Time
     private Snapshot? _snapshot;
     private long _publishedAt;
 
+    /// <summary>Watchers must hear of a restored volume at once: proctor calls it missing until the node reports it.</summary>
+    private bool _hasOtherVolumes;
+
     /// <summary>Set while a change waits for its turn to be published.</summary>
     private ITimer? _delayed;
 
@@ -49,6 +52,7 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter, Time
     {
         lock (_gate)
         {
+            _hasOtherVolumes |= !IdsOfVolumes(snapshot).SequenceEqual(IdsOfVolumes(_snapshot));
             _snapshot = snapshot;
             var running = snapshot
                 .Instances.Where(view => view.State.Phase == InstancePhase.Starting)
@@ -135,6 +139,8 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter, Time
         }
     }
 
+    private static IEnumerable<string> IdsOfVolumes(Snapshot? snapshot) => snapshot?.Volumes.Select(it => it.Id) ?? [];
+
     private static string RunId(InstanceView view) => RegistryId.Of(view.State.User, view.State.Runs);
 
     // A program in another language may choose its own id; it is then recognized by its port.
@@ -200,8 +206,9 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter, Time
                 _kernelActions.GetValueOrDefault(status.Id) ?? Enumerable.Empty<KernelAction>()
             );
         var before = _latest.Current;
-        if (!ReferenceEquals(before, NotLoaded) && list.SequenceEqual(before))
+        if (!ReferenceEquals(before, NotLoaded) && list.SequenceEqual(before) && !_hasOtherVolumes)
             return;
+        _hasOtherVolumes = false;
         var phases = before.ToDictionary(it => it.Status.Id, it => it.Status.Phase);
         foreach (
             var status in list.Select(it => it.Status)

@@ -303,7 +303,8 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
         var reply = new IntentReply { Changed = intent.Nodes.ContainsKey(id), Revision = outcome.Revision };
         if (VolumesOn(id, intent) is { Count: > 0 } volumes)
             reply.Warnings.Add(
-                $"These volumes are still bound to the node, so their instances wait: {string.Join(", ", volumes)}. See 'crux volume rm'."
+                $"These volumes are still bound to the node, so their instances wait: {string.Join(", ", volumes)}. "
+                    + VolumeAdvice.ForLost(volumes[0])
             );
         return reply;
     }

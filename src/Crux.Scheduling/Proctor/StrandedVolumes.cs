@@ -27,7 +27,7 @@ internal static class StrandedVolumes
                 Subject = volumes.Key,
                 Text =
                     $"{volumes.Key} has a new identity, and these volumes are bound to its old one: {HoldText.Names(volumes)}.",
-                Advice = $"See 'crux volume ls'. To give one up, run 'crux volume rm {volumes.First()} --lost'.",
+                Advice = $"See 'crux volume ls'. {VolumeAdvice.ForLost(volumes.First())}",
             });
     }
 }

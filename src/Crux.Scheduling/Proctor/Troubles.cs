@@ -39,6 +39,7 @@ internal static class Troubles
         [
             .. ReplicaViews.FindTroubles(snapshot, horde),
             .. horde.Length > 0 ? [] : ReplicaViews.FindOrphans(situation),
+            .. OrphanedVolumes.Find(situation, horde),
             .. reverted,
             .. stale,
             .. deferred,

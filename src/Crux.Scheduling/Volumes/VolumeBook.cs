@@ -305,7 +305,8 @@ public sealed class VolumeBook
             { Created: true } binding when !_paths.ContainsKey((id, node)) && _intent.StoreHold is not null =>
                 $"the volume {id}, which {binding.Node} does not report yet. See 'crux volume ls'",
             { Created: true } binding when !_paths.ContainsKey((id, node)) =>
-                $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
+                $"the volume {id}, which {binding.Node} does not report. If 'crux volume ls' keeps showing it as missing, restore it there, "
+                    + $"or run 'crux volume rm {id}' to start with an empty one",
             _ => null,
         };
 

@@ -31,6 +31,26 @@ public sealed class UpdateWaitTests
             },
         };
 
+    [Fact]
+    public void A_line_about_several_rollouts_says_whose_each_wait_is()
+    {
+        ServiceState[] services =
+        [
+            new()
+            {
+                Name = "web1",
+                Rollout = new() { WaitsFor = "one is starting" },
+            },
+            new()
+            {
+                Name = "worker1",
+                Rollout = new() { WaitsFor = "all serve" },
+            },
+        ];
+
+        Assert.Equal("2 roll; web1: one is starting; worker1: all serve", RolloutText.WithWaits("2 roll", services));
+    }
+
     [Theory]
     [InlineData("stalled", RolloutPhase.Rolling, 2, "is stalled")]
     [InlineData("reverted", RolloutPhase.Reverted, 2, "was reverted")]

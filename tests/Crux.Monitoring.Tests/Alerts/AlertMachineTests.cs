@@ -28,6 +28,17 @@ public sealed class AlertMachineTests
         Assert.Empty(_attempts);
     }
 
+    [Theory]
+    [InlineData(true, "Over: n3 is lost.")]
+    [InlineData(false, "Over: n3 is not back, but the scheduler no longer expects it.")]
+    public void The_end_of_a_lost_node_says_whether_it_was_only_forgotten(bool isBack, string expected)
+    {
+        Run(60, Well with { OutOfView = ["n3"] });
+        Run(100, Well with { IsMember = _ => isBack });
+
+        Assert.StartsWith(expected, _texts[^1]);
+    }
+
     [Fact]
     public void A_process_that_runs_for_a_moment_between_its_crashes_is_told_once()
     {

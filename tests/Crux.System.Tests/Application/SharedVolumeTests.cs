@@ -70,7 +70,11 @@ public sealed class SharedVolumeTests
 
         await site.CutPowerAsync(site.Flock.Nodes.Single(node => node.Name == second));
         await shell.UntilAsync("crux volume ls | grep 'blog.0.files .* unknown'");
-        // That node still has the old copy from before the drain.
+        await shell.UntilAsync("crux why blog-reader 2>&1 | grep 'crux volume restore blog.0 --lost'");
+        Assert.Contains(
+            "old copy",
+            await shell.RunAsync($"crux volume restore blog.files --lost --to {first}", expected: 5)
+        );
         await shell.UntilAsync($"crux volume restore blog.files --lost --overwrite --to {first}");
 
         await shell.UntilAsync($"[ $(crux ps | grep -c '{first} *serving') = 3 ]");

@@ -217,6 +217,7 @@ public sealed class SiteRestoreTests
             await site.RunAsync($"crux volume restore db1.0.data --to {other.Name}", expected: 5)
         );
         await site.RunAsync($"crux volume restore db1.0.data --lost --to {other.Name}");
+        Assert.DoesNotContain("missing", await site.RunAsync("crux volume ls"));
         await DemandRowsAsync(site, other, rows);
     }
 

@@ -87,6 +87,7 @@ internal sealed class SignSource(
                 HasFindings = findings is not null,
                 Warnings = warnings.List(),
                 OutOfView = ListOutOfView(view),
+                IsMember = name => view.Members.Any(it => it.Name == name),
                 Departures = ListExcuses(view, state),
                 ListOf = FindList,
             }

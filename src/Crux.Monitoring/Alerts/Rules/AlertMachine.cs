@@ -107,8 +107,12 @@ public sealed class AlertMachine(AlertLedger ledger)
             var healed = _recovering.GetValueOrDefault(key, unixMs - (long)away.TotalMilliseconds);
             if (alert.HealedUnixMs == 0)
                 SetHealed(alert, Math.Max(healed, alert.RaisedUnixMs));
-            if (!alert.Flaps || away >= FlapClearance)
-                End(alert);
+            if (alert.Flaps && away < FlapClearance)
+                return;
+            // After 'crux node forget', the usual message of the end would say that the machine is back.
+            if (alert.Problem.Kind == AlertKinds.NodeLost && !seen.IsMember(alert.Problem.Subject))
+                alert.Problem.Text = $"{alert.Problem.Subject} is not back, but the scheduler no longer expects it.";
+            End(alert);
             return;
         }
         if (alert.HealedUnixMs > 0)

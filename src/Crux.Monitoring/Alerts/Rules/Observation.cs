@@ -9,6 +9,9 @@ public sealed record Observation(IReadOnlyList<Problem> Problems, bool IsComplet
 
     private readonly Dictionary<string, Problem> _byKey = Problems.ToDictionary(it => it.Key);
 
+    /// <inheritdoc cref="Signs.IsMember"/>
+    public Func<string, bool> IsMember { get; init; } = _ => true;
+
     /// <summary>Null if that problem is not there.</summary>
     public Problem? Find(string key) =>
         _byKey.GetValueOrDefault(key) is { Kind: not AlertKinds.NodeDrained } found ? found : null;

@@ -58,7 +58,7 @@ public static partial class Problems
             signs is { HasFindings: true, NoLeader: null }
             && state is { Unavailable: "", Holding: "" }
             && !named.Exists(it => it.Kind == AlertKinds.NoMajority);
-        return new([.. all.DistinctBy(it => it.Key)], isComplete);
+        return new([.. all.DistinctBy(it => it.Key)], isComplete) { IsMember = signs.IsMember };
     }
 
     /// <summary>The first names, and how many more there are.</summary>

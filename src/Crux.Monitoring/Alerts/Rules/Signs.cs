@@ -24,6 +24,9 @@ public sealed record Signs(PlacementState State)
     /// <summary>The members that are unreachable or have left the view lately, by name.</summary>
     public IReadOnlyCollection<string> OutOfView { get; init; } = [];
 
+    /// <summary>Whether the view has a node of that name.</summary>
+    public Func<string, bool> IsMember { get; init; } = _ => true;
+
     /// <summary>The nodes that said goodbye when they last left, or were shut out, by name.</summary>
     public IReadOnlyDictionary<string, Excuse> Departures { get; init; } = new Dictionary<string, Excuse>();
 
