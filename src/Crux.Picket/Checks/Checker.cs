@@ -46,15 +46,20 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         if (check.MaxFailures > 0)
             result = result with { MaxFailures = check.MaxFailures };
         var hasPassedEarlier = instance.State.PassedRun > 0 && instance.State.PassedRun == instance.State.Runs;
+        var firstPass = hasPassedEarlier ? null : FirstPass.Of(instance.Spec);
         var lastTook = TimeSpan.Zero;
         while (true)
         {
             var began = time.GetTimestamp();
+            // Before the check, which may be answered by a temporary server that ends just then.
+            var listens = firstPass is null || result.HasPassed || MayListen(instance.State.Pid);
             var checking = CheckAsync(instance, result, cancellationToken);
             if (result.IsHealthy && !await EndsInTimeAsync(checking, lastTook, cancellationToken))
                 report(result = result with { IsLate = true });
             var next = await checking;
             lastTook = time.GetElapsedTime(began);
+            if (firstPass is not null && !listens)
+                next = firstPass.Weigh(next, Libc.BootMs);
             if (next.HasPassed && !result.HasPassed && !hasPassedEarlier && check.Kind != CheckKind.None)
                 _ = RecordPassAsync(instance, cancellationToken);
             // It has served before this daemon started, so it is unhealthy and not slow to start.
@@ -69,6 +74,21 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
                 cancellationToken
             );
             retry = result.HasPassed || retry * 1.3 > LongestRetry ? LongestRetry : retry * 1.3;
+        }
+    }
+
+    private static bool MayListen(int pid)
+    {
+        string[] tables = [$"/proc/{pid}/net/tcp", $"/proc/{pid}/net/tcp6"];
+        try
+        {
+            // A kernel without IPv6 lacks the second table. With 'hidepid' both are missing, and the check must decide.
+            return !File.Exists(tables[0])
+                || tables.Where(File.Exists).SelectMany(File.ReadLines).Any(FirstPass.IsOpenListener);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return true;
         }
     }
 
