@@ -44,6 +44,18 @@ public sealed class DemandTests
         Assert.Equal("", await WaitAsync(TimeSpan.Zero));
     }
 
+    [Fact]
+    public void A_failed_wake_is_not_blamed_on_an_instance_that_stopped_when_the_service_fell_asleep()
+    {
+        Backend[] one = [new(new(), new("web1", ""), (_, _) => throw new IOException())];
+        var stopped = new BackendChoice(offered: [], vanished: one, isComplete: true);
+        var offered = new BackendChoice(offered: one, vanished: [], isComplete: true);
+
+        Assert.Equal("Too late.", stopped.JoinProblems("Too late.", "No answer."));
+        Assert.Equal("No answer.", stopped.JoinProblems("", "No answer."));
+        Assert.Equal("Too late. No answer.", offered.JoinProblems("Too late.", "No answer."));
+    }
+
     private ServiceDemand? Take() => _demand.Take("web1", unanswered: 0, hasInstance: true);
 
     private Task<string?> WaitAsync(TimeSpan waited) =>

@@ -87,10 +87,13 @@ internal static class VolumeCommand
 
     private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(VolumesJson.Volume.Of));
 
+    private static bool IsNeeded(VolumesJson.Volume volume) =>
+        volume.State is VolumeStates.InUse or VolumeStates.Asleep;
+
     // Only a named volume has a list of users. Any other belongs to the service in its name.
     private static string UsersOf(VolumesJson.Volume volume) =>
         volume.Users.Count > 0 ? string.Join(", ", volume.Users)
-        : volume.State == VolumeStates.InUse && VolumeId.TryParse(volume.Id, out var id) ? id.Service
+        : IsNeeded(volume) && VolumeId.TryParse(volume.Id, out var id) ? id.Service
         : "-";
 
     private static void Write(Terminal terminal, List<VolumeState> volumes)
@@ -98,7 +101,7 @@ internal static class VolumeCommand
         var table = new TextTable("VOLUME", "NODE", "STATE", "SIZE", "PATH", "USED BY");
         foreach (var it in volumes.Select(VolumesJson.Volume.Of))
         {
-            var state = new Cell(it.State, it.State == VolumeStates.InUse ? Tone.Good : Tone.Warn);
+            var state = new Cell(it.State, IsNeeded(it) ? Tone.Good : Tone.Warn);
             table.Add(
                 new Cell(it.Id, Tone.Strong),
                 it.Node,

@@ -20,6 +20,9 @@ internal sealed class FileLines(Statement statement)
 
     public long BytesLeft { get; private set; } = MaxTotalBytes;
 
+    /// <summary>The content of its files. It may hold secrets.</summary>
+    public List<(Node At, string Text)> Texts { get; } = [];
+
     /// <summary>Null for a file that is too large, or is not UTF-8 text.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
     public static string? ReadText(IProjectFiles files, string path)
@@ -68,6 +71,7 @@ internal sealed class FileLines(Statement statement)
 
     private void Add(Node at, string target, string text, string content, string comment)
     {
+        Texts.Add((at, text));
         LinesLeft--;
         BytesLeft -= Encoding.UTF8.GetByteCount(text);
         if (BytesLeft < 0)

@@ -97,30 +97,11 @@ internal sealed class KhanExtension(
             (first.Is("after") ? statement : statement.Main ?? statement).Clauses.Add(line);
             return;
         }
-        if (first.Is("sleep"))
-            DropNames(statement, item);
         if (!Repeatable.Any(first.Is) && !tokens[1].Is("unhealthy"))
             statement.Lines.RemoveAll(other =>
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
         statement.Add(item, line);
-    }
-
-    // Compose gives each service a name whether or not anybody calls it, and khan lets no service with a name sleep.
-    private void DropNames(Statement statement, Node item)
-    {
-        for (var place = 0; place < statement.Lines.Count; place++)
-        {
-            var line = statement.Lines[place];
-            if (line.Code.Split(' ') is ["join", var network, "as", ..])
-                statement.Lines[place] = line with { Code = $"join {network}" };
-        }
-        if (statements.Count > 1)
-            statement.Note(
-                item,
-                "sleep",
-                $"Only a route wakes it, so the other services can't call it as '{statement.Name}'."
-            );
     }
 
     // In a Compose file, 'ask' names a service as that file does. Any other name is one of another list.

@@ -115,6 +115,7 @@ internal sealed class ProjectTranslator(
         Each(DeployTranslator.Translate);
         Each(new KhanExtension(_statements, project.LeftOut).Translate);
         Each(RouteTranslator.ReplaceWebPorts);
+        Each(new LoadTranslator(_statements.Values).Translate);
         Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
         new ProjectKeys(_log).Check(root);

@@ -38,6 +38,12 @@ internal sealed class BackendChoice(Backend[] offered, Backend[] vanished, bool 
     public Backend? Find(Predicate<Backend> isOwn, long nowMs) =>
         Array.Find(offered, isOwn) is { } own && !own.IsAvoided(nowMs) ? own : null;
 
+    /// <summary>Says why a request for a service that sleeps has failed.</summary>
+    /// <param name="ofWait">From <see cref="Demand.WaitAsync"/>.</param>
+    /// <param name="ofAttempt">Without an offer it is about an instance that stopped when the service fell asleep, and would mislead.</param>
+    public string JoinProblems(string ofWait, string ofAttempt) =>
+        HasOffers || ofWait.Length == 0 ? $"{ofWait} {ofAttempt}".Trim() : ofWait;
+
     private Backend? PickVanished(List<Backend>? tried, long nowMs) =>
         vanished
             .Where(it => !it.IsGone && !it.IsAvoided(nowMs) && tried?.Contains(it) != true)

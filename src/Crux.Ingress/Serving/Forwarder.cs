@@ -64,7 +64,9 @@ internal sealed class Forwarder(IHttpForwarder yarp)
                 }
                 if (context.RequestAborted.IsCancellationRequested)
                     response.StatusCode = ClientLeft;
-                return problem.Length == 0 ? outcome : new(null, 0, $"{problem} {outcome.Problem}".TrimEnd());
+                return problem.Length == 0
+                    ? outcome
+                    : new(null, 0, backends.Choice.JoinProblems(problem, outcome.Problem));
             }
         }
         finally

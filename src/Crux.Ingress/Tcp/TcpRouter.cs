@@ -87,7 +87,7 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
             if (opened.End is not null)
                 return opened;
             if (await backends.Demand.WaitAsync(changed, Stopwatch.GetElapsedTime(began), stopping) is { } problem)
-                return (null, null, $"{problem} {opened.Problem}".Trim());
+                return (null, null, backends.Choice.JoinProblems(problem, opened.Problem));
         }
     }
 

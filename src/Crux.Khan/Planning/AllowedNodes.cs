@@ -54,6 +54,9 @@ internal sealed class AllowedNodes
             _allowed.Or(new BitArray(nodes.Active).Not().And(only));
     }
 
+    /// <summary>No set has a draining node, so that node itself checks what the service needs.</summary>
+    public void AdmitIfDraining(int node, NodeTable nodes) => _allowed[node] |= !nodes.Active[node];
+
     private void Restrict(string rule, BitArray members)
     {
         var before = SetEvaluator.SizeOf(_allowed);

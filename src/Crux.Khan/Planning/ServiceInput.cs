@@ -22,6 +22,9 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>Null if it mounts no named volume, or if those have no node yet.</summary>
     public VolumeHome? Home { get; init; }
 
+    /// <summary>Draining nodes that have its storage, and on which it may start all the same.</summary>
+    public IReadOnlyList<NodeId> DespiteDrain { get; init; } = [];
+
     /// <summary>While its named volumes have no node: gives all services that must run there, itself included.</summary>
     public Func<IReadOnlyList<ServiceInput>>? FindGroup { get; init; }
 

@@ -37,6 +37,8 @@ internal sealed class ServicePlanner
         _allowed = new AllowedNodes(_service, nodes.Count, _sets);
         if (input.Home is { } home)
             _allowed.RestrictTo(home, nodes);
+        foreach (var node in input.DespiteDrain.Where(nodes.Has))
+            _allowed.AdmitIfDraining(nodes.IndexOf(node), nodes);
         _excluded = excluded;
         _occupancy = new Occupancy(_service, nodes, _sets, excluded);
         _choice = new NodeChoice(

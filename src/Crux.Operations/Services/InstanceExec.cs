@@ -67,6 +67,8 @@ public static class InstanceExec
         // The id is what gets signed, so it is checked here, whatever the node says of it.
         var prefix =
             $"{client.Node.Qualify(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
+        if (state.Services is [{ Load.Asleep: true }] && state.Instances.Count == 0)
+            throw new Failure(ExitCode.No, $"'{service}' is asleep. A request through its route wakes it.");
         return PlacementText
             .InOrder(state.Instances)
             .Where(it => wantedId.Length == 0 || it.Status.Id == wantedId)

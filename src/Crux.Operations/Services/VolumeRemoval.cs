@@ -43,6 +43,10 @@ public sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost =
                 ExitCode.Refused,
                 $"An instance uses {Id}. Stop it first, by changing or deleting its list."
             ),
+            [{ State: VolumeStates.Asleep }] => throw new Failure(
+                ExitCode.Refused,
+                $"The service that uses {Id} is only asleep. Stop it first, by changing or deleting its list."
+            ),
             [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(
                 ExitCode.Refused,
                 $"{Id} is on {away.Node}, which is away. If that node is gone for good, 'crux volume restore {Id} --lost --to NODE' brings back a snapshot. "

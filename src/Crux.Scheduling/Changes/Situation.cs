@@ -192,7 +192,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
         };
-        return named.Restrict(input);
+        input = named.Restrict(input);
+        var isWaking = service.Statement.Sleeps && instances.Count == 0;
+        return isWaking ? input with { DespiteDrain = ListDrainedHomes(input) } : input;
     }
 
     /// <summary>A statement with the nodes and the quota of its horde.</summary>
@@ -211,6 +213,13 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         service.List == TriedList?.Name ? TriedList : Intent.Lists.GetValueOrDefault(service.List);
 
     private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;
+
+    // A drain leaves an instance running where its storage is, so one that was asleep must be able to wake there.
+    private List<NodeId> ListDrainedHomes(ServiceInput input)
+    {
+        var homes = input.Home is { } home ? [home.Node] : input.Bound.Select(it => (NodeId?)it.Slot.Node);
+        return [.. homes.OfType<NodeId>().Where(Intent.Drains.ContainsKey)];
+    }
 
     // An instance that had its port before the ingress came keeps its node.
     private IEnumerable<(NodeId Node, string Reason)> ListIngressNodes(

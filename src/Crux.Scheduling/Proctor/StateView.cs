@@ -87,6 +87,7 @@ public static class StateView
             {
                 var id = VolumeId.TryParse(volume.Id, out var parsed) ? parsed : default;
                 AddUsers(volume, id, situation.Catalog);
+                SleepingVolumes.Mark(volume, situation.Catalog);
                 if (volume.State != VolumeStates.Orphaned)
                     volume.Replicas = ReplicaViews.Describe(id.Owner, snapshot);
                 var own = FindWaitOfMove(id.Owner, volume.Move?.Record, snapshot);
@@ -99,7 +100,10 @@ public static class StateView
             }
         }
         foreach (var mount in MountRecords.Describe(situation.Intent, situation.Book))
+        {
+            SleepingVolumes.Mark(mount, situation.Catalog);
             yield return mount;
+        }
     }
 
     private static void AddUsers(VolumeState volume, VolumeId id, Catalog catalog)

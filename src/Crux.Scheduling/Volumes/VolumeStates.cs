@@ -7,6 +7,9 @@ public static class VolumeStates
     public const string InUse = "in-use",
         Unused = "unused";
 
+    /// <summary>No instance has it, and the next request starts one that does.</summary>
+    public const string Asleep = "asleep";
+
     /// <summary>It has a node, which has not created it yet.</summary>
     public const string Pending = "pending";
 

@@ -36,6 +36,14 @@ public sealed class VolumeRemovalTests
     }
 
     [Fact]
+    public void The_volume_of_a_sleeping_service_is_refused()
+    {
+        var volume = new VolumeState(_orphan) { State = VolumeStates.Asleep };
+
+        Assert.Contains("only asleep", Assert.Throws<Failure>(() => new VolumeRemoval(Id).Choose([volume])).Message);
+    }
+
+    [Fact]
     public void An_orphan_takes_the_place_of_a_removed_volume_only_on_request()
     {
         VolumeState[] volumes =

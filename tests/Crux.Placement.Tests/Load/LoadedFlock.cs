@@ -31,13 +31,14 @@ internal sealed class LoadedFlock
     /// <summary>The nodes that report no measurements.</summary>
     public HashSet<SimulatedNode> Silent { get; } = [];
 
-    public ServiceState Web =>
-        StateView.Of(Flock.Proctor.Snapshot with { Load = Flock.Proctor.Load }, new() { Service = "web1" }).Services[0];
+    public ServiceState Web => StateView.Of(Snapshot, new() { Service = "web1" }).Services[0];
 
     public int Serving => Flock.Serving("web1");
 
-    public List<Trouble> Troubles =>
-        [.. StateView.Of(Flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles];
+    public List<Trouble> Troubles => [.. StateView.Of(Snapshot, new() { IncludeTroubles = true }).Troubles];
+
+    /// <summary>As the driver reads it: measurements are newer than the last plan.</summary>
+    private ProctorSnapshot Snapshot => Flock.Proctor.Snapshot with { Load = Flock.Proctor.Load };
 
     public static string ListOf(string limits, string lines) =>
         $"ingress on name == \"n1\"\nrun web1 {limits} {{\nport http\nroute \"shop.example\"\nwatch 0s\n{lines}\n}}";

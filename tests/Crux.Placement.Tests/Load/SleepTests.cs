@@ -1,6 +1,7 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests.Load;
 
@@ -8,6 +9,9 @@ namespace Crux.Placement.Tests.Load;
 public sealed class SleepTests
 {
     private const string Sleeps = "sleep after 10s";
+
+    /// <summary>It ends the service's block, and leaves that of the volume to be ended.</summary>
+    private const string Named = "mount files\n}\nvolume files {\nsnapshot never";
 
     [Theory]
     [InlineData("", "", 1)]
@@ -85,6 +89,44 @@ public sealed class SleepTests
         site.Flock.Run(60);
 
         Assert.Equal(1, site.Serving);
+    }
+
+    [Theory]
+    [InlineData("", "volume data")]
+    [InlineData("x2", "volume data")]
+    [InlineData("", Named)]
+    public void It_wakes_where_its_volume_is_although_that_node_was_drained_meanwhile(string limits, string lines)
+    {
+        var site = Asleep(limits, lines);
+        foreach (var node in site.Flock.Nodes.Where(node => node.Volumes.Count > 0))
+            site.Flock.Write(Intent.IntentKeys.Drains + node.Id, System.Text.Encoding.UTF8.GetBytes(node.Name));
+        site.Flock.Run(5);
+        Assert.True(site.Web.Load.Asleep);
+
+        site.Open = 1;
+        site.Flock.Run(3);
+        var pids = site.Flock.Pids("web1");
+        site.Flock.Run(30);
+
+        Assert.Equal(limits == "" ? 1 : 2, site.Serving);
+        Assert.Equal(pids, site.Flock.Pids("web1"));
+        Assert.Equal("", site.Flock.Proctor.Intent.Counts["web1"].WakeProblem);
+    }
+
+    [Theory]
+    [InlineData("volume data")]
+    [InlineData(Named)]
+    public void Its_volume_is_unused_only_when_no_request_would_start_it(string lines)
+    {
+        var site = Asleep("", lines);
+        Assert.Equal("asleep", StateOfVolume());
+
+        site.Flock.Apply(LoadedFlock.ListOf("x0", $"{Sleeps}\n{lines}"));
+        site.Flock.Run(5);
+        Assert.Equal("unused", StateOfVolume());
+
+        string StateOfVolume() =>
+            Assert.Single(StateView.Of(site.Flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes).State;
     }
 
     [Fact]
