@@ -6,4 +6,9 @@ namespace Crux.Operations.Services;
 /// <param name="Warnings">The caller adds them, as it does to every answer.</param>
 /// <param name="Asleep">The services that a request would start.</param>
 [AnswerOf("ps")]
-public sealed record PsJson(List<InstanceJson> Instances, bool Complete, [property: JsonIgnore] List<string> Warnings, List<string> Asleep);
+public sealed record PsJson(
+    List<InstanceJson> Instances,
+    bool Complete,
+    [property: JsonIgnore] List<string> Warnings,
+    List<string> Asleep
+);

@@ -14,7 +14,7 @@ internal sealed class LoadedFlock
     /// <param name="limits">The rest of the first line of web1.</param>
     public LoadedFlock(string limits, string lines, int nodes = 3)
     {
-        Flock = new(nodes);
+        Flock = SimulatedContainers.NewFlock(nodes);
         Flock.Invariant = Measure;
         Flock.Apply(ListOf(limits, lines));
         Flock.RunUntil("done");

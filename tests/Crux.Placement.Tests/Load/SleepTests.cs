@@ -1,3 +1,4 @@
+using System.Text;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
@@ -99,7 +100,7 @@ public sealed class SleepTests
     {
         var site = Asleep(limits, lines);
         foreach (var node in site.Flock.Nodes.Where(node => node.Volumes.Count > 0))
-            site.Flock.Write(Intent.IntentKeys.Drains + node.Id, System.Text.Encoding.UTF8.GetBytes(node.Name));
+            site.Flock.Write(Intent.IntentKeys.Drains + node.Id, Encoding.UTF8.GetBytes(node.Name));
         site.Flock.Run(5);
         Assert.True(site.Web.Load.Asleep);
 
