@@ -8,7 +8,7 @@ namespace Crux.System.Tests.Application;
 /// <summary>Follows the guide to a whole application on three nodes, with nginx, Python, PostgreSQL and Redis, while customers place orders.</summary>
 public sealed class ShopGuideTests
 {
-    private const string Page = "docs/guides/application.md";
+    internal const string Page = "docs/guides/application.md";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

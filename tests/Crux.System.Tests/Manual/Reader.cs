@@ -10,11 +10,13 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
     private const string Registry = "10.77.0.1:5000";
 
     /// <summary>The prompts, in the order of the lab's hosts.</summary>
-    public static readonly string[] Machines = ["node1", "node2", "node3", "ci", "laptop"];
+    public static readonly string[] Machines = ["node1", "node2", "node3", "ci", "laptop", "west"];
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(500);
 
     private static readonly string Script = Path.Combine(Programs.Root, "tests/Crux.System.Tests/Manual/machine.sh");
+
+    private static readonly string Premises = Path.Combine(Path.GetDirectoryName(Script)!, "premises.sh");
 
     /// <summary>All that was typed and printed. Copy from it when a message has changed.</summary>
     private static readonly string Transcript = Path.Combine(Programs.Root, "artifacts/test/manual.txt");
@@ -49,44 +51,17 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
     public async Task FollowAsync(string page, string? until = null)
     {
         var text = await File.ReadAllTextAsync(Path.Combine(Programs.Root, page), Cancel);
-        var steps = PageStep.Read(text.Split(until)[0]);
-        Assert.NotEmpty(steps);
-        foreach (var step in steps)
+        Assert.NotEmpty(PageStep.Read(text));
+        string? lastMachine = null;
+        foreach (var section in text.Split(until)[0].Split("\n##"))
         {
-            var output = "";
-            try
-            {
-                if (step.MayRepeat)
-                    await Eventually.HoldsAsync(RunningFlock.Limit, LookAsync, Cancel);
-                else if (await TypeAsync() is { } problem)
-                    Assert.Fail(problem);
-            }
-            finally
-            {
-                await File.AppendAllTextAsync(
-                    Transcript,
-                    $"{step.Machine}$ {step.Command}\n{output}",
-                    CancellationToken.None
-                );
-            }
-
-            async Task<string?> TypeAsync()
-            {
-                (var code, output) = await RunAsync(step.Machine, step.Command);
-                var problem =
-                    code != 0 != step.Fails ? $"Its exit code is {code}"
-                    : step.MissingIn(output) is { } line ? $"It did not print '{line}'"
-                    : null;
-                return problem is null ? null : $"{page}: {step.Machine}$ {step.Command}\n{problem}:\n{output}";
-            }
-
-            async Task<string?> LookAsync()
-            {
-                var problem = await TypeAsync();
-                if (problem is not null)
-                    await Task.Delay(LookPeriod, Cancel);
-                return problem;
-            }
+            var steps = PageStep.Read(section, lastMachine);
+            lastMachine = steps.LastOrDefault()?.Machine ?? lastMachine;
+            var heading = section.Split('\n')[0].TrimStart('#', ' ');
+            if (steps.Count > 0)
+                await DemandAsync("node1", $". {Quote(Premises)} {Quote($"{page}: {heading}")}");
+            foreach (var step in steps)
+                await FollowAsync(page, step);
         }
     }
 
@@ -110,6 +85,70 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
         var (code, output) = await RunAsync(machine, command);
         Assert.True(code == 0, $"{machine}$ {command}\n{output}");
         return output;
+    }
+
+    private static string Quote(string word) => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private async Task FollowAsync(string page, PageStep step)
+    {
+        var output = "";
+        try
+        {
+            if (step.IsEndless)
+                await WatchAsync();
+            else if (step.MayRepeat)
+                await Eventually.HoldsAsync(RunningFlock.Limit, LookAsync, Cancel);
+            else if (await TypeAsync() is { } problem)
+                Assert.Fail(problem);
+        }
+        finally
+        {
+            await File.AppendAllTextAsync(
+                Transcript,
+                $"{step.Machine}$ {step.Command}\n{output}",
+                CancellationToken.None
+            );
+        }
+
+        string? Explain(string? problem) =>
+            problem is null ? null : $"{page}: {step.Machine}$ {step.Command}\n{problem}:\n{output}";
+
+        string? FindMissing() => step.MissingIn(output) is { } line ? $"It did not print '{line}'" : null;
+
+        async Task<string?> TypeAsync()
+        {
+            // At a terminal the reader leaves the shell at once.
+            var command = step.NeedsTerminal
+                ? $"set +o pipefail; while echo exit; do sleep 1; done | script -qec {Quote(step.Command)} /dev/null"
+                : step.Command;
+            (var code, output) = await RunAsync(step.Machine, command);
+            return Explain(code != 0 != step.Fails ? $"Its exit code is {code}" : FindMissing());
+        }
+
+        async Task<string?> LookAsync()
+        {
+            var problem = await TypeAsync();
+            if (problem is not null)
+                await Task.Delay(LookPeriod, Cancel);
+            return problem;
+        }
+
+        async Task WatchAsync()
+        {
+            var shell = Start(step.Machine, $"exec {step.Command}");
+            await Eventually.HoldsAsync(
+                RunningFlock.Limit,
+                () =>
+                {
+                    output = shell.Out;
+                    return Explain(FindMissing());
+                },
+                Cancel
+            );
+            Assert.False(shell.HasExited, Explain("It ended by itself"));
+            shell.Signal(LabSignal.Terminate);
+            await shell.WaitForExitAsync(RunningFlock.Limit, Cancel);
+        }
     }
 
     private async Task<(int Code, string Output)> RunAsync(string machine, string command)
@@ -140,6 +179,7 @@ internal sealed class Reader(NetLab lab) : IAsyncDisposable
             $"REGISTRY={Registry}",
             $"REPOSITORY={Programs.Root}",
             $"REAL_FULCRUM={Programs.Fulcrum}",
+            $"LIBRARY_SERVICE={Programs.Load}",
             $"REAL_CRUX={Programs.CruxCli}",
             $"REAL_DOTNET={Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory())}",
             "DOTNET_ROOT=/run/dotnet",

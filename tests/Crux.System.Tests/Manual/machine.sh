@@ -41,12 +41,23 @@ install_crux() {
     share "$LAB/backups" /var/lib/crux-backups
 }
 
+# The launcher and the instances stay.
+stop() {
+    [ -e /run/fulcrum.pid ] || return 0
+    local daemon
+    daemon=$(cat /run/fulcrum.pid)
+    kill "$daemon"
+    while ps -o stat= -p "$daemon" | grep -q '^[^Z]'; do sleep 0.1; done
+}
+
 # What fulcrum-launcher.service and fulcrum.service do.
 start() {
     ip link set eth0 up
     cat /proc/sys/kernel/random/uuid >"$host/boot_id"
     install -d -o crux -g crux /run/crux
-    setsid fulcrum launcher --folder /var/lib/crux-launcher --user crux >>"$host/launcher.log" 2>&1 </dev/null &
+    if [ ! -e /run/fulcrum.pid ]; then
+        setsid fulcrum launcher --folder /var/lib/crux-launcher --user crux >>"$host/launcher.log" 2>&1 </dev/null &
+    fi
     CRUX__LAUNCHER=/var/lib/crux-launcher setsid env -u CRUX__OPERATOR_KEY --chdir /etc/crux \
         setpriv --reuid crux --regid crux --init-groups fulcrum run >>"$host/fulcrum.log" 2>&1 </dev/null &
     echo $! >/run/fulcrum.pid
@@ -59,7 +70,8 @@ start() {
 power_off() {
     [ -e /run/fulcrum.pid ] || return 0
     ip link set eth0 down
-    kill -KILL "$(cat /run/fulcrum.pid)" || true
+    # The whole group, because a published build is a child of the installed one.
+    kill -KILL -- "-$(cat /run/fulcrum.pid)" || true
     rm /run/fulcrum.pid
     fulcrum launcher --folder /var/lib/crux-launcher --stop-all >/dev/null
 }
@@ -73,10 +85,11 @@ case "$(basename "$0") $*" in
 "apt install "*) install_crux ;;
 "systemctl --quiet is-active fulcrum") [ -e /run/fulcrum.pid ] ;;
 "systemctl --quiet enable fulcrum") ;;
-"systemctl restart fulcrum") start ;;
+"systemctl daemon-reload") ;;
+"systemctl restart fulcrum") stop; start ;;
 "podman build "*) ;;
 "podman save "*) skopeo copy -q "oci:$LAB/python" "docker-archive:$3" ;;
-"scp "*) target=${*: -1}; cp -pr "${@:1:$#-1}" "$LAB/$(sed 's/^ci$/node4/; s/^laptop$/node5/' <<<"${target%:}")/home/" ;;
+"scp "*) target=${*: -1}; cp -pr "${@:1:$#-1}" "$LAB/$(sed 's/^ci$/node4/; s/^laptop$/node5/; s/^west$/node6/' <<<"${target%:}")/home/" ;;
 "ssh "*reboot* | "ssh "*"shutdown -r"*) on "$1" '/run/bin/poweroff -f && /run/bin/systemctl restart fulcrum' ;;
 "ssh "*" cat /proc/sys/kernel/random/boot_id") cat "$LAB/$1/boot_id" ;;
 "ssh "*"boot_id && crux boot") on "$1" "${2/\/proc\/sys\/kernel\/random/$LAB/$1}" ;;
