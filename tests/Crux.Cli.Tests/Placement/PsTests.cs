@@ -80,7 +80,7 @@ public sealed class PsTests
         var run = await node.RunAsync("ps --json");
 
         Assert.Single(LinesOf(run));
-        Assert.Equal(["instances", "complete", "warnings", "asleep"], run.Json.EnumerateObject().Select(it => it.Name));
+        Assert.Equal(["instances", "complete", "asleep", "warnings"], run.Json.EnumerateObject().Select(it => it.Name));
         Assert.Equal(
             node.State.Instances.Select(it => it.Status.Id),
             run.Json.GetProperty("instances").EnumerateArray().Select(it => it.GetProperty("id").GetString())

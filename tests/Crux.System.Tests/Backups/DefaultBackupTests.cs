@@ -123,7 +123,6 @@ public sealed class DefaultBackupTests
         );
         await shell.RunAsync("crux volume restore shop-named.0 --overwrite");
         await shell.RunAsync("crux volume restore shop-named.0 --as drill1.0; crux volume rm drill1.0.data");
-        await Task.Delay(TimeSpan.FromSeconds(3), TestContext.Current.CancellationToken);
         Assert.DoesNotContain("drill1", await shell.RunAsync("crux volume ls"));
         Assert.Contains(
             "lacks 1 of the entries",
