@@ -330,18 +330,18 @@ public sealed record ListedService
         spec.StopFirst = Statement.StopsFirst;
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
-        if (Statement.Sleeps)
-            AddSleepDefaults(spec);
+        // Without this, an instance with a volume would not wait for a slow request that came as it fell asleep.
+        if (Statement.Sleeps && !spec.HasDrainWithinMs)
+            spec.DrainWithinMs = spec.StopWithinMs;
+        if (Statement.FollowsLoad && Statement.Program.Routes.Count > 0)
+            AddRouteCheck(spec);
         if (spec.Check is { PeriodMs: 0 })
             spec.Check.PeriodMs = DefaultCheckPeriodMs;
         return spec;
     }
 
-    private void AddSleepDefaults(InstanceSpec spec)
+    private void AddRouteCheck(InstanceSpec spec)
     {
-        // Without this, an instance with a volume would not wait for a slow request that came as it fell asleep.
-        if (!spec.HasDrainWithinMs)
-            spec.DrainWithinMs = spec.StopWithinMs;
         // Without a check it would serve after one second, however much sooner or later it listens.
         if (Statement.Program.Container.HasImageCheck is not null)
             return;

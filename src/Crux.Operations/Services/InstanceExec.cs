@@ -68,7 +68,7 @@ public static class InstanceExec
         var prefix =
             $"{client.Node.Qualify(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
         if (state.Services is [{ Load.Asleep: true }] && state.Instances.Count == 0)
-            throw new Failure(ExitCode.No, $"'{service}' is asleep. A request through its route wakes it.");
+            throw new Failure(ExitCode.No, $"'{service}' is asleep. Send a request through its route, and try again.");
         return PlacementText
             .InOrder(state.Instances)
             .Where(it => wantedId.Length == 0 || it.Status.Id == wantedId)

@@ -122,7 +122,7 @@ public sealed class DefaultBackupTests
             Unwrap(await shell.RunAsync("crux volume restore shop-bound.0", expected: 5))
         );
         await shell.RunAsync("crux volume restore shop-named.0 --overwrite");
-        await shell.RunAsync("crux volume restore shop-named.0 --as drill1.0; crux volume rm drill1.0.data");
+        await shell.RunAsync("crux volume restore shop-named.0 --as drill1.0; crux volume rm drill1.0.rows");
         Assert.DoesNotContain("drill1", await shell.RunAsync("crux volume ls"));
         Assert.Contains(
             "lacks 1 of the entries",
