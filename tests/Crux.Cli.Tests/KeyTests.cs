@@ -229,7 +229,7 @@ public sealed class KeyTests
 
         var run = await node.RunAsync("node", "admission", "approve", "--expect", "3", "--operator-key", key);
         Assert.Equal((ExitCode.Ok, ""), (run.Code, run.Error));
-        Assert.Contains("The 3 members are named.", run.Out, StringComparison.Ordinal);
+        Assert.Contains("The 3 present members stay", run.Out, StringComparison.Ordinal);
         Assert.Equal([OrderKind.Admission, OrderKind.Members], node.Desk.Orders.Select(order => order.Kind));
         Assert.Equal(MemberRoll.Write(node.Desk.Orders[0].Sequence, [StaticNode.Id(1), StaticNode.Id(2), StaticNode.Id(10)])[0], node.Desk.Orders[1].Payload.ToArray());
         node.Desk.Orders.ForEach(node.Audit.Note);

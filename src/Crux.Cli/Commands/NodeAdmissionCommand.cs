@@ -32,6 +32,6 @@ internal static class NodeAdmissionCommand
     private static void Write(Terminal terminal, AdmissionRequest request, OrderJson order)
     {
         if (request.Expected is { } expected)
-            terminal.Out.WriteLine($"The {expected} members are named.");
+            terminal.Out.WriteLine($"The {expected} present members stay, and any other machine needs approval.");
     }
 }

@@ -82,8 +82,8 @@ internal static class OperatorCommand
 
     private static void WriteAdded(Terminal terminal, NewOperator request, ChangedRoster changed)
     {
-        var ((sequence, name, role, made, _), after, spread) = changed;
-                terminal.Out.WriteLine($"Operator '{name}' has the role '{role}': order {sequence}, {spread}.");
+        var ((_, name, role, made, _), after, spread) = changed;
+                terminal.Out.WriteLine($"Operator '{name}' has the role '{role}'; {spread}.");
                 terminal.Out.WriteLine($"Operators now: {after}.");
                 if (made is not null)
                     Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over securely, and keep no copy.");
@@ -91,8 +91,8 @@ internal static class OperatorCommand
 
     private static void WriteRemoved(Terminal terminal, string name, ChangedRoster changed)
     {
-        var (change, after, spread) = changed;
-                terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {change.Sequence}, {spread}.");
+        var (_, after, spread) = changed;
+                terminal.Out.WriteLine($"Operator '{name}' may give no more orders; {spread}.");
                 terminal.Out.WriteLine($"Operators now: {after}.");
     }
 

@@ -47,8 +47,8 @@ public static class Scaling
         if (reply.Changed)
         {
             reply.Warnings.Add(
-                $"The applied list '{list.Name}' now differs from its file, and applying that file sets the count back. "
-                    + $"Change the file too; 'crux lists {list.Name}' prints the applied text."
+                $"This does not change the file of '{list.Name}', and applying that sets the file's count. "
+                    + $"Keep the two alike; 'crux lists {list.Name}' prints the applied text."
             );
         }
         var done = $"{service} is set to {PlacementText.Count(wanted, "instance")}.";

@@ -16,10 +16,10 @@ public static class RolloutText
 
     private static readonly string[] RungTitles =
     [
-        "held",
+        "fetched",
         "started",
         "serving",
-        "preferred",
+        "active",
         "old drained",
         "old gone",
     ];

@@ -10,6 +10,9 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
 {
     private readonly Dictionary<string, long> _numbers = [];
 
+    // The instances that waited for a restart at the first look, each with its restarts so far.
+    private HashSet<(string Id, long Restarts)>? _earlierCrashes;
+
     /// <summary>For the one service that the state has.</summary>
     public WaitVerdict OfUpdate(PlacementState state)
     {
@@ -54,7 +57,7 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
             || (verdict is { Problem: null } or { MayPass: true } && WaitVerdict.FindFailedJob(state) is not null)
         )
             verdict = WaitVerdict.OfServices(state, expected);
-        return verdict.AwaitCopies(state) with { Rollouts = Awaited(state) };
+        return ForgiveEarlierCrash(verdict, state).AwaitCopies(state) with { Rollouts = Awaited(state) };
     }
 
     /// <summary>For the one service whose count was changed. During its rollout, instances of both versions count.</summary>
@@ -98,6 +101,18 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         service.Rollout is { State: RolloutStates.Stalled } rollout
             ? $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'."
             : null;
+
+    // The operator may have removed its cause since, so only the next start tells.
+    private WaitVerdict ForgiveEarlierCrash(WaitVerdict verdict, PlacementState state)
+    {
+        _earlierCrashes ??= [.. state.Instances.Where(it => it.State == InstanceStates.Backoff).Select(CrashOf)];
+        if (verdict.Crashed is not { State: InstanceStates.Backoff } crashed || !_earlierCrashes.Contains(CrashOf(crashed)))
+            return verdict;
+        var progress = $"{verdict.Progress}; {PlacementText.Label(crashed)} has crashed before, and starts again soon";
+        return verdict with { Crashed = null, Problem = null, Progress = progress };
+
+        static (string, long) CrashOf(InstanceState instance) => (instance.Status.Id, instance.Status.Restarts);
+    }
 
     private List<ServiceState> Awaited(PlacementState state) =>
         [

@@ -64,7 +64,7 @@ public static class ServiceChanges
                 moved.UnionWith(leaving);
                 return new WaitVerdict(
                     !state.Rebalancing && leaving.Count == 0,
-                    $"{PlacementText.Count(moved.Count - leaving.Count, "instance")} seen to move, {leaving.Count} moving"
+                    $"{PlacementText.Count(moved.Count - leaving.Count, "instance")} moved, {leaving.Count} moving"
                 );
             },
             cancellationToken

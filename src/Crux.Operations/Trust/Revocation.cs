@@ -45,7 +45,7 @@ public static class Revocation
             );
         else if (keys.MembersNamed)
             session.Warn(
-                "Admission is by approval, and the members are named: the machine cannot have added other identities. Invalidate its flock file with 'crux secret replace --out NEW.flock'."
+                "Each member needs approval, so the machine cannot have added other identities. Invalidate its flock file with 'crux secret replace --out NEW.flock'."
             );
         else
             session.Warn(

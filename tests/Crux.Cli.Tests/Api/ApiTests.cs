@@ -56,7 +56,7 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await api.AskAsync(
             "POST services/plan1/scale",
             new { count = 3, ifPlan = scaling },
-            part: "now differs from its file"
+            part: "does not change the file"
         );
         await api.AskAsync(
             "POST services/plan1/scale",
@@ -104,7 +104,7 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         await api.AskAsync("POST lists/data/plan", renamed, part: "would start without the volume data1.0.files");
         await api.AskAsync("PUT lists/data", renamed, 409, "add --switch-volumes");
         await api.AskAsync("PUT lists/data", new { renamed.source, switchVolumes = true });
-        await api.AskAsync("POST services/data1/scale", new { count = 3 }, part: "now differs from its file");
+        await api.AskAsync("POST services/data1/scale", new { count = 3 }, part: "does not change the file");
     }
 
     [Fact]

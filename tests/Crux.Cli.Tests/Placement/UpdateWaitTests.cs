@@ -75,6 +75,27 @@ public sealed class UpdateWaitTests
         Assert.True(wait.OfUpdate(StateOf("done", RolloutPhase.Done)).IsDone);
     }
 
+    [Fact]
+    public void An_apply_waits_for_the_next_start_of_an_instance_that_had_crashed_before_it()
+    {
+        var wait = new RolloutWait(isRevertWanted: false);
+
+        Assert.True(wait.OfList(Crashed(restarts: 4), 1) is { IsDone: false, Problem: null });
+        Assert.Contains("has crashed before", wait.OfList(Crashed(restarts: 4), 1).Progress);
+        Assert.Contains("does not stay up", wait.OfList(Crashed(restarts: 5), 1).Problem);
+
+        static PlacementState Crashed(int restarts)
+        {
+            var instance = new InstanceState
+            {
+                Name = "web1",
+                State = InstanceStates.Backoff,
+                Status = new() { Id = "a", Instance = "web1_1", Restarts = restarts },
+            };
+            return new() { Services = { new ServiceState { Name = "web1", Wanted = 1 } }, Instances = { instance } };
+        }
+    }
+
     [Theory]
     [InlineData("before", false)]
     [InlineData("after", true)]

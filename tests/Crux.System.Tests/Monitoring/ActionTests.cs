@@ -134,7 +134,7 @@ public sealed class ActionTests
             @"web1 1 to start - run web1 x2 \{ \+ run web1 x3 \{ start web1.2 on node.*will differ from its file.*Signed as root"
         );
         await DashboardRun.LookAsync(dashboard.Page, "scale");
-        await dashboard.ConfirmAsync("Scale", "web1 is set to 3 instances.*now differs from its file");
+        await dashboard.ConfirmAsync("Scale", "web1 is set to 3 instances.*does not change the file");
         await dashboard.ShowsAsync("Ready 3 of 3");
         var scaled = (await flock.PsAsync("web1")).Select(it => it.Pid).ToHashSet();
         Assert.Subset(scaled, before.Select(it => it.Pid).ToHashSet());
