@@ -5,14 +5,15 @@ readonly host_address=10.77.0.1 guest_address=10.77.0.2
 # Emulation is slow, and slower on a busy host. These limits only end a test that hangs.
 readonly boot_seconds=600 step_seconds=900
 
-make_machine() {
+connect_machine() {
     ip link set lo up
     ip tuntap add tap0 mode tap
     ip address add "$host_address/24" dev tap0
     ip link set tap0 up
-    cp --sparse=always "$root/disk.raw" "$work/disk.raw"
     ssh-keygen -q -t ed25519 -N '' -C test -f "$work/key"
 }
+
+make_disk() { cp --sparse=always "$root/disk.raw" "$work/disk.raw"; }
 
 # Runs a command in the machine.
 guest() {

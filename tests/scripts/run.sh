@@ -6,7 +6,9 @@ active=()
 
 # Usage: start PROJECT [COMMAND...], where the tests run under that command.
 start() {
-    local project=$1 limit=${CRUX_TEST_TIMEOUT:-$((CRUX_TEST_LONG ? 2400 : 1500))} settings=() options=()
+    local project=$1 limit=${CRUX_TEST_TIMEOUT:-$((CRUX_TEST_LONG ? 2400 : 1500))} settings=()
+    # tests/machine starts those.
+    local options=(-trait- Needs=Machine)
     shift
     # They run under a command only to get a lower priority.
     [ $# -eq 0 ] || limit=$((2 * limit))

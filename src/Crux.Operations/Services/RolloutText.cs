@@ -16,7 +16,7 @@ public static class RolloutText
 
     private static readonly string[] RungTitles =
     [
-        "fetched",
+        "delivered",
         "started",
         "serving",
         "active",

@@ -32,14 +32,14 @@ internal static class TutorialImages
         );
     }
 
-    /// <summary>What the tutorial's Dockerfile builds: Python with psycopg2.</summary>
+    /// <summary>Python with psycopg2, so its <c>pip</c> has nothing to do.</summary>
     public static TestImage Python(string folder)
     {
         return new(
             folder,
             """{"Cmd":["python"],"Env":["PATH=/usr/bin:/bin"]}""",
             [
-                [.. DebianImages.PythonFiles()],
+                [.. DebianImages.PythonFiles(), "usr/bin/pip = #!/bin/sh"],
             ]
         );
     }
