@@ -40,7 +40,7 @@ public sealed class Dialer(
                 route,
                 entry => _gone.ContainsKey((entry.Node, entry.Id)),
                 Random.Shared,
-                Libc.BootMs
+                () => Libc.BootMs
             )
         )
         {

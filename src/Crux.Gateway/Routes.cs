@@ -12,9 +12,6 @@ public static class Routes
     /// <summary>A node uses so many instances of a service, and so many more on trial. Each node picks others among equals.</summary>
     private const int MaxEntries = 32;
 
-    /// <summary>Of the registered instances, and again of the vanished ones.</summary>
-    private const int MaxAttempts = 4;
-
     /// <summary>For the daemon: the route for what reeve answers.</summary>
     public static Route Of(string horde, string service, ReeveAnswer answer, NodeId self)
     {
@@ -57,9 +54,10 @@ public static class Routes
         Route route,
         Predicate<RouteEntry> isGone,
         Random random,
-        long nowMs
+        Func<long> clockMs
     )
     {
+        var nowMs = clockMs();
         var draw = random.NextDouble();
         var chosen = route.Entries.FirstOrDefault(entry => entry.Share > 0 && (draw -= entry.Share) < 0);
         var offered = route.Entries.OrderBy(entry =>
@@ -69,7 +67,9 @@ public static class Routes
         var vanished = route
             .Vanished.Where(entry => !isGone(entry) && (!route.Complete || nowMs - entry.VanishedBootMs < VanishedMs))
             .OrderBy(entry => (-entry.VanishedBootMs, entry.Tier, random.Next()));
-        return offered.Take(MaxAttempts).Concat(vanished.Take(MaxAttempts));
+        return offered
+            .TakeWhile((_, failed) => Attempts.MayFollow(failed, clockMs() - nowMs))
+            .Concat(vanished.Take(Attempts.Granted));
     }
 
     private static int Rank(ServiceEntry entry, NodeId self) => HashCode.Combine(self, entry.Key);

@@ -159,7 +159,7 @@ public sealed class DiscoveryTests
         Assert.InRange(
             Enumerable
                 .Range(0, 4_000)
-                .Count(_ => Routes.InOrderOfTrying(route, _ => false, random, 0).First().Id == "2"),
+                .Count(_ => Routes.InOrderOfTrying(route, _ => false, random, () => 0).First().Id == "2"),
             900,
             1_100
         );

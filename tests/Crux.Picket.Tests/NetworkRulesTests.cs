@@ -189,6 +189,18 @@ public sealed class NetworkRulesTests
     }
 
     [Fact]
+    public void All_instances_are_tried_while_they_fail_quickly_and_four_if_slowly()
+    {
+        var route = new Route { Entries = { Enumerable.Range(0, 12).Select(id => new RouteEntry { Id = $"{id}" }) } };
+        var nowMs = 0L;
+        int Tried(int eachMs) =>
+            Routes.InOrderOfTrying(route, _ => false, new Random(1), () => nowMs).Count(_ => (nowMs += eachMs) > 0);
+
+        Assert.Equal(12, Tried(eachMs: 1));
+        Assert.Equal(4, Tried(eachMs: 5_000));
+    }
+
+    [Fact]
     public void An_entry_that_vanishes_is_tried_last_for_a_while_and_one_that_is_left_out_is_not()
     {
         static Route Update(bool complete, string ids, params string[] leftOut) =>
@@ -201,7 +213,7 @@ public sealed class NetworkRulesTests
         static string Order(Route route, long nowMs, string gone = "") =>
             string.Concat(
                 Routes
-                    .InOrderOfTrying(route, entry => entry.Id == gone, new Random(104), nowMs)
+                    .InOrderOfTrying(route, entry => entry.Id == gone, new Random(104), () => nowMs)
                     .Select(entry => entry.Id)
             );
 

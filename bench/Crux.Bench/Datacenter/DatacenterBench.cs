@@ -26,7 +26,7 @@ internal static class DatacenterBench
         " Real: the leader and three more nodes, as native programs with all of fulcrum's systems and a real flock among them; and on each "
         + "hollow node the dean, the checks of signatures, the reeve, the registration of instances, the report of files, and TLS. "
         + "One hollow node in five watches the store. "
-        + "Not real: no instance has a process; the hollow nodes share three processes and the leader's cores, take turns for handshakes "
+        + "Not real: no instance has a process; the hollow nodes share a few processes and the leader's cores, take turns for handshakes "
         + "and shares, keep their state in memory, and get their membership from a file, so the leader does not gossip with them. "
         + "The leader's CPU includes its answers to an operator who asks every few seconds.";
 

@@ -12,8 +12,6 @@ namespace Crux.Ingress.Policies;
 /// <remarks>Thread-safe. Only an answer from 200 to 299 lets a request pass.</remarks>
 internal sealed class AskGuard(TableAsk ask, BackendSet backends)
 {
-    private const int MaxAttempts = 3;
-
     /// <summary>For the whole answer. The client then gets 503.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(30);
 
@@ -44,8 +42,9 @@ internal sealed class AskGuard(TableAsk ask, BackendSet backends)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         limit.CancelAfter(AnswerLimit);
         List<Backend>? tried = null;
+        var beganMs = Libc.BootMs;
         while (
-            tried is not { Count: MaxAttempts }
+            Attempts.MayFollow(tried?.Count ?? 0, Libc.BootMs - beganMs)
             && backends.Choice.Pick(tried, Libc.BootMs, Random.Shared) is { } backend
         )
         {

@@ -16,8 +16,6 @@ internal sealed class Forwarder(IHttpForwarder yarp)
     /// <summary>The status in the access log of a request whose client has left before the answer.</summary>
     public const int ClientLeft = 499;
 
-    private const int MaxAttempts = 4;
-
     private static readonly string TooManyWait =
         $"{WaitingRequests.Max} requests already wait for the service's answer.";
 
@@ -90,7 +88,9 @@ internal sealed class Forwarder(IHttpForwarder yarp)
             return outcome;
         }
         timeout = RequestKinds.IsStream(request) ? RequestKinds.ForStream(timeout) : timeout;
-        for (List<Backend>? tried = null; tried is not { Count: MaxAttempts }; (tried ??= []).Add(outcome.Instance!))
+        List<Backend>? tried = null;
+        var beganMs = Libc.BootMs;
+        while (Attempts.MayFollow(tried?.Count ?? 0, Libc.BootMs - beganMs))
         {
             var backend = sticky is null
                 ? backends.Choice.Pick(tried, Libc.BootMs, Random.Shared)
@@ -125,10 +125,10 @@ internal sealed class Forwarder(IHttpForwarder yarp)
             status = StatusOf(ending, attempt) ?? status;
             if (ending is Ending.Undelivered or Ending.Busy or Ending.Lost)
                 backend.Avoid(Libc.BootMs);
-            if (
-                ending is not (Ending.Undelivered or Ending.Busy)
-                && (ending != Ending.Lost || !RequestKinds.IsRepeatable(request))
-            )
+            (tried ??= []).Add(backend);
+            // A request that crashes its instance must not reach them all.
+            var mayRepeat = tried.Count < Attempts.Granted && RequestKinds.IsRepeatable(request);
+            if (ending is not (Ending.Undelivered or Ending.Busy) && !(ending == Ending.Lost && mayRepeat))
                 break;
         }
         response.StatusCode = context.RequestAborted.IsCancellationRequested ? ClientLeft : status;

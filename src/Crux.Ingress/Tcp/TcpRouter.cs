@@ -11,8 +11,6 @@ namespace Crux.Ingress.Tcp;
 /// <remarks>Thread-safe. Counters and the access log get each connection when it begins, with the status that HTTP would have.</remarks>
 internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
 {
-    private const int MaxAttempts = 4;
-
     /// <summary>A client that has vanished is noticed after this time and the kernel's probes.</summary>
     private const int KeepAliveSeconds = 60;
 
@@ -95,9 +93,10 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
     private async Task<(Backend? Backend, ConnectionEnd? End, string Problem)> OpenAsync(BackendSet backends)
     {
         List<Backend>? tried = null;
+        var beganMs = Libc.BootMs;
         var problem = "";
         while (
-            tried is not { Count: MaxAttempts }
+            Attempts.MayFollow(tried?.Count ?? 0, Libc.BootMs - beganMs)
             && backends.Choice.Pick(tried, Libc.BootMs, Random.Shared) is { } backend
         )
         {

@@ -5,9 +5,6 @@ namespace Crux.Hollow.Site;
 /// <summary>The names, racks and addresses of a site's hollow nodes. They are numbered from 0, in the order of their ids.</summary>
 internal sealed record SiteLayout(int Nodes)
 {
-    /// <summary>Each runs a range of numbers, on a host of its own.</summary>
-    public const int Processes = 3;
-
     /// <summary>
     /// The nodes of process 0. They have the exclusive service, whose lease must not wait behind the work of thousands of other nodes.
     /// </summary>
@@ -17,6 +14,12 @@ internal sealed record SiteLayout(int Nodes)
         MinRacks = 10,
         NodesPerSubnet = 250,
         QuietCount = 10;
+
+    /// <summary>Their sockets stay below a limit of 20,000 open files.</summary>
+    private const int NodesPerProcess = 2_500;
+
+    /// <summary>Each runs a range of numbers, on a host of its own.</summary>
+    public int Processes => 1 + Math.Max(2, (Nodes + NodesPerProcess - 1) / NodesPerProcess);
 
     public int Racks => Math.Max(MinRacks, Nodes / NodesPerRack);
 

@@ -14,8 +14,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     /// <summary>A lease that nobody has renewed is over after this time.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(22);
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5),
-        LookPeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A change is over when proctor has planned nothing for this long. A rollout looks at least once a second.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(2);
@@ -103,7 +102,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
         kill();
         var watch = Stopwatch.StartNew();
         await Eventually.HoldsAsync(
-            Limit,
+            site.Limit,
             () => site.Real.Leader == leader ? site.Real.Stories : null,
             cancellationToken
         );
@@ -222,11 +221,11 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
 
     private async Task UntilAsync(string[] arguments, Func<string, bool> holds) =>
         await Eventually.HoldsAsync(
-            Limit,
+            site.Limit,
             async () =>
             {
                 var crux = site.Real.StartCrux(site.Real.Asked, [.. arguments, "--timeout", "2m"]);
-                if (await crux.WaitForExitAsync(Limit, cancellationToken) == 0 && holds(crux.Out))
+                if (await crux.WaitForExitAsync(site.Limit, cancellationToken) == 0 && holds(crux.Out))
                     return null;
                 await Task.Delay(LookPeriod, cancellationToken);
                 return $"{crux.Story}\n{site.Real.Stories}";

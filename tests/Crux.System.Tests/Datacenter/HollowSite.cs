@@ -6,8 +6,7 @@ namespace Crux.System.Tests.Datacenter;
 /// <summary>Real nodes and hollow ones, on the hosts of one lab. tests/Crux.Hollow/README.md says what is real in each.</summary>
 internal sealed class HollowSite : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5),
-        LookPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
     private static readonly Dictionary<string, string> HollowRuntime = new()
     {
@@ -39,12 +38,15 @@ internal sealed class HollowSite : IAsyncDisposable
         Layout = new SiteLayout(nodes);
         Files = new SiteFiles(flock.Lab.Directory.FullName);
         Real = new RealNodes(flock, Files, _etcd?.Flags ?? [], cancellationToken);
-        _tallies = [.. Enumerable.Range(0, SiteLayout.Processes).Select(Files.TallyOf)];
+        _tallies = [.. Enumerable.Range(0, Layout.Processes).Select(Files.TallyOf)];
     }
 
     public SiteLayout Layout { get; }
 
     public SiteFiles Files { get; }
+
+    /// <summary>For one step of the day.</summary>
+    public TimeSpan Limit => TimeSpan.FromMinutes(Math.Max(5, Layout.Nodes / 500));
 
     public RealNodes Real { get; }
 
@@ -58,13 +60,13 @@ internal sealed class HollowSite : IAsyncDisposable
         _etcd?.Process.CpuSeconds
         ?? Real.All.Where(node => node != Real.Leader && !node.Process.HasExited).Sum(node => node.Process.CpuSeconds);
 
-    private IEnumerable<LabHost> HollowHosts => _flock.Lab.Hosts.Skip(RealNodes.Count).Take(SiteLayout.Processes);
+    private IEnumerable<LabHost> HollowHosts => _flock.Lab.Hosts.Skip(RealNodes.Count).Take(Layout.Processes);
 
     /// <summary>Returns when the real nodes are sealed. The hollow ones are ready, and switched off.</summary>
     public static async Task<HollowSite> StartAsync(int nodes, bool usesEtcd, CancellationToken cancellationToken)
     {
         var flock = await LabFlock.CreateAsync(
-            RealNodes.Count + SiteLayout.Processes + (usesEtcd ? 1 : 0),
+            RealNodes.Count + new SiteLayout(nodes).Processes + (usesEtcd ? 1 : 0),
             cancellationToken
         );
         var site = new HollowSite(flock, nodes, usesEtcd, cancellationToken);

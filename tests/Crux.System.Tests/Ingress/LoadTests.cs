@@ -73,6 +73,34 @@ public sealed class LoadTests
         await flock.WhenServingAsync(1);
     }
 
+    [Fact, Trait("Length", "Long")]
+    public async Task No_request_fails_while_many_new_instances_without_a_check_do_not_listen_yet()
+    {
+        await using var flock = await RunningFlock.CreateAsync(1);
+        await flock.StartAndSealAsync();
+        flock.Write("server.py", "import time\ntime.sleep(6)\n" + WebPrograms.Server);
+        const string List = """
+            ingress on all
+            run web1 {
+              exec "/usr/bin/python3" "server.py"
+              file "server.py" from "server.py"
+              env WORD = "one"
+              port http
+              route "http://web.internal"
+            }
+            """;
+        flock.Write("site.khan", List);
+        var shell = new OperatorShell(flock, flock.Nodes[0], flock.Flock.Lab.Directory.FullName);
+        await shell.RunAsync("crux apply site.khan --wait");
+        await shell.UntilAsync($"{Curl} 10.77.0.1 | grep one");
+        var clients = shell.Start(Clients);
+
+        await shell.RunAsync("crux scale web1 12 --wait; sleep 6; touch done");
+
+        Assert.Equal(0, await clients.WaitForExitAsync(RunningFlock.Limit, Cancel));
+        Assert.Equal("one\n", await shell.RunAsync("sort -u answers"));
+    }
+
     private static async Task RestartLeaderAsync(RunningFlock flock)
     {
         var leader = await flock.Flock.LeaderAsync(flock.Nodes[0], Cancel);
