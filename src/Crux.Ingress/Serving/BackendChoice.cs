@@ -31,10 +31,7 @@ internal sealed class BackendChoice(Backend[] offered, Backend[] vanished, bool 
             if ((best is null || rank.CompareTo(bestRank) < 0) && tried?.Contains(backend) != true)
                 (best, bestRank) = (backend, rank);
         }
-        if (best?.IsAvoided(nowMs) == false)
-            return best;
-        // So a request to a service that is down costs only a few attempts.
-        return tried?.Count >= Attempts.Granted ? null : PickVanished(tried, nowMs) ?? best;
+        return best is null || best.IsAvoided(nowMs) ? PickVanished(tried, nowMs) ?? best : best;
     }
 
     /// <summary>The one that a client is to stay with; null if it is gone or failing.</summary>
