@@ -130,12 +130,7 @@ public sealed class GrpcHost : IAsyncDisposable
             listen(kestrel);
         });
         builder.Services.Replace(ServiceDescriptor.Singleton<IHostLifetime, NoSignals>());
-        builder.Services.Configure<SocketTransportOptions>(sockets =>
-        {
-            sockets.CreateBoundListenSocket = _ => _door;
-            // It saves a switch of threads each way. Sockets still complete on the thread pool, so code that blocks holds up no other connection.
-            sockets.UnsafePreferInlineScheduling = true;
-        });
+        builder.Services.Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => _door);
         builder.Services.AddSingleton(loggers);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainLimit);
         builder.Services.AddRoutingCore();
