@@ -106,7 +106,10 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
     private WaitVerdict ForgiveEarlierCrash(WaitVerdict verdict, PlacementState state)
     {
         _earlierCrashes ??= [.. state.Instances.Where(it => it.State == InstanceStates.Backoff).Select(CrashOf)];
-        if (verdict.Crashed is not { State: InstanceStates.Backoff } crashed || !_earlierCrashes.Contains(CrashOf(crashed)))
+        if (
+            verdict.Crashed is not { State: InstanceStates.Backoff } crashed
+            || !_earlierCrashes.Contains(CrashOf(crashed))
+        )
             return verdict;
         var progress = $"{verdict.Progress}; {PlacementText.Label(crashed)} has crashed before, and starts again soon";
         return verdict with { Crashed = null, Problem = null, Progress = progress };

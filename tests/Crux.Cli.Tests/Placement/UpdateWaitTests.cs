@@ -90,9 +90,21 @@ public sealed class UpdateWaitTests
             {
                 Name = "web1",
                 State = InstanceStates.Backoff,
-                Status = new() { Id = "a", Instance = "web1_1", Restarts = restarts },
+                Status = new()
+                {
+                    Id = "a",
+                    Instance = "web1_1",
+                    Restarts = restarts,
+                },
             };
-            return new() { Services = { new ServiceState { Name = "web1", Wanted = 1 } }, Instances = { instance } };
+            return new()
+            {
+                Services =
+                {
+                    new ServiceState { Name = "web1", Wanted = 1 },
+                },
+                Instances = { instance },
+            };
         }
     }
 

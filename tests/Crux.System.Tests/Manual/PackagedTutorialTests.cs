@@ -52,7 +52,11 @@ public sealed class PackagedTutorialTests
     // tests/machine/tutorial.sh exports the functions.
     private static async Task<(int Code, string Output)> RunAsync(string script, string argument = "")
     {
-        var run = await Process.RunAndCaptureTextAsync("bash", ["-c", $"exec 2>&1; {script}", "bash", argument], Cancel);
+        var run = await Process.RunAndCaptureTextAsync(
+            "bash",
+            ["-c", $"exec 2>&1; {script}", "bash", argument],
+            Cancel
+        );
         return (run.ExitStatus.ExitCode, run.StandardOutput);
     }
 }
