@@ -68,6 +68,7 @@ internal sealed class DayRun : IAsyncDisposable
         await WatchAsync("all nodes connect", () => _day.ConnectAsync(Nodes));
         await WatchAsync(Applying, _day.ApplyAsync);
         await _day.WhenQuietAsync();
+        await _day.DemandRecordsAsync();
         StoreBytes = (await _site.Real.JsonAsync("info", "status")).GetProperty("sizeBytes").GetInt64();
     }
 

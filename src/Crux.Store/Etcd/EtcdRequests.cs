@@ -11,8 +11,8 @@ internal sealed class EtcdRequests(EtcdRoute etcd, MonotonicClock clock)
     /// <summary>A write leaves a receipt, so that its retry takes no second effect. etcd deletes it after one to two times this long.</summary>
     private static readonly TimeSpan ReceiptTime = TimeSpan.FromMinutes(3);
 
-    /// <summary>More writes are nested in groups of this size. etcd takes 128 steps by default, and counts each group by itself.</summary>
-    private const int MaxStepsInGroup = 100;
+    /// <summary>More writes are nested in at most so many groups.</summary>
+    private const int MaxSteps = 100;
 
     private static readonly ByteString Succeeded = ByteString.CopyFromUtf8("succeeded");
 
@@ -73,11 +73,7 @@ internal sealed class EtcdRequests(EtcdRoute etcd, MonotonicClock clock)
                     ? layout.Put(write.Key, write.Value)
                     : new EtcdStep { Delete = new() { Key = layout.KeyOf(write.Key) } }
             );
-            inner.Success.AddRange(
-                command.Writes.Count <= MaxStepsInGroup
-                    ? steps
-                    : steps.Chunk(MaxStepsInGroup).Select(group => new EtcdStep { Txn = new() { Success = { group } } })
-            );
+            inner.Success.AddRange(Nest([.. steps]));
             inner.Success.Add(
                 new EtcdStep
                 {
@@ -131,6 +127,16 @@ internal sealed class EtcdRequests(EtcdRoute etcd, MonotonicClock clock)
             _lease = null;
             throw;
         }
+    }
+
+    // By default etcd allows 128 for the longest list of each level, summed over the levels. The conditions are such a list,
+    // so the groups below them are as small as can be.
+    private static IEnumerable<EtcdStep> Nest(List<EtcdStep> steps)
+    {
+        if (steps.Count <= MaxSteps)
+            return steps;
+        var groupSize = (steps.Count + MaxSteps - 1) / MaxSteps;
+        return steps.Chunk(groupSize).Select(group => new EtcdStep { Txn = new() { Success = { group } } });
     }
 
     /// <summary>The revision in etcd at which a condition holds; -1 if there is none.</summary>

@@ -5,7 +5,7 @@ using Grpc.Core.Interceptors;
 
 namespace Crux.Hollow.Nodes;
 
-/// <summary>Counts the bytes of the messages that a node receives from proctor and the steward, and hands each over in its turn.</summary>
+/// <summary>Counts the bytes of the messages that a node receives from proctor and the steward, and hands proctor's over in turns.</summary>
 internal sealed class CountedPeers(IPeers peers, WorkLimit work) : Interceptor, IPeers
 {
     private long _bytes;
@@ -49,7 +49,8 @@ internal sealed class CountedPeers(IPeers peers, WorkLimit work) : Interceptor, 
             if (Current is not IMessage message || message is Scheduling.ProctorMessage { Lease: not null })
                 return true;
             Interlocked.Add(ref owner._bytes, message.CalculateSize());
-            if (needsTurn)
+            // The steward's are small, and a reeve that waits long for its first one gives up and comes again.
+            if (needsTurn && message is Scheduling.ProctorMessage)
                 await work.WaitForTurnAsync(cancellationToken);
             return true;
         }

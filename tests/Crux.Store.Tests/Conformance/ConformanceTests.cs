@@ -58,6 +58,23 @@ public abstract class ConformanceTests(KeeperSite site)
         Assert.Equal(Enumerable.Repeat(outcome.Revision, 1000), listing.Entries.Select(entry => entry.Revision));
     }
 
+    [Theory]
+    [InlineData(102, 101)]
+    [InlineData(115, 100)]
+    [InlineData(115, 909)]
+    public async Task A_transaction_may_have_many_conditions_and_many_writes(int conditions, int writes)
+    {
+        var prefix = $"wide{writes}/";
+        InfoTransaction transaction = new(
+            [.. Enumerable.Range(0, conditions).Select(index => new InfoCondition($"{prefix}{index}", 0))],
+            [.. Enumerable.Range(0, writes).Select(index => new InfoWrite($"{prefix}{index}", [1]))]
+        );
+
+        Assert.True((await Flock.Info(1).CommitAsync(transaction, Cancel)).Succeeded);
+        Assert.False((await Flock.Info(1).CommitAsync(transaction, Cancel)).Succeeded);
+        Assert.Equal(writes, (await Flock.Info(2).ListAsync(prefix, Cancel)).Entries.Count);
+    }
+
     [Fact]
     public async Task A_transaction_applies_all_its_writes_or_none()
     {

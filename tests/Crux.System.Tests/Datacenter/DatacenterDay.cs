@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Crux.Hollow.Site;
+using Crux.Intent;
 using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests.Datacenter;
@@ -10,6 +11,10 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
 {
     /// <summary>The nodes of a smaller flock keep no connections to the voters.</summary>
     private const int MinLinkedNodes = 100;
+
+    /// <summary>More nodes come in waves. Their handshakes would keep the shared cores busy for longer than a node waits.</summary>
+    private const int MaxAtOnce = 5_000,
+        NodesPerWave = 2_000;
 
     /// <summary>A lease that nobody has renewed is over after this time.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(22);
@@ -27,13 +32,20 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     /// <summary>With the exclusive one.</summary>
     public int Instances => (_nodes * SiteLists.InstancesPerNode) + 1;
 
-    /// <summary>Switches on so many nodes in all, at once.</summary>
+    /// <summary>Switches on so many nodes in all.</summary>
     public Task<Usage> ConnectAsync(int nodes) =>
         MeasureAsync(async () =>
         {
             _nodes = nodes;
-            site.Switch(site.Layout.All.Where(node => node % (site.Layout.Nodes / nodes) == 0), isOn: true);
-            await site.WhenAsync("all nodes are connected", tally => tally.Connected == nodes);
+            var order = site.Layout.All.Where(node => node % (site.Layout.Nodes / nodes) == 0).ToArray();
+            new Random(1).Shuffle(order);
+            var on = 0;
+            foreach (var wave in order.Chunk(nodes <= MaxAtOnce ? nodes : NodesPerWave))
+            {
+                site.Switch(wave, isOn: true);
+                on += wave.Length;
+                await site.WhenAsync($"{on} nodes are connected", tally => tally.Connected == on);
+            }
             await WhenPlanningAsync();
             if (site.Layout.Nodes >= MinLinkedNodes)
                 await site.WhenAsync("all nodes are connected to the voters", tally => tally.Linked == nodes);
@@ -48,6 +60,14 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
                 await site.Real.CruxAsync("apply", lists.WriteTeam(_teams));
             await WhenAllServeAsync();
         });
+
+    /// <summary>Call it when proctor is quiet. Instances also serve while the store refuses what proctor writes.</summary>
+    public async Task DemandRecordsAsync()
+    {
+        var listing = await site.Real.CruxAsync("info", "list", IntentKeys.Nodes);
+        var recorded = listing.AsSpan().Count(IntentKeys.Nodes);
+        Demand(recorded >= _nodes, $"The store has records of only {recorded} of the {_nodes} nodes.");
+    }
 
     public Task<Usage> RestAsync(TimeSpan time) => MeasureAsync(() => Task.Delay(time, cancellationToken));
 

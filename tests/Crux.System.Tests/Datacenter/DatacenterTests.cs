@@ -51,6 +51,7 @@ public sealed class DatacenterTests
     private static async Task<Usage> ChangeLinesAsync(DatacenterDay day)
     {
         await day.WhenQuietAsync();
+        await day.DemandRecordsAsync();
         var usage = await day.ChangeLinesAsync(Lines);
         TestContext.Current.TestOutputHelper?.WriteLine($"{day.Instances} instances: {usage}");
         return usage;
