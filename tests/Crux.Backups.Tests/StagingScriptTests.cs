@@ -113,6 +113,42 @@ public sealed class StagingScriptTests : IDisposable
     }
 
     [Theory]
+    [InlineData("a", "", 1)]
+    [InlineData("a", "", 2)]
+    [InlineData("'new\nline'", "", 1)]
+    [InlineData("a", "mkdir keep; ln a/in/f keep", 1)]
+    [InlineData("a", "mkdir keep; ln a/in/f keep", 2)]
+    public async Task Folders_that_are_swapped_only_while_they_are_copied_leave_no_wrong_content(
+        string folder,
+        string links,
+        int swappedPass
+    )
+    {
+        var swap = $"mv {folder} t; mv b {folder}; mv t b";
+        var cp = $"""
+            #!/bin/sh
+            [ "$2" = -u ] && rm ../swap 2>/dev/null || exec /bin/cp "$@"
+            (cd data; {swap}); /bin/cp "$@"; cd data; {swap}
+            """;
+        await RunAsync("", $"mkdir bin; cat >bin/cp <<'END'\n{cp}\nEND\nchmod +x bin/cp");
+        using var stage = StartStage();
+        await stage.StandardOutput.ReadLineAsync(Cancel);
+        var fill = $"mkdir -p {folder}/in b/in; echo 1 >{folder}/in/f; echo 2 >b/in/f; touch -d @5000 */in/f; {links}";
+        var since = await RunAsync("source/data", $"{fill}\n{Tick}");
+        for (var pass = 1; pass <= 2; pass++)
+        {
+            if (pass == swappedPass)
+                await RunAsync("", "touch swap");
+            await PassAsync(stage, isFrozen: false, since);
+            since = await RunAsync("source/data", Tick);
+        }
+
+        await PassAsync(stage, isFrozen: true, since);
+
+        Assert.Equal(await RunAsync("source/data", Describe), await RunAsync("copy/data", Describe));
+    }
+
+    [Theory]
     [InlineData("-n user.colour -v blue", "done")]
     [InlineData("-n user.size -v large", "done")]
     [InlineData("-x user.colour", null)]

@@ -93,6 +93,20 @@ public sealed class HoldTests
     }
 
     [Fact]
+    public void A_member_that_has_only_lost_its_stream_does_not_count_as_missing()
+    {
+        _flock.Invariant = () => Assert.Null(_flock.State.Hold);
+        _flock.Nodes[4].PowerOff();
+        _flock.Run(Graces.Lost.TotalSeconds + 3);
+
+        _flock.Nodes[3].IsConnected = false;
+        _flock.Nodes[3].IsStarting = true;
+        _flock.Run(2);
+
+        Assert.Equal(10, _flock.Serving("web1"));
+    }
+
+    [Fact]
     public void A_service_with_nothing_serving_gets_started_and_goes_back_when_its_node_returns()
     {
         _flock.Apply("run web1 x10\nrun one1 prefer name == \"n5\" { exec \"/one\" }");

@@ -29,6 +29,8 @@ internal static class VolumeScripts
     /// A program can set a file's size and time back, but not its inode and its ctime. So a pass deletes all but the files for which
     /// those are as before the last pass, and <c>cp</c> adds what is missing. Size and time must match too, because a copy may have failed.
     /// That is checked after each running pass, so a frozen one walks only the source, and names to <c>cp</c> what is missing.
+    /// <c>cp</c> opens files by their paths, so what it has just added is in doubt if a folder above may have been renamed and renamed back.
+    /// That changes the ctimes of the folder and its parent. If such a folder has a file with several names, all of those are in doubt.
     /// <c>tar</c> gives folders their attributes, which <c>cp</c> can't without their content. If a missing file has several names,
     /// or anything fails, <c>cp</c> walks both trees. Paths that are too long are left out, and a <see cref="TreeSurvey"/> names them.
     /// Neither program can take an extended attribute from a folder, so the script fails if the copy has one too many.
@@ -42,16 +44,27 @@ internal static class VolumeScripts
         if cp --reflink=always "$sample" "$1/sample" 2>/dev/null; then echo clones; else echo copies; fi
         rm -f "$1/sample"
         cd "$work"
-        : >copied; : >lacking; : >extra; : >changed
+        : >copied; : >lacking; : >extra; : >changed; : >missing; : >linked
         pass=0 is_compared=yes
         shapes() { cut -z -d ' ' -f 3- | sort -z; }
         paths() { grep -z "$1" | cut -z -d ' ' -f 4- | sort -z -u; }
         compare() {
-          (cd "$copy"; find "$@" {{Shape}}) >held
+          (cd "$copy"; find "$@" {{Shape}} ! -type d -links +1 -fprintf "$work/linked" {{FileShape}}) >held
           sort -z -o held held
           shapes <copied >expected
           comm -z -23 expected held >lacking
           comm -z -13 expected held >extra
+        }
+        containing() { grep -z -h -F -f "$@" || [ $? = 1 ]; }
+        find_doubted() {
+          paths '^d' <new >touched
+          sed -z 's,^, ,; s,$,//,' touched | tr '\0' '\n' >parents
+          sed -z 's,^, ,; s,/\([^/]*\)$,//\1,' touched | containing parents | sed -z 's,//,/,; s,$,/,' | tr '\0' '\n' >renamed
+          containing renamed missing >written
+          containing renamed linked >shared
+          [ ! -s shared ] || cat linked >>written
+          sort -z -u -o written written
+          [ ! -s written ] || comm -z -12 copied listed | shapes | comm -z -12 - written
         }
         copy_missing() {
           [ "$(wc -c <"$work/missing")" -le {{MaxMissingBytes}} ] &&
@@ -71,8 +84,10 @@ internal static class VolumeScripts
           (cd "$SOURCE"; find "$@" \( -newerct "@$since" -printf "new $pass " -o -printf '%i %C@ ' \) {{Shape}}) 2>/dev/null |
             sort -z >listed
           comm -z -23 copied listed | shapes >old
-          { comm -z -23 old lacking; cat extra; } >stale
-          { comm -z -23 lacking old; comm -z -13 copied listed | shapes; } >missing
+          comm -z -13 copied listed | shapes >new
+          find_doubted >doubted
+          { comm -z -23 old lacking; cat extra doubted; } >stale
+          { comm -z -23 lacking old; cat new doubted; } >missing
           paths '^[^d]' <missing >files
           { paths '^d' <missing; sed -z 's,/[^/]*$,,' files; } | sort -z -u >folders
           [ $pass = 1 ] || sort -z -u -o changed changed folders
@@ -123,7 +138,8 @@ internal static class VolumeScripts
         """;
 
     /// <summary>For <c>find</c>: an entry's type, size, time and path.</summary>
-    private const string Shape = @"\( -type d -printf 'd 0 %T@ %p\0' -o -printf '%y %s %T@ %p\0' \)";
+    private const string Shape = $@"\( -type d -printf 'd 0 %T@ %p\0' -o -printf {FileShape} \)",
+        FileShape = @"'%y %s %T@ %p\0'";
 
     private const string TarOptions = "--format=posix --numeric-owner --acls --xattrs --xattrs-include='*'";
 

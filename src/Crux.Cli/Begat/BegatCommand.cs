@@ -191,7 +191,8 @@ internal sealed class BegatCommand(GlobalOptions options)
         }
         catch (Exception problem) when (problem is BuildException or UnauthorizedAccessException)
         {
-            throw new Failure(ExitCode.No, problem.Message);
+            // The usual next step is about the flock, which a build need not have.
+            throw new Failure(ExitCode.No, NextStep.Ensure(problem.Message, ExitCode.Usage, "begat"));
         }
     }
 

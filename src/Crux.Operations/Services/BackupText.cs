@@ -1,6 +1,7 @@
 using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Launcher.Disks;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;
@@ -40,12 +41,27 @@ public static class BackupText
             // That copy may be newer, and the service's own line offers it.
             if (CopyRestores.FindUsable(CopyRestores.ReplicasOf(part.Subject, volumes)) is not null)
                 continue;
-            client.Session.Warn(
-                part.Newest is null
-                    ? $"The volumes of {part.Subject} are on {part.Node}, which is away, and have no snapshot."
-                    : $"If {part.Node} is gone for good, the newest data of {part.Subject} is {Describe(part.Newest)}. "
-                        + $"Restore it with 'crux volume restore {part.Subject} --lost --to NODE'."
-            );
+            client.Session.Warn(AdviseOnLoss(part, volumes));
         }
     }
+
+    /// <summary>Where the newest data of a part is, if its node does not return.</summary>
+    public static string AdviseOnLoss(PartState part, IReadOnlyCollection<VolumeState> volumes)
+    {
+        if (LostVolumes.FindMovedCopies(part, volumes) is [var first, ..] copies)
+        {
+            var starts = copies.Select(it => $"'crux volume rm {it.Id} --node {part.Node} --lost --use-orphan'");
+            var snapshot = part.Newest is null
+                ? "It has no snapshot."
+                : $"Or restore {Describe(part.Newest)}, which may be older: {RestoreOf(part)}.";
+            return $"If {part.Node} is gone for good, {first.Node} still has {part.Subject} as it was before a move. "
+                + $"To start with that copy, run {string.Join(" and ", starts)}. {snapshot}";
+        }
+        return part.Newest is null
+            ? $"The volumes of {part.Subject} are on {part.Node}, which is away, and have no snapshot."
+            : $"If {part.Node} is gone for good, the newest data of {part.Subject} is {Describe(part.Newest)}. "
+                + $"Restore it with {RestoreOf(part)}.";
+    }
+
+    private static string RestoreOf(PartState part) => $"'crux volume restore {part.Subject} --lost --to NODE'";
 }

@@ -55,10 +55,9 @@ internal sealed class CopyPass(
         await MarkAsync(cancellationToken);
         // What a list that was cut short lacks would count as deleted.
         var plan = listing is { TakesPaths: true, End.ExitCode: 0 } ? ledger.Plan : null;
-        var isClean =
-            (plan is { IsUsable: true } && await TryPlanAsync(plan, isLast, cancellationToken))
-            || await CopyAllAsync(isLast, cancellationToken);
-        ledger.EndPass(isClean && !isLast ? await SurveyAsync(cancellationToken) : null);
+        var keptToPlan = plan is { IsUsable: true } && await TryPlanAsync(plan, isLast, cancellationToken);
+        var isClean = keptToPlan || await CopyAllAsync(isLast, cancellationToken);
+        ledger.EndPass(isClean && !isLast ? await SurveyAsync(cancellationToken) : null, keptToPlan);
     }
 
     // False if anything goes wrong. The walk of all entries then mends it, or names the cause.

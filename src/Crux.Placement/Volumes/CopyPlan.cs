@@ -22,22 +22,24 @@ internal sealed class CopyPlan(HashList held)
     /// <summary>The paths to delete first: the old node has none of that name and type.</summary>
     public ReadOnlyMemory<byte> Surplus => _surplus.WrittenMemory;
 
-    /// <summary>Takes an entry of the old node, from its type on.</summary>
-    /// <param name="isUnchanged">Whether it has the inode and the ctime that it had before the last pass.</param>
-    public void AddListed(ReadOnlySpan<byte> shape, bool isUnchanged)
+    /// <summary>The paths of <see cref="Changed"/>, as they are listed.</summary>
+    public HashList Written { get; } = new();
+
+    /// <summary>Takes an entry of the old node.</summary>
+    /// <param name="isUnchanged">Whether the copy has its content, as far as inodes and ctimes tell.</param>
+    public void AddListed(ListedEntry entry, bool isUnchanged)
     {
-        if (shape.IndexOf(" ./"u8) is not (> 1 and var space))
+        if (entry.Shape.Length <= entry.Path.Length || entry.Path.IsEmpty)
         {
             IsUsable = false;
             return;
         }
-        var path = shape[(space + 1)..];
-        _listed.Add(path, kind: shape[0]);
-        // rsync links only the names that it is given, and the renaming of a folder changes no ctime below it.
-        var hasOneName = shape[1..].StartsWith(" 1 "u8);
-        // The last pass may have found something else at that path, if a folder above it was renamed for a while.
-        if (!isUnchanged || !hasOneName || !held.Contains(shape))
-            Append(_changed, path["./".Length..]);
+        _listed.Add(entry.Path, kind: entry.Shape[0]);
+        // rsync links only the names that it is given. Another shape shows that the last pass has failed at that path.
+        if (isUnchanged && entry.HasOneName && held.Contains(entry.Shape))
+            return;
+        Append(_changed, entry.Path["./".Length..]);
+        Written.Add(entry.Path);
     }
 
     /// <summary>Takes an entry of the copy. Call it after the last <see cref="AddListed"/>.</summary>

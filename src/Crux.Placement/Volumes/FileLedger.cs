@@ -11,6 +11,11 @@ internal sealed class FileLedger
         _listed = new(),
         _unchangedPaths = new();
     private HashList? _held;
+    private FolderRenames _renames = new();
+
+    /// <summary>The only paths that rsync has written since <see cref="_copied"/> was listed; null if it may have written any.</summary>
+    private HashList? _written,
+        _writtenBeforePass;
 
     /// <summary>What this pass has to do; null if the copy's entries are not known.</summary>
     public CopyPlan? Plan { get; private set; }
@@ -20,42 +25,44 @@ internal sealed class FileLedger
     {
         _listed = new();
         _unchangedPaths = new();
+        _renames = new();
         Plan = _held is null ? null : new(_held);
+        _writtenBeforePass = _written;
         // This pass will change the copy.
         _held = null;
+        _written = null;
     }
 
     /// <summary>Takes one entry of <c>MovePeers.ListFiles</c>. One that is malformed counts as changed.</summary>
-    public void Add(ReadOnlySpan<byte> entry)
+    public void Add(ReadOnlySpan<byte> text)
     {
+        var entry = new ListedEntry(text);
         var isUnchanged = false;
-        if (entry is [(byte)'T', (byte)' ', .. var file] && file.IndexOf(" ./"u8) is >= 0 and var space)
+        if (entry is { IsSettled: true, Path.IsEmpty: false })
         {
-            _listed.Add(file);
-            isUnchanged = _copied.Contains(file);
-            if (isUnchanged)
-                _unchangedPaths.Add(file[(space + 1)..]);
+            _listed.Add(entry.Identity);
+            isUnchanged = _copied.Contains(entry.Identity);
         }
-        Plan?.AddListed(ShapeOf(entry), isUnchanged);
+        // rsync may have read another file at that path. It also writes the attributes of the folders above what it is given.
+        if (_renames.Add(entry, isUnchanged) && (!entry.IsFile || _writtenBeforePass?.Contains(entry.Path) != false))
+            isUnchanged = false;
+        if (isUnchanged)
+            _unchangedPaths.Add(entry.Path);
+        Plan?.AddListed(entry, isUnchanged);
     }
 
     /// <summary>Call it after the last <see cref="Add"/> of a pass.</summary>
-    public bool IsUnchanged(ReadOnlySpan<byte> path) => _unchangedPaths.Contains(path);
+    public bool IsUnchanged(ReadOnlySpan<byte> path) =>
+        _unchangedPaths.Contains(path) && !_renames.HasDoubtedName(path);
 
     /// <summary>Call it when the pass has succeeded.</summary>
     /// <param name="held">The copy's entries now; null if rsync has reported an error, since it may have left out an attribute.</param>
-    public void EndPass(HashList? held = null)
+    /// <param name="keptToPlan">Whether rsync was given only the paths of <see cref="Plan"/>.</param>
+    public void EndPass(HashList? held = null, bool keptToPlan = false)
     {
         _copied = _listed;
         _held = held;
+        _written = keptToPlan ? Plan?.Written : null;
         Plan = null;
-    }
-
-    // What follows the flag, the inode and the ctime.
-    private static ReadOnlySpan<byte> ShapeOf(ReadOnlySpan<byte> entry)
-    {
-        for (var field = 0; field < 3; field++)
-            entry = entry[(entry.IndexOf((byte)' ') + 1)..];
-        return entry;
     }
 }

@@ -10,10 +10,12 @@ internal sealed class HashList
     private readonly List<ulong> _hashes = [];
     private bool _isSorted;
 
+    public static ulong HashOf(ReadOnlySpan<byte> text, byte kind = 0) => XxHash3.HashToUInt64(text, Seed ^ kind);
+
     /// <param name="kind">The same text with another kind is another member.</param>
     public void Add(ReadOnlySpan<byte> text, byte kind = 0)
     {
-        _hashes.Add(XxHash3.HashToUInt64(text, Seed ^ kind));
+        _hashes.Add(HashOf(text, kind));
         _isSorted = false;
     }
 
@@ -22,6 +24,6 @@ internal sealed class HashList
         if (!_isSorted)
             _hashes.Sort();
         _isSorted = true;
-        return _hashes.BinarySearch(XxHash3.HashToUInt64(text, Seed ^ kind)) >= 0;
+        return _hashes.BinarySearch(HashOf(text, kind)) >= 0;
     }
 }

@@ -76,7 +76,7 @@ internal sealed class HoldBoard
         }
         if (!_isStarting)
         {
-            _nodes.Update(intent, book, now, nowUnixMs);
+            _nodes.Update(intent, book, presenceOf, now, nowUnixMs);
             Expected.Update(intent, book, now);
         }
         Restraint =

@@ -52,11 +52,11 @@ internal sealed class NodeHold(ExpectedNodes expected)
     }
 
     /// <summary>Call it at each step after the deans have had time to report.</summary>
-    public void Update(IntentSnapshot intent, NodeBook book, Instant now, long nowUnixMs)
+    public void Update(IntentSnapshot intent, NodeBook book, Func<NodeId, Presence> presenceOf, Instant now, long nowUnixMs)
     {
         var isFirstLook = !_hasLooked;
         _hasLooked = true;
-        if (Current is null && FindCause(intent, book, isFirstLook) is { } cause)
+        if (Current is null && FindCause(intent, book, presenceOf, isFirstLook) is { } cause)
             Begin(
                 new HoldRecord
                 {
@@ -87,7 +87,7 @@ internal sealed class NodeHold(ExpectedNodes expected)
         return Current.Equals(intent.NodeHold) ? null : new(IntentKeys.NodeHold, Current.ToByteArray());
     }
 
-    private HoldCause? FindCause(IntentSnapshot intent, NodeBook book, bool isFirstLook)
+    private HoldCause? FindCause(IntentSnapshot intent, NodeBook book, Func<NodeId, Presence> presenceOf, bool isFirstLook)
     {
         if (expected.Awaited.Count == 0 || intent.Lists.IsEmpty)
             return null;
@@ -95,7 +95,9 @@ internal sealed class NodeHold(ExpectedNodes expected)
         if (isFirstLook && 2 * book.Nodes.Values.Count(node => node.Report.Restarted) > book.Nodes.Count)
             return HoldCause.PowerCut;
         // Nodes that are still within their grace count, because the nodes of one failure are not lost in the same instant.
-        var missing = expected.Awaited.Count + book.Away.Count(node => !intent.Drains.ContainsKey(node));
+        // One that the flock sees alive has only lost its stream, as all may when a node returns that was cut off.
+        var away = book.Away.Count(node => !intent.Drains.ContainsKey(node) && presenceOf(node) != Presence.Member);
+        var missing = expected.Awaited.Count + away;
         var all = expected.Awaited.Count + book.Nodes.Count;
         return missing >= MinMissing && missing * OneIn >= all ? HoldCause.ManyMissing : null;
     }

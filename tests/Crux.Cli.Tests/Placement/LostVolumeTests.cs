@@ -37,6 +37,33 @@ public sealed class LostVolumeTests
         Assert.Equal(expected, string.Join(' ', LostVolumes.Of(service, parts, [_away]).Select(it => it.Subject)));
     }
 
+    [Theory]
+    [InlineData(1_000, true, "n1 still has shop.0 .* 'crux volume rm shop.0.uploads --node n3 --lost --use-orphan'")]
+    [InlineData(1_000, false, "the newest data of shop.0 is the snapshot")]
+    [InlineData(3_000, true, "the newest data of shop.0 is the snapshot")]
+    public void A_copy_that_a_move_has_left_is_offered_before_an_older_snapshot(
+        long snapshotUnixMs,
+        bool isKept,
+        string expected
+    )
+    {
+        _away.Move = new() { Record = new() { EndedUnixMs = 2_000 } };
+        VolumeState left = new()
+        {
+            Id = Id,
+            Node = "n1",
+            IsOldCopy = true,
+        };
+        PartState part = new()
+        {
+            Subject = "shop.0",
+            Node = "n3",
+            Newest = new() { Id = "0123456789abcdef", UnixMs = snapshotUnixMs },
+        };
+
+        Assert.Matches(expected, BackupText.AdviseOnLoss(part, isKept ? [_away, left] : [_away]));
+    }
+
     [Fact]
     public void The_restore_is_offered_before_an_empty_volume()
     {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Crux.Hollow.Site;
 using Crux.Linux;
 using Crux.Node.Confab;
 
@@ -9,9 +10,11 @@ namespace Crux.Hollow.Nodes;
 /// Limits the handshakes that one process's nodes have under way. On machines of their own each would answer within milliseconds.
 /// Here thousands share a core, and without a limit they answer so late that the other side gives up on all of them.
 /// </summary>
-internal sealed class HandshakeLimit : INodeNetwork, IDisposable
+/// <param name="nodes">Of the whole site. In a larger one, each process gets less of a core.</param>
+internal sealed class HandshakeLimit(int nodes) : INodeNetwork, IDisposable
 {
-    private const int MaxAtOnce = 192;
+    private const int MaxAtOnce = 192,
+        MaxAtOnceInHugeSite = 16;
 
     /// <summary>More than a client's hello, and less than that with its certificate.</summary>
     private const int HelloBytes = 700;
@@ -22,7 +25,7 @@ internal sealed class HandshakeLimit : INodeNetwork, IDisposable
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
 
-    private readonly SemaphoreSlim _places = new(MaxAtOnce);
+    private readonly SemaphoreSlim _places = new(nodes < SiteLayout.HugeSite ? MaxAtOnce : MaxAtOnceInHugeSite);
 
     public IConfab Open(AddressPlan plan) => throw new NotSupportedException();
 

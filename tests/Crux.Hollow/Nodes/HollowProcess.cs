@@ -8,7 +8,8 @@ namespace Crux.Hollow.Nodes;
 /// <summary>Switches one process's hollow nodes on and off as the site's files say, and publishes their tally.</summary>
 internal sealed class HollowProcess
 {
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(400),
+        PollPeriodInHugeSite = TimeSpan.FromSeconds(2);
 
     private readonly SiteFiles _files;
     private readonly int _process;
@@ -19,6 +20,7 @@ internal sealed class HollowProcess
         _files = files;
         _process = process;
         Keys = new SiteKeys(files);
+        Network = new HandshakeLimit(Keys.Layout.Nodes);
         Options = options;
         Loggers = loggers;
         OperatorKey = FlockFile.Read(options.FlockFile).OperatorPublicKey;
@@ -38,7 +40,7 @@ internal sealed class HollowProcess
 
     public ReadOnlyMemory<byte> OperatorKey { get; }
 
-    public HandshakeLimit Network { get; } = new();
+    public HandshakeLimit Network { get; }
 
     public WorkLimit Work { get; } = new();
 
@@ -57,7 +59,7 @@ internal sealed class HollowProcess
         await using var port = await HollowPort.StartAsync(this);
         var machines = _machines.OfType<HollowMachine>().ToList();
         var tally = _files.TallyOf(_process);
-        using var timer = new PeriodicTimer(PollPeriod);
+        using var timer = new PeriodicTimer(Keys.Layout.Nodes < SiteLayout.HugeSite ? PollPeriod : PollPeriodInHugeSite);
         while (await timer.WaitForNextTickAsync())
         {
             var power = _files.Power.Read();

@@ -10,6 +10,9 @@ internal sealed record SiteLayout(int Nodes)
     /// </summary>
     public const string QuietNodes = "h000?";
 
+    /// <summary>From this size on the nodes would keep two cores busy for longer than they wait, unless they come more slowly.</summary>
+    public const int HugeSite = 5_500;
+
     private const int NodesPerRack = 40,
         MinRacks = 10,
         NodesPerSubnet = 250,

@@ -58,6 +58,38 @@ public sealed class FileLedgerTests
         Assert.Null(ledger.Plan);
     }
 
+    [Theory]
+    [InlineData("./v", "keep/linked top/in/linked top/in/plain top/plain")]
+    [InlineData("./v/top", "keep/linked top/in/linked top/in/plain top/plain")]
+    [InlineData("./v ./v/top/in", "keep/linked top/in/linked top/in/plain top/plain")]
+    [InlineData("./v/top ./v/top/in", "top/plain")]
+    [InlineData("./v ./v/top", "")]
+    public void What_was_copied_below_a_folder_that_may_have_been_renamed_is_compared_again(string changed, string kept)
+    {
+        var ledger = new FileLedger();
+        Unchanged(ledger, Tree(changed: ""));
+        ledger.EndPass();
+
+        Assert.Equal(kept, UnchangedFiles(ledger, changed));
+    }
+
+    [Theory]
+    [InlineData(true, "top/in/plain top/plain")]
+    [InlineData(false, "")]
+    public void A_rename_casts_no_doubt_on_a_file_that_the_last_pass_has_left_alone(bool keptToPlan, string kept)
+    {
+        var held = new HashList();
+        foreach (var entry in Tree(changed: ""))
+            held.Add(Encoding.UTF8.GetBytes(entry.Split(' ', 4)[3]));
+        var ledger = new FileLedger();
+        Unchanged(ledger, Tree(changed: ""));
+        ledger.EndPass(held);
+        Unchanged(ledger, Tree(changed: ""));
+        ledger.EndPass(held, keptToPlan);
+
+        Assert.Equal(kept, UnchangedFiles(ledger, "./v ./v/top"));
+    }
+
     [Fact]
     public void Entries_are_the_same_however_their_bytes_are_cut()
     {
@@ -95,6 +127,30 @@ public sealed class FileLedgerTests
             isAllowed,
             CopyCommands.Server(new MoveDuty(), new CopyRequest { Options = { option } }, isConfined: false) is not null
         );
+
+    private static string[] Tree(string changed)
+    {
+        string Folder(int inode, string path) =>
+            $"T {inode} {(changed.Split(' ').Contains(path) ? 6 : 5)}.0 d 1 0 755 1 {path}";
+        return
+        [
+            Folder(1, "./v"),
+            Folder(2, "./v/keep"),
+            "T 3 5.0 f 2 2 644 1 ./v/keep/linked",
+            Folder(4, "./v/top"),
+            Folder(5, "./v/top/in"),
+            "T 3 5.0 f 2 2 644 1 ./v/top/in/linked",
+            "T 6 5.0 f 1 2 644 1 ./v/top/in/plain",
+            "T 7 5.0 f 1 2 644 1 ./v/top/plain",
+        ];
+    }
+
+    private static string UnchangedFiles(FileLedger ledger, string changed)
+    {
+        Unchanged(ledger, Tree(changed));
+        string[] files = ["keep/linked", "top/in/linked", "top/in/plain", "top/plain"];
+        return string.Join(' ', files.Where(file => ledger.IsUnchanged(Encoding.UTF8.GetBytes($"./v/{file}"))));
+    }
 
     private static string Unchanged(FileLedger ledger, params string[] entries)
     {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Crux.Hollow.Site;
-using Crux.Intent;
 using Crux.System.Tests.Lab;
 
 namespace Crux.System.Tests.Datacenter;
@@ -12,9 +11,8 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     /// <summary>The nodes of a smaller flock keep no connections to the voters.</summary>
     private const int MinLinkedNodes = 100;
 
-    /// <summary>More nodes come in waves. Their handshakes would keep the shared cores busy for longer than a node waits.</summary>
-    private const int MaxAtOnce = 5_000,
-        NodesPerWave = 2_000;
+    /// <summary>In a huge site. In others all come at once.</summary>
+    private const int NodesPerWave = 1_000;
 
     /// <summary>A lease that nobody has renewed is over after this time.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(22);
@@ -40,7 +38,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
             var order = site.Layout.All.Where(node => node % (site.Layout.Nodes / nodes) == 0).ToArray();
             new Random(1).Shuffle(order);
             var on = 0;
-            foreach (var wave in order.Chunk(nodes <= MaxAtOnce ? nodes : NodesPerWave))
+            foreach (var wave in order.Chunk(nodes < SiteLayout.HugeSite ? nodes : NodesPerWave))
             {
                 site.Switch(wave, isOn: true);
                 on += wave.Length;
@@ -64,8 +62,9 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     /// <summary>Call it when proctor is quiet. Instances also serve while the store refuses what proctor writes.</summary>
     public async Task DemandRecordsAsync()
     {
-        var listing = await site.Real.CruxAsync("info", "list", IntentKeys.Nodes);
-        var recorded = listing.AsSpan().Count(IntentKeys.Nodes);
+        const string Prefix = "crux/placement/nodes/";
+        var listing = await site.Real.CruxAsync("info", "list", Prefix);
+        var recorded = listing.AsSpan().Count(Prefix);
         Demand(recorded >= _nodes, $"The store has records of only {recorded} of the {_nodes} nodes.");
     }
 

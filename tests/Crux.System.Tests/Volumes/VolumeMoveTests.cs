@@ -17,6 +17,48 @@ public sealed class VolumeMoveTests
         while :; do mv -T real swap; mv -T other real; mv -T real other; mv -T swap real; sleep 0.02; done
         """;
 
+    [Fact, Trait("Length", "Long")]
+    public async Task Folders_that_are_swapped_only_while_rsync_reads_them_arrive_with_their_own_content()
+    {
+        await using var flock = await StartAsync();
+        var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
+        flock.Write("idle.khan", "run idle1 where name != \"node3\" {\nexec \"/bin/sleep\" \"inf\"\nvolume data\n}");
+        await shell.RunAsync("crux apply idle.khan --wait");
+        var source = flock.Nodes.Single(node => Directory.Exists(PathOn(node)));
+        var target = flock.Nodes.First(node => node != source);
+        await shell.RunAsync(
+            $"cd {PathOn(source)}; mkdir a b keep; echo 1 | tee a/f >a/g; echo 2 | tee b/f >b/g; ln a/g keep; "
+                + "touch -d @5000 */*; chown -R --reference=. .; sleep 4"
+        );
+        // The first rsync on the old node waits until the folders are swapped, and its end until they are back.
+        flock.Write(
+            "rsync",
+            """
+            #!/bin/sh
+            [ ! -e data/seen ] || exec /usr/bin/rsync "$@"
+            until [ -e data/seen ]; do sleep 0.1; done
+            /usr/bin/rsync "$@"
+            until [ -e data/back ]; do sleep 0.1; done
+
+            """
+        );
+        await new OperatorShell(flock, source, flock.Flock.Lab.Directory.FullName).RunAsync(
+            "mount -t tmpfs -o mode=755 programs /usr/local/bin; install rsync /usr/local/bin"
+        );
+        var swap = $"cd {PathOn(source)}; mv a t; mv b a; mv t b";
+
+        var moving = shell.RunAsync("crux volume move idle1.0.data --wait");
+        await shell.UntilAsync("grep -l -a 'bin/rsync.--[s]erver' /proc/[0-9]*/cmdline");
+        await shell.RunAsync($"{swap}; touch seen");
+        await shell.UntilAsync($"find {target.StateDirectory} -path '*/keep/g' | grep g");
+        await shell.RunAsync($"sleep 1; {swap}; touch back");
+        await moving;
+
+        Assert.Equal("1\n1\n2\n2\n1", (await shell.RunAsync($"cd {PathOn(target)}; cat a/* b/* keep/*")).Trim());
+
+        static string PathOn(FulcrumHost node) => Path.Combine(node.StateDirectory, "launcher/volumes/idle1.0/data");
+    }
+
     // It makes all its changes when it is stopped, and sets back every time that it can.
     private const string Sly = """
         import mmap, os, signal, subprocess, sys

@@ -32,9 +32,7 @@ internal sealed class Relapses(FlockState state)
     {
         Forget();
         var before = _past.GetValueOrDefault(evicted.Address);
-        // Another start after a single eviction begins with a clean slate: crashes are no sickness.
-        var counts = before.Count >= 2 || (before.Count == 1 && before.Salt == evicted.Salt);
-        _past[evicted.Address] = new Relapse(evicted.Salt, counts ? before.Count + 1 : 1, state.Now);
+        _past[evicted.Address] = new Relapse(evicted.Salt, before.CountFor(evicted.Salt) + 1, state.Now);
         _order.Enqueue((evicted.Address, state.Now));
     }
 
@@ -51,9 +49,12 @@ internal sealed class Relapses(FlockState state)
     /// <summary>How long a boot at an address has to prove that it is well before it is a member again.</summary>
     public TimeSpan ProofOf(NetAddress address, ulong salt)
     {
-        if (!_past.TryGetValue(address, out var past) || state.Now - past.At >= Memory || (past.Count == 1 && past.Salt != salt))
+        if (!_past.TryGetValue(address, out var past) || state.Now - past.At >= Memory)
             return TimeSpan.Zero;
-        return past.Count == 1 || past.IsNeeded ? FirstProof : TimeSpan.FromTicks(Math.Min(MaxProof.Ticks, SecondProof.Ticks << Math.Min(past.Count - 2, 8)));
+        var count = past.CountFor(salt);
+        if (count <= 1 && past.Salt != salt)
+            return TimeSpan.Zero;
+        return count == 1 || past.IsNeeded ? FirstProof : TimeSpan.FromTicks(Math.Min(MaxProof.Ticks, SecondProof.Ticks << Math.Min(count - 2, 8)));
     }
 
     /// <summary>Whether a boot was evicted so shortly ago that it can't have proved anything yet, whoever says that it lives.</summary>
@@ -95,5 +96,9 @@ internal sealed class Relapses(FlockState state)
         }
     }
 
-    private readonly record struct Relapse(ulong Salt, int Count, Instant At, Instant? BackAt = null, bool IsNeeded = false);
+    private readonly record struct Relapse(ulong Salt, int Count, Instant At, Instant? BackAt = null, bool IsNeeded = false)
+    {
+        // If another boot follows, the last eviction was for a crash, and crashes are no sickness.
+        public int CountFor(ulong salt) => salt == Salt ? Count : Math.Max(0, Count - 1);
+    }
 }

@@ -50,6 +50,31 @@ public sealed class ProbationStories
         Assert.Equal(isNeeded, flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(5)));
     }
 
+    [Theory, InlineData(0, true), InlineData(1, true), InlineData(2, false)]
+    public void A_crash_does_not_count_as_one_more_eviction(int earlierEvictions, bool returnsAtOnce)
+    {
+        var flock = DepartureStories.Settled(3, 1);
+        var late = flock.Nodes[2];
+        for (var eviction = 0; eviction < earlierEvictions; eviction++)
+        {
+            late.IsFrozen = true;
+            flock.Run(TimeSpan.FromSeconds(10));
+            late.IsFrozen = false;
+            flock.Run(TimeSpan.FromSeconds(45));
+        }
+
+        for (var crash = 0; crash < 3; crash++)
+        {
+            Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(40)));
+            flock.Run(TimeSpan.FromSeconds(10));
+            late.IsDead = true;
+            flock.Run(TimeSpan.FromSeconds(6));
+            late = flock.Start(TestFlock.HostOf(late.Address));
+
+            Assert.Equal(returnsAtOnce, flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(3)));
+        }
+    }
+
     [Fact]
     public void A_node_that_is_needed_stays_out_while_it_is_sick()
     {

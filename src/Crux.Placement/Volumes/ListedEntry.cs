@@ -1,0 +1,45 @@
+namespace Crux.Placement.Volumes;
+
+/// <summary>The fields of one entry that <see cref="CopyCommands.List"/> prints. Those that a malformed one lacks are empty.</summary>
+internal readonly ref struct ListedEntry
+{
+    public ListedEntry(ReadOnlySpan<byte> entry)
+    {
+        var rest = entry;
+        IsSettled = TakeField(ref rest).SequenceEqual("T"u8);
+        Identity = rest;
+        Inode = TakeField(ref rest);
+        TakeField(ref rest);
+        Shape = rest;
+        Path = entry.IndexOf(" ./"u8) is >= 0 and var space ? entry[(space + 1)..] : [];
+    }
+
+    /// <summary>Whether its next change will give it another ctime.</summary>
+    public bool IsSettled { get; }
+
+    /// <summary>The inode, the ctime and the shape.</summary>
+    public ReadOnlySpan<byte> Identity { get; }
+
+    public ReadOnlySpan<byte> Inode { get; }
+
+    /// <summary>The type, the number of names, the size, the mode, the time and the path.</summary>
+    public ReadOnlySpan<byte> Shape { get; }
+
+    public ReadOnlySpan<byte> Path { get; }
+
+    public ReadOnlySpan<byte> Parent => Path[..Math.Max(0, Path.LastIndexOf((byte)'/'))];
+
+    public bool IsFolder => Shape.StartsWith("d "u8);
+
+    public bool IsFile => Shape.StartsWith("f "u8);
+
+    public bool HasOneName => Shape is [_, .. var rest] && rest.StartsWith(" 1 "u8);
+
+    private static ReadOnlySpan<byte> TakeField(scoped ref ReadOnlySpan<byte> rest)
+    {
+        var length = rest.IndexOf((byte)' ');
+        var field = rest[..Math.Max(0, length)];
+        rest = rest[(length + 1)..];
+        return field;
+    }
+}
