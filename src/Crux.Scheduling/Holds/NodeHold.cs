@@ -52,7 +52,13 @@ internal sealed class NodeHold(ExpectedNodes expected)
     }
 
     /// <summary>Call it at each step after the deans have had time to report.</summary>
-    public void Update(IntentSnapshot intent, NodeBook book, Func<NodeId, Presence> presenceOf, Instant now, long nowUnixMs)
+    public void Update(
+        IntentSnapshot intent,
+        NodeBook book,
+        Func<NodeId, Presence> presenceOf,
+        Instant now,
+        long nowUnixMs
+    )
     {
         var isFirstLook = !_hasLooked;
         _hasLooked = true;
@@ -87,7 +93,12 @@ internal sealed class NodeHold(ExpectedNodes expected)
         return Current.Equals(intent.NodeHold) ? null : new(IntentKeys.NodeHold, Current.ToByteArray());
     }
 
-    private HoldCause? FindCause(IntentSnapshot intent, NodeBook book, Func<NodeId, Presence> presenceOf, bool isFirstLook)
+    private HoldCause? FindCause(
+        IntentSnapshot intent,
+        NodeBook book,
+        Func<NodeId, Presence> presenceOf,
+        bool isFirstLook
+    )
     {
         if (expected.Awaited.Count == 0 || intent.Lists.IsEmpty)
             return null;

@@ -59,7 +59,9 @@ internal sealed class HollowProcess
         await using var port = await HollowPort.StartAsync(this);
         var machines = _machines.OfType<HollowMachine>().ToList();
         var tally = _files.TallyOf(_process);
-        using var timer = new PeriodicTimer(Keys.Layout.Nodes < SiteLayout.HugeSite ? PollPeriod : PollPeriodInHugeSite);
+        using var timer = new PeriodicTimer(
+            Keys.Layout.Nodes < SiteLayout.HugeSite ? PollPeriod : PollPeriodInHugeSite
+        );
         while (await timer.WaitForNextTickAsync())
         {
             var power = _files.Power.Read();

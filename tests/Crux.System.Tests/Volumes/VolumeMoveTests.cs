@@ -17,7 +17,7 @@ public sealed class VolumeMoveTests
         while :; do mv -T real swap; mv -T other real; mv -T real other; mv -T swap real; sleep 0.02; done
         """;
 
-    [Fact, Trait("Length", "Long")]
+    [Fact]
     public async Task Folders_that_are_swapped_only_while_rsync_reads_them_arrive_with_their_own_content()
     {
         await using var flock = await StartAsync();
