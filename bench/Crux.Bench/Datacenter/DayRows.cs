@@ -95,10 +95,10 @@ internal static class DayRows
             .Concat(Parts(run))
             .Append(
                 Row.OfCount(
-                    Invariant($"{run.Nodes:N0} nodes: the store; the peak memory of the leader, and of another voter"),
-                    Invariant(
-                        $"{run.StoreBytes / 1048576.0:0.0} MiB; {run.LeaderPeakBytes / 1e9:0.00} GB; {run.VoterPeakBytes / 1e9:0.00} GB"
-                    )
+                    Invariant($"{run.Nodes:N0} nodes: the store; the peak memory of the leader")
+                        + (run.VoterPeakBytes > 0 ? ", and of another voter" : ""),
+                    Invariant($"{run.StoreBytes / 1048576.0:0.0} MiB; {run.LeaderPeakBytes / 1e9:0.00} GB")
+                        + (run.VoterPeakBytes > 0 ? Invariant($"; {run.VoterPeakBytes / 1e9:0.00} GB") : "")
                 )
             );
 
