@@ -132,7 +132,7 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
             else if (known.Status != member.Status)
                 events.Publish("member", member.Status == MemberStatus.Unreachable ? $"{member.Name} is unreachable." : $"{member.Name} is reachable again.");
             else if (known.Address != member.Address || known.Incarnation != member.Incarnation)
-                events.Publish("member", $"{member.Name} is back at {member.Address}, incarnation {member.Incarnation.ToString(CultureInfo.InvariantCulture)}.");
+                events.Publish("member", $"{member.Name} ({member.Address}) has restarted, or has answered a node that took it for gone. Its incarnation is {member.Incarnation.ToString(CultureInfo.InvariantCulture)}.");
         }
         foreach (var member in before.Members.Where(member => now.Find(member.Id) is null))
             events.Publish("member", $"{member.Name} ({member.Address}) left the view.");
