@@ -10,6 +10,9 @@ public sealed class FrozenStateTests
 {
     private const string Describe = "describe";
 
+    // The repository is restored from as the release has left it.
+    private const string KeepRepository = "cp -a repository $LAB/repository";
+
     [Fact]
     public async Task The_state_of_release_0_2_0_opens_whole_and_so_does_its_backup_of_group_info()
     {
@@ -32,9 +35,31 @@ public sealed class FrozenStateTests
     public async Task The_state_of_release_0_3_0_opens_whole_and_its_backups_restore_the_site_on_an_empty_node()
     {
         await using var node = await CreateAsync();
-        // The repository is restored from as the release has left it.
-        var described = await OpenAsync(node, "0.3.0", before: "cp -a repository $LAB/repository");
+        var described = await OpenAsync(node, "0.3.0", before: KeepRepository);
 
+        await RestoreOnEmptyNodeAsync(node);
+
+        Assert.Equal(described, await node.RunAsync(Describe));
+    }
+
+    [Fact]
+    public async Task The_state_of_release_0_4_0_opens_whole_goes_back_a_revision_and_is_restored_on_an_empty_node()
+    {
+        await using var node = await CreateAsync();
+        var described = await OpenAsync(node, "0.4.0", before: KeepRepository);
+        Assert.Equal(await ReadAsync("0.4.0", "node.txt"), await node.RunAsync("describe_node"));
+
+        Assert.Matches(
+            "APP_PASSWORD=plum\n.* a picture\n.* the first setting\n",
+            await node.RunAsync("crux rollback wiki --wait >&2; inside wiki-app /data/note /etc/app.conf")
+        );
+        await RestoreOnEmptyNodeAsync(node);
+
+        Assert.Equal(described, await node.RunAsync(Describe));
+    }
+
+    private static async Task RestoreOnEmptyNodeAsync(FrozenNode node)
+    {
         await node.PowerOffAsync();
         await node.RunAsync("rm -rf state repository *.operator.*; mv $LAB/repository .");
         node.Start();
@@ -46,9 +71,10 @@ public sealed class FrozenStateTests
             crux hold release
             """
         );
-
-        Assert.Equal(described, await node.RunAsync(Describe));
     }
+
+    private static Task<string> ReadAsync(string version, string file) =>
+        File.ReadAllTextAsync(Path.Combine(FrozenNode.Folder, version, file), TestContext.Current.CancellationToken);
 
     private static async Task<FrozenNode> CreateAsync()
     {
@@ -60,10 +86,7 @@ public sealed class FrozenStateTests
     /// <summary>Starts a node on the release's state. Returns the release's description, which today's must equal.</summary>
     private static async Task<string> OpenAsync(FrozenNode node, string version, string before = "")
     {
-        var described = await File.ReadAllTextAsync(
-            Path.Combine(FrozenNode.Folder, version, "described.txt"),
-            TestContext.Current.CancellationToken
-        );
+        var described = await ReadAsync(version, "described.txt");
         await node.UnpackAsync(version);
         await node.RunAsync(before);
         node.Start();

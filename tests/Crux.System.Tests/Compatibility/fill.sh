@@ -169,6 +169,77 @@ KHAN
     retry served_certificate shop.internal
 }
 
+# Two revisions of a project whose services share a named volume, with a shipped file, a shipped secret and a large folder.
+fill_revisions() {
+    mkdir -p wiki/site
+    echo 'the first setting' >wiki/app.conf
+    echo 'a token' >wiki/token
+    chmod 600 wiki/token
+    echo 'a page' >wiki/site/page
+    head -c 2M /dev/zero >wiki/site/padding
+    echo 'APP_PASSWORD=plum' >wiki/.env
+    cat >wiki/compose.yaml <<'YAML'
+services:
+  app:
+    image: 127.0.0.1:5000/wait:1
+    restart: always
+    environment: {APP_PASSWORD: "${APP_PASSWORD}"}
+    volumes: ["media:/data", "./app.conf:/etc/app.conf:ro", "./token:/etc/token:ro", "./site:/site:ro"]
+    deploy: {update_config: {monitor: 1s}}
+  reader:
+    image: 127.0.0.1:5000/wait:1
+    volumes: ["media:/data:ro"]
+    cpus: 0.1
+volumes:
+  media:
+YAML
+    crux apply wiki/compose.yaml --wait
+    # The container's own mount maps the owners, and has none for the machine's root.
+    local -r volume=state/launcher/volumes/wiki.0/media
+    echo 'a picture' >$volume/note
+    chown --reference $volume $volume/note
+    echo 'the second setting' >wiki/app.conf
+    echo 'APP_PASSWORD=quince' >wiki/.env
+    crux apply wiki/compose.yaml --wait
+}
+
+# A service with guards, and one that sleeps.
+fill_routes() {
+    echo "ann:$(openssl passwd -apr1 sesame)" | crux secret set guarded1 users
+    cat >doors.khan <<'KHAN'
+run guarded1 {
+  exec "/usr/bin/python3" "-m" "http.server" "${port.http}"
+  file "index.html" = "behind a guard"
+  port http
+  check tcp on http
+  route "http://guarded.internal" to http { password "${secret.users}" }
+  route "http://closed.internal" to http { allow "192.0.2.1" }
+}
+run sleeper1 {
+  exec "/usr/bin/python3" "-m" "http.server" "${port.http}"
+  file "index.html" = "awake"
+  port http
+  route "http://sleeper.internal" to http
+  sleep after 2s
+}
+KHAN
+    crux apply doors.khan --wait
+    retry has_count sleeper1
+}
+
+has_count() { crux info list crux/placement/counts/ | grep -q "$1"; }
+
+has_archive() { compgen -G "state/flock/tests/lab/logs/$1/*.zst"; }
+
+# Nothing listens at the receiver's address.
+fill_alerts_and_logs() {
+    crux alert add hook http://127.0.0.1:9/hook --kind backup
+    echo 'once talker1 { exec "/bin/echo" "a line to keep" }' >talker.khan
+    crux apply talker.khan --wait
+    crux delete talker --wait
+    retry has_archive talker1
+}
+
 fill_backups() {
     crux info backup info.backup
     is_since 0.3.0 || return 0
@@ -189,6 +260,11 @@ fill() {
     if is_since 0.3.0; then
         fill_project
         fill_certificates
+    fi
+    if is_since 0.4.0; then
+        fill_revisions
+        fill_routes
+        fill_alerts_and_logs
     fi
     fill_backups
 }

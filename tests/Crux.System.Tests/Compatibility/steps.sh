@@ -111,6 +111,40 @@ describe_certificates() {
     served_certificate own.example
 }
 
+describe_revisions() {
+    echo '== revisions, named volumes and shipped files'
+    crux history wiki | grep -oE '^Revision [0-9]+|changed wiki-app'
+    inside wiki-app /data/note /etc/app.conf /etc/token /site/page
+    inside wiki-reader /data/note
+    json "sorted(one['id'] for one in it['volumes'] if one['id'].startswith('wiki'))" volume ls
+}
+
+page() {
+    host=$1
+    shift
+    curl -s --max-time 30 -H "Host: $host" "$@" http://10.77.0.1/
+}
+
+describe_routes() {
+    echo '== guards and counts'
+    retry page guarded.internal -f -u ann:sesame
+    page guarded.internal -u ann:sesame -w '\n'
+    page guarded.internal -u ann:wrong -o /dev/null -w '%{http_code}\n'
+    page closed.internal -o /dev/null -w '%{http_code}\n'
+    retry page sleeper.internal -f
+    page sleeper.internal -w '\n'
+    echo '== receivers'
+    json "[(one['name'], one['type'], one['kinds']) for one in it['receivers']]" alert ls
+}
+
+# No backup has these.
+describe_node() {
+    [ -e talker.khan ] || return 0
+    echo '== logs and blocks of addresses'
+    crux logs talker1 --all | grep -o 'a line to keep'
+    crux info list crux/network/blocks/ | grep -o 'crux/network/blocks/[^ ]*'
+}
+
 describe() {
     retry crux lists shop
     describe_instances
@@ -118,4 +152,6 @@ describe() {
     describe_objects
     [ ! -e blog ] || describe_project
     [ ! -e own.pem ] || describe_certificates
+    [ ! -e wiki ] || describe_revisions
+    [ ! -e doors.khan ] || describe_routes
 }
