@@ -43,7 +43,10 @@ public sealed class ConnectionGate(
         var port = FindNamedPort(view, request)
             ?? PortMap.Reached(view.Spec, view.State.Ports, request.Port)
             ?? throw new IOException(PortMap.ExplainUnreached(view.Spec, request.Port));
-        return open.Watch(await ConnectAsync(view, request.Entry, port, cancellationToken), from, host, IsAllowed);
+        var end = await ConnectAsync(view, request.Entry, port, cancellationToken);
+        if (request.Opaque)
+            end.IsHttp = false;
+        return open.Watch(end, from, host, IsAllowed);
 
         bool IsAllowed(GatewayFacts facts) =>
             (ReferenceEquals(facts.Rules, judged.Rules) && ReferenceEquals(facts.State.Peers, judged.State.Peers))

@@ -48,7 +48,10 @@ public sealed class Dialer(
             limit.CancelAfter(AttemptLimit);
             try
             {
-                return (await OpenAsync(caller, entry, port, portNames: [], isConfined, limit.Token), entry);
+                var request = RequestOf(caller, entry);
+                request.Port = port;
+                request.Confined = isConfined;
+                return (await OpenAsync(entry, request, limit.Token), entry);
             }
             catch (Exception problem)
                 when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
@@ -72,12 +75,30 @@ public sealed class Dialer(
 
     /// <summary>Opens a connection to one instance. It may fail with any exception of <see cref="ConnectionEnd.IsBreak"/>.</summary>
     /// <param name="portNames">As in <see cref="TunnelRequest.PortNames"/>.</param>
+    /// <param name="isOpaque">As in <see cref="TunnelRequest.Opaque"/>.</param>
     public Task<ConnectionEnd> OpenAsync(
         string caller,
         RouteEntry entry,
         IReadOnlyList<string> portNames,
+        bool isOpaque,
         CancellationToken cancellationToken
-    ) => OpenAsync(caller, entry, port: 0, portNames, isConfined: false, cancellationToken);
+    )
+    {
+        var request = RequestOf(caller, entry);
+        request.PortNames.AddRange(portNames);
+        request.Opaque = isOpaque;
+        return OpenAsync(entry, request, cancellationToken);
+    }
+
+    private static TunnelRequest RequestOf(string caller, RouteEntry entry) =>
+        new()
+        {
+            Version = TunnelKey.Version,
+            Caller = caller,
+            Entry = entry.Id,
+            Instance = entry.Instance,
+            Reusable = true,
+        };
 
     private void NoteGone(RouteEntry entry)
     {
@@ -87,30 +108,16 @@ public sealed class Dialer(
     }
 
     private async Task<ConnectionEnd> OpenAsync(
-        string caller,
         RouteEntry entry,
-        int port,
-        IReadOnlyList<string> portNames,
-        bool isConfined,
+        TunnelRequest request,
         CancellationToken cancellationToken
     )
     {
         var facts = node.Facts;
         if (!facts.IsTrusted(entry.Node, Libc.BootMs))
             throw new IOException("Its node has left the flock.");
-        if (IsDirect(entry, portNames))
-            return await OpenDirectAsync(caller, entry, isConfined, cancellationToken);
-        var request = new TunnelRequest
-        {
-            Version = TunnelKey.Version,
-            Caller = caller,
-            Entry = entry.Id,
-            Instance = entry.Instance,
-            Port = port,
-            PortNames = { portNames },
-            Reusable = true,
-            Confined = isConfined,
-        };
+        if (IsDirect(entry, request.PortNames))
+            return await OpenDirectAsync(request.Caller, entry, request.Confined, cancellationToken);
         return entry.Node == facts.State.Node
             ? await gate.OpenAsync(entry.Node, facts.Address, request, cancellationToken)
             : await tunnels.OpenAsync(entry, request, cancellationToken);

@@ -31,6 +31,9 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     /// <summary>Whether the other side is a stopping instance. Its next HTTP response then asks the caller to close.</summary>
     internal bool IsDraining { get; set; }
 
+    /// <summary>Whether the connection speaks HTTP/1.1; null until its first bytes decide that. Nothing else is ever edited.</summary>
+    internal bool? IsHttp { get; set; }
+
     /// <inheritdoc/>
     public override void Reset() => socket.Close(timeout: 0);
 
@@ -132,7 +135,8 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd
     protected override async ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         NoteUse(awaitsAnswer: true);
-        if (IsDraining && HttpKeepAlive.IsRequest(data.Span))
+        IsHttp ??= HttpKeepAlive.IsRequest(data.Span);
+        if (IsDraining && IsHttp is true && HttpKeepAlive.IsRequest(data.Span))
             _awaitsLastResponse = true;
         if (!data.IsEmpty)
             await SendAsync(default, data, cancellationToken);

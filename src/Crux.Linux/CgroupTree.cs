@@ -21,7 +21,8 @@ public sealed class CgroupTree(IReadOnlyList<string> parents, bool limits, strin
             .ToList();
         if (legacy.Any(path => path is not null))
             return new([.. legacy.OfType<string>().Distinct()], legacy[0] is not null && legacy[1] is not null);
-        var tops = Mounts(mounts)
+        var tops = MountEntry
+            .Parse(mounts)
             .Where(mount => mount.Type == "cgroup2")
             .Select(mount => UnifiedCgroups.ChooseTop(mount.Root, mount.Point, own));
         if (tops.FirstOrDefault(IsWritable) is not { } top)
@@ -37,9 +38,10 @@ public sealed class CgroupTree(IReadOnlyList<string> parents, bool limits, strin
             .Select(line => line.Split(':', 3))
             .FirstOrDefault(fields => fields.Length == 3 && fields[1].Split(',').Contains(controller))
             ?[2];
-        var mount = Mounts(mountInfo)
+        var mount = MountEntry
+            .Parse(mountInfo)
             .LastOrDefault(mount => mount.Type == "cgroup" && mount.Options.Split(',').Contains(controller));
-        if (own is null || mount.Point is null)
+        if (own is null || mount is null)
             return null;
         var relative = Path.GetRelativePath(mount.Root, own);
         return relative.StartsWith("..", StringComparison.Ordinal) ? null : Path.GetFullPath(relative, mount.Point);
@@ -69,11 +71,4 @@ public sealed class CgroupTree(IReadOnlyList<string> parents, bool limits, strin
             return false;
         }
     }
-
-    private static IEnumerable<(string Root, string Point, string Type, string Options)> Mounts(string[] mountInfo) =>
-        from line in mountInfo
-        let fields = line.Split(' ')
-        let dash = Array.IndexOf(fields, "-")
-        where dash > 4 && dash + 3 < fields.Length
-        select (fields[3], fields[4], fields[dash + 1], fields[dash + 3]);
 }

@@ -98,6 +98,9 @@ public sealed record ProcessStat(bool IsZombie, int Parent, int Group, int Sessi
     public static bool RunsAs(int pid, uint user) =>
         IdOf(pid, "Uid:") is { } real && ReservedUsers.OwnerOf(real) == user;
 
+    /// <summary>Whether the real uid of a process is one of those that instances get.</summary>
+    public static bool IsOfInstance(int pid) => IdOf(pid, "Uid:") is { } real && ReservedUsers.IsInstance(real);
+
     private static uint? IdOf(int pid, string key)
     {
         try

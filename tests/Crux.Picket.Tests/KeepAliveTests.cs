@@ -51,6 +51,21 @@ public sealed class KeepAliveTests
         }
     }
 
+    [Theory]
+    [InlineData("GET key\n")]
+    [InlineData("GET key\r\n")]
+    [InlineData("GET key\nGET / HTTP/1.1\r\n")]
+    [InlineData("PUT key GET / HTTP/1.1\r\n")]
+    [InlineData("DELETE FROM pages;\r\n")]
+    [InlineData("GET / HTTP/1.0\r\n")]
+    public void The_answer_to_a_request_of_another_protocol_does_not_change(string request)
+    {
+        var editor = new ResponseEditor();
+        editor.TryEdit(Packet(from: 1, to: 2, sequence: 0, acknowledged: 700, request));
+
+        Assert.False(editor.TryEdit(Packet(from: 2, to: 1, sequence: 700, acknowledged: 0, Response)));
+    }
+
     [Fact]
     public void A_damaged_packet_throws_nothing_and_keeps_its_body()
     {

@@ -33,6 +33,22 @@ public sealed class MountTests
     }
 
     [Fact]
+    public void A_path_is_new_to_a_service_at_its_first_start_and_after_a_deletion_but_not_in_an_update_or_if_it_is_shared()
+    {
+        List<string> starts = [];
+        foreach (var node in _flock.Nodes)
+            node.Starting += spec => starts.Add(string.Join(',', spec.NewPaths));
+
+        _flock.RunContainers(Database(1));
+        _flock.RunContainers(Database(2));
+        _flock.RunUntil("done");
+        _flock.RunContainers($"run other1 {{\nimage\nmount \"/srv/other\" at \"/data\" shared\n}}");
+        _flock.RunContainers(Database(2));
+
+        Assert.Equal(["/srv/data", "", "", "/srv/data"], starts);
+    }
+
+    [Fact]
     public void A_renamed_service_leaves_no_binding_of_its_old_name()
     {
         _flock.RunContainers(Database(1));

@@ -104,6 +104,15 @@ find_docker() {
     unpack_packages "$PWD/artifacts/docker" docker.io containerd runc tini && export CRUX_TEST_DOCKER=$PWD/artifacts/docker
 }
 
+# Sets CRUX_TEST_OLD_RSYNC to the oldest rsync that this system offers. Debian keeps that of its release beside the updates.
+find_old_rsync() {
+    local folder=$PWD/artifacts/old-rsync
+    unset CRUX_TEST_OLD_RSYNC
+    [ -d "$folder" ] || apt-get update -q >/dev/null 2>&1 || true
+    unpack_packages "$folder" "rsync=$(apt-cache madison rsync 2>/dev/null | awk '/Packages$/ {print $3}' | sort -V | head -n 1)" &&
+        export CRUX_TEST_OLD_RSYNC=$folder/usr/bin/rsync
+}
+
 # Prints the packages that the named ones depend on directly.
 dependencies_of() { apt-cache depends "$@" 2>/dev/null | sed -n 's/^ *Depends: \([a-z]\)/\1/p' | sort -u; }
 
@@ -138,6 +147,9 @@ find_peers() {
     fi
     if chosen Crux.System.Tests && ! find_docker; then
         say "Missing: Debian's docker.io, so the tests that compare with Docker are skipped. Check that 'apt-get download docker.io' works."
+    fi
+    if { chosen Crux.Picket.Tests || chosen Crux.System.Tests; } && ! find_old_rsync; then
+        say "Missing: Debian's oldest rsync, so the tests of copies with it are skipped. Check that 'apt-get download rsync' works."
     fi
     if [ "$CRUX_TEST_LONG" = 1 ] && chosen Crux.System.Tests && ! find_servers; then
         say "Missing: Debian's MariaDB, PHP and s6, so their tests are skipped. Check that 'apt-get download mariadb-server php-fpm s6' works."

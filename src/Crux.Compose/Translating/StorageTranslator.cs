@@ -292,7 +292,7 @@ internal sealed class StorageTranslator(
     private void CheckExternal(VolumeUse use, string name)
     {
         const string Advice =
-            "To use Docker's data, mount its absolute path. To start with an empty volume, remove 'external'.";
+            "To use Docker's data, stop its containers and mount its absolute path. To start with an empty volume, remove 'external'.";
         if (_kept.Lacks(name))
             use.Service.Refuse(
                 use.At,

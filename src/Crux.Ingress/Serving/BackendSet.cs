@@ -83,7 +83,10 @@ internal sealed class BackendSet(
         }
     }
 
-    /// <summary>Opens a connection that belongs to no pool.</summary>
-    public Task<ConnectionEnd> OpenAsync(RouteEntry entry, CancellationToken cancellationToken) =>
-        dialer.OpenAsync(_use.Caller, entry, ports, cancellationToken);
+    /// <summary>Opens a connection for a TCP route. It belongs to no pool, and its bytes are never edited.</summary>
+    public Task<ConnectionEnd> OpenTcpAsync(RouteEntry entry, CancellationToken cancellationToken) =>
+        dialer.OpenAsync(_use.Caller, entry, ports, isOpaque: true, cancellationToken);
+
+    private Task<ConnectionEnd> OpenAsync(RouteEntry entry, CancellationToken cancellationToken) =>
+        dialer.OpenAsync(_use.Caller, entry, ports, isOpaque: false, cancellationToken);
 }

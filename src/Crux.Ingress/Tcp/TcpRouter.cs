@@ -105,7 +105,7 @@ internal sealed class TcpRouter(AccessLog log, CancellationToken stopping)
             backend.Enter();
             try
             {
-                var end = await backends.OpenAsync(backend.Entry, limit.Token);
+                var end = await backends.OpenTcpAsync(backend.Entry, limit.Token);
                 backend.Counter.Answer(isFirst: false, hasFailed: false);
                 return (backend, end, "");
             }

@@ -57,6 +57,21 @@ internal sealed class MountSources(ConsentFile consent)
             throw new InstanceRefusedException(refusal);
     }
 
+    /// <summary>Refuses to take over data that another program still uses.</summary>
+    /// <exception cref="InstanceRefusedException">A process outside Crux writes to one of the spec's new paths.</exception>
+    public void DemandNoOutsideWriter(InstanceSpec spec)
+    {
+        foreach (var mount in WritableOf(spec).Where(mount => spec.NewPaths.Contains(mount.Source)))
+        {
+            using var source = HostMounts.OpenSource(mount, consent);
+            if (OutsideWriters.Find(RawFiles.ReadLink(source.ProcPath())) is { } writer)
+                throw new InstanceRefusedException(
+                    $"{mount.Source} is in use outside Crux, and a second writer would destroy a database. {writer}. "
+                        + "Stop it first. If two writers are safe, add 'shared' to the mount ('x-crux: shared' in a Compose file)."
+                );
+        }
+    }
+
     private static IEnumerable<MountSpec> WritableOf(InstanceSpec spec) =>
         spec.Container?.Mounts.Where(mount => !mount.ReadOnly) ?? [];
 

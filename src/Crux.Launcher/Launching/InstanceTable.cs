@@ -157,6 +157,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 spec,
                 LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds))
             );
+            // An instance that continues after a reboot has had its paths before.
+            if (previous is null && !spec.OneOff)
+                _mounts.DemandNoOutsideWriter(spec);
             site.Artifacts.Ensure(spec, archive);
             site.Artifacts.EnsureFolders(spec, fileAt ?? (_ => []));
             Container.AddImageCheck(spec, site.Artifacts);

@@ -21,8 +21,14 @@ public static class HttpKeepAlive
 
     private static ReadOnlySpan<byte> Close => "close"u8;
 
-    public static bool IsRequest(ReadOnlySpan<byte> data) =>
-        data.Length >= 4 && RequestStarts.Contains(Encoding.Latin1.GetString(data[..4]));
+    /// <summary>Whether the data begins with a whole request line of HTTP/1.1. Other protocols have a <c>GET</c> too.</summary>
+    public static bool IsRequest(ReadOnlySpan<byte> data)
+    {
+        var line = data[..Math.Max(0, data.IndexOf((byte)'\n'))];
+        if (!line.EndsWith(" HTTP/1.1\r"u8) || line.Count((byte)' ') != 2)
+            return false;
+        return RequestStarts.Contains(Encoding.Latin1.GetString(line[..4]));
+    }
 
     /// <summary>Writes <c>Connection: close</c> over <c>Connection: keep-alive</c>, or else over the date. Returns whether it has.</summary>
     /// <remarks>The length stays, so TCP's sequence numbers do.</remarks>

@@ -16,6 +16,8 @@ internal sealed class FolderCopy(LauncherSite site, string source, string target
     // rsync trusts size and time, which a program can leave unchanged. So each pass lists inodes and ctimes, and gives a wrong time to the
     // copy of each file that differs from the last list. A file that has changed just now may change again within the same tick, and
     // only a flush makes the next write to a mapped page set the ctime. rsync writes in place, so such a file with several names is deleted.
+    // With --sparse and --inplace, rsync 3.2 leaves old bytes where a file now ends in zeros. So the run that makes holes gives no file
+    // its time, and the run after it compares the content. That one also mends or reports whatever the first has failed at.
     private const string Script = """
         export LC_ALL=C
         now=$(mktemp) || exit 1
@@ -25,9 +27,11 @@ internal sealed class FolderCopy(LauncherSite site, string source, string target
         comm -z -13 - "$now" | cut -z -d ' ' -f 4- | xargs -0 -r touch -c -h -d "@$stale" 2>/dev/null
         find "$@" -type f -newermt "@$((stale - 1))" ! -newermt "@$stale" -links +1 -delete || exit 1
         result=0
+        copy() { rsync --archive --hard-links --numeric-ids --inplace --no-whole-file --modify-window=-1 "$@"; }
         for volume; do
-            rsync --archive --hard-links --acls --xattrs --sparse --numeric-ids --delete --inplace --no-whole-file --modify-window=-1 \
-                '--filter=-x security.selinux' '--filter=-x system.*' "$SOURCE/$volume/" "$volume/" </dev/null >&2
+            find "$SOURCE/$volume" -type f -size +4k -printf '%S %P\0' | grep -zE '^(0|[^ ]*e-)' | cut -z -d ' ' -f 2- |
+                copy --sparse --no-times --from0 --files-from=- "$SOURCE/$volume/" "$volume/" >/dev/null 2>&1
+            copy --acls --xattrs --delete '--filter=-x security.selinux' '--filter=-x system.*' "$SOURCE/$volume/" "$volume/" </dev/null >&2
             code=$?
             case $code in 0) ;; 24) result=24 ;; *) exit $code ;; esac
         done

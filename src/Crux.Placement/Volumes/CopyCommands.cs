@@ -24,7 +24,7 @@ internal static partial class CopyCommands
         since=$(($(date +%s) - 2))
         for volume; do case $(stat -f -c %T "$volume") in ext2/ext3 | xfs | btrfs) ;; *) since=0 ;; esac; done
         [ -n "$LAST" ] || sync -f "$@" || since=0
-        exec find "$@" \( -newerct "@$since" -printf 'U %i %C@ ' -o -printf 'T %i %C@ ' \) {Shape}
+        exec find "$@" \( -newerct "@$since" -printf 'U %i %C@/%b ' -o -printf 'T %i %C@/%b ' \) {Shape}
         """;
 
     // rsync skips a file whose size and time match, so a wrong time makes it compare the content.
@@ -59,13 +59,11 @@ internal static partial class CopyCommands
     [
         "--links",
         "--perms",
-        "--times",
         "--devices",
         "--specials",
         "--hard-links",
         "--acls",
         "--xattrs",
-        "--sparse",
         "--numeric-ids",
         "--inplace",
         "--modify-window=-1",
@@ -129,12 +127,15 @@ internal static partial class CopyCommands
     {
         string[] owners = hasOwners ? ["--owner", "--group"] : [];
         string[] dry = kind == CopyKind.Comparison ? ["--dry-run", $"--out-format={Difference}%i %n"] : [];
-        string[] lenient = kind == CopyKind.Early ? ["--ignore-missing-args"] : [];
+        string[] lenient = kind is CopyKind.Early or CopyKind.Holes ? ["--ignore-missing-args"] : [];
+        // With --sparse and --inplace, rsync 3.2 leaves old bytes where a file now ends in zeros. So a run that makes holes
+        // never gives a file its time, and the run after it compares the content.
+        var timesOrHoles = kind == CopyKind.Holes ? "--sparse" : "--times";
         string[] sources =
             pathsBytes > 0
                 ? [PathsOption, "--from0", .. lenient, "peer:."]
                 : ["--recursive", "--delete", .. duty.Volumes.Select(name => $"peer:{name}")];
-        var run = OnCopy(duty, ClientScript, [.. Options, .. owners, .. dry, .. sources, "."]);
+        var run = OnCopy(duty, ClientScript, [.. Options, timesOrHoles, .. owners, .. dry, .. sources, "."]);
         run.Environment["PATHS_BYTES"] = pathsBytes > 0 ? $"{pathsBytes}" : "";
         run.Environment["RSYNC_RSH"] = Relay;
         // So that the flush after the last pass has little to do.

@@ -31,16 +31,19 @@ internal sealed class CopyPass(
         BufferBytes = 64 << 10,
         MaxReasonLength = 300;
 
-    private bool _hasOwners;
+    private bool _hasOwners,
+        _takesPaths,
+        _isLast;
 
     /// <exception cref="CopyException">A program has failed or stalled, or the last pass has left a difference.</exception>
     /// <exception cref="RpcException">The old node refuses, or can't be reached.</exception>
     /// <exception cref="InstanceRefusedException">The same for this node's launcher.</exception>
     public async Task RunAsync(bool isLast)
     {
+        _isLast = isLast;
         try
         {
-            await CopyAsync(isLast, watch.Token);
+            await PassAsync(watch.Token);
         }
         catch (Exception) when (watch.HasStalled)
         {
@@ -48,27 +51,28 @@ internal sealed class CopyPass(
         }
     }
 
-    private async Task CopyAsync(bool isLast, CancellationToken cancellationToken)
+    private async Task PassAsync(CancellationToken cancellationToken)
     {
-        var listing = await ListAsync(isLast, cancellationToken);
+        var listing = await ListAsync(cancellationToken);
         _hasOwners = listing.HasOwners && access.HasOwners;
+        _takesPaths = listing.TakesPaths;
         await MarkAsync(cancellationToken);
         // What a list that was cut short lacks would count as deleted.
         var plan = listing is { TakesPaths: true, End.ExitCode: 0 } ? ledger.Plan : null;
-        var keptToPlan = plan is { IsUsable: true } && await TryPlanAsync(plan, isLast, cancellationToken);
-        var isClean = keptToPlan || await CopyAllAsync(isLast, cancellationToken);
-        ledger.EndPass(isClean && !isLast ? await SurveyAsync(cancellationToken) : null, keptToPlan);
+        var keptToPlan = plan is { IsUsable: true } && await TryPlanAsync(plan, cancellationToken);
+        var isClean = keptToPlan || await CopyAllAsync(cancellationToken);
+        ledger.EndPass(isClean && !_isLast ? await SurveyAsync(cancellationToken) : null, keptToPlan);
     }
 
     // False if anything goes wrong. The walk of all entries then mends it, or names the cause.
-    private async Task<bool> TryPlanAsync(CopyPlan plan, bool isLast, CancellationToken cancellationToken)
+    private async Task<bool> TryPlanAsync(CopyPlan plan, CancellationToken cancellationToken)
     {
         if (!plan.Surplus.IsEmpty && !await TryRemoveAsync(plan.Surplus, cancellationToken))
             return false;
         if (plan.Changed.IsEmpty)
             return true;
-        var copied = await SyncAsync(isLast ? CopyKind.Last : CopyKind.Early, plan.Changed, cancellationToken);
-        if (!isLast)
+        var copied = await CopyAsync(plan.Changed, cancellationToken);
+        if (!_isLast)
             return copied.ExitCode is 0 or Vanished;
         if (copied.ExitCode != 0)
             return false;
@@ -77,20 +81,33 @@ internal sealed class CopyPass(
     }
 
     // Returns whether rsync has copied all that it found.
-    private async Task<bool> CopyAllAsync(bool isLast, CancellationToken cancellationToken)
+    private async Task<bool> CopyAllAsync(CancellationToken cancellationToken)
     {
-        var copied = await SyncAsync(isLast ? CopyKind.Last : CopyKind.Early, paths: default, cancellationToken);
+        var copied = await CopyAsync(paths: default, cancellationToken);
         // rsync gives no file its time that it has failed to copy, so the next pass copies that again.
-        var isOvertaken = !isLast && copied.ExitCode is Partial or Vanished && !CopyCommands.WillRecur(copied.Messages);
+        var isOvertaken =
+            !_isLast && copied.ExitCode is Partial or Vanished && !CopyCommands.WillRecur(copied.Messages);
         if (!isOvertaken)
             Demand(copied);
-        if (!isLast)
+        if (!_isLast)
             return copied.ExitCode != Partial;
         var compared = await SyncAsync(CopyKind.Comparison, paths: default, cancellationToken);
         Demand(compared);
         if (FindDifference(compared) is { } first)
             throw new CopyException($"The copy {Shorten(first)}.", willRecur: true);
         return true;
+    }
+
+    // Without paths, it copies all.
+    private async Task<VolumeRunEnd> CopyAsync(ReadOnlyMemory<byte> paths, CancellationToken cancellationToken)
+    {
+        if (!ledger.Sparse.Bytes.IsEmpty)
+        {
+            // Its result does not count: the next run mends it, or names the cause.
+            var sparse = _takesPaths && ledger.Sparse.IsComplete ? ledger.Sparse.Bytes : paths;
+            await SyncAsync(CopyKind.Holes, sparse, cancellationToken);
+        }
+        return await SyncAsync(_isLast ? CopyKind.Last : CopyKind.Early, paths, cancellationToken);
     }
 
     private static string? FindDifference(VolumeRunEnd compared) =>
@@ -127,21 +144,21 @@ internal sealed class CopyPass(
         return null;
     }
 
-    private CopyRequest RequestOf(bool isLast) =>
+    private CopyRequest RequestOf() =>
         new()
         {
             Owner = duty.Owner,
             Id = duty.Id,
-            IsLast = isLast,
+            IsLast = _isLast,
         };
 
     // A file that is missing from the list counts as changed, so a failure of the program does no harm. Returns the last reply.
-    private async Task<CopyPart> ListAsync(bool isLast, CancellationToken cancellationToken)
+    private async Task<CopyPart> ListAsync(CancellationToken cancellationToken)
     {
         ledger.BeginPass();
         var entries = new EntrySplitter(ledger.Add);
         var last = new CopyPart();
-        using var call = peer.ListFiles(RequestOf(isLast), cancellationToken: cancellationToken);
+        using var call = peer.ListFiles(RequestOf(), cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             watch.Note();
@@ -221,7 +238,7 @@ internal sealed class CopyPass(
         VolumeRunEnd? server = null;
         if (await ReadLineAsync(client, cancellationToken) is { } line)
         {
-            var request = RequestOf(kind != CopyKind.Early);
+            var request = RequestOf();
             request.Options.AddRange(CopyCommands.OptionsIn(line));
             server = await RelayAsync(client, request, cancellationToken);
         }

@@ -1,26 +1,22 @@
-using System.Buffers;
-
 namespace Crux.Placement.Volumes;
 
 /// <summary>The few entries by which an incoming copy may differ from the old node's volumes. With it, rsync need not walk them.</summary>
 /// <param name="held">The copy's entries, as <see cref="CopyCommands.Survey"/> printed them after the last pass.</param>
 internal sealed class CopyPlan(HashList held)
 {
-    /// <summary>If its paths take more, the plan is given up and rsync walks the volumes.</summary>
-    private const int MaxBytes = 4 << 20;
-
     private readonly HashList _listed = new();
-    private readonly ArrayBufferWriter<byte> _changed = new(),
+    private readonly PathList _changed = new(),
         _surplus = new();
+    private bool _isMalformed;
 
     /// <summary>False if too much differs, or an entry was malformed.</summary>
-    public bool IsUsable { get; private set; } = true;
+    public bool IsUsable => !_isMalformed && _changed.IsComplete && _surplus.IsComplete;
 
     /// <summary>The paths to copy, each ended by a NUL. With "./" before them, rsync would also copy the folder above the volumes.</summary>
-    public ReadOnlyMemory<byte> Changed => _changed.WrittenMemory;
+    public ReadOnlyMemory<byte> Changed => _changed.Bytes;
 
     /// <summary>The paths to delete first: the old node has none of that name and type.</summary>
-    public ReadOnlyMemory<byte> Surplus => _surplus.WrittenMemory;
+    public ReadOnlyMemory<byte> Surplus => _surplus.Bytes;
 
     /// <summary>The paths of <see cref="Changed"/>, as they are listed.</summary>
     public HashList Written { get; } = new();
@@ -31,14 +27,14 @@ internal sealed class CopyPlan(HashList held)
     {
         if (entry.Shape.Length <= entry.Path.Length || entry.Path.IsEmpty)
         {
-            IsUsable = false;
+            _isMalformed = true;
             return;
         }
         _listed.Add(entry.Path, kind: entry.Shape[0]);
         // rsync links only the names that it is given. Another shape shows that the last pass has failed at that path.
         if (isUnchanged && entry.HasOneName && held.Contains(entry.Shape))
             return;
-        Append(_changed, entry.Path["./".Length..]);
+        _changed.Add(entry.Path["./".Length..]);
         Written.Add(entry.Path);
     }
 
@@ -46,15 +42,6 @@ internal sealed class CopyPlan(HashList held)
     public void AddHeld(byte type, ReadOnlySpan<byte> path)
     {
         if (!_listed.Contains(path, kind: type))
-            Append(_surplus, path);
-    }
-
-    private void Append(ArrayBufferWriter<byte> paths, ReadOnlySpan<byte> path)
-    {
-        IsUsable &= _changed.WrittenCount + _surplus.WrittenCount < MaxBytes;
-        if (!IsUsable)
-            return;
-        paths.Write(path);
-        paths.Write("\0"u8);
+            _surplus.Add(path);
     }
 }

@@ -20,12 +20,16 @@ internal sealed class FileLedger
     /// <summary>What this pass has to do; null if the copy's entries are not known.</summary>
     public CopyPlan? Plan { get; private set; }
 
+    /// <summary>The changed files of this pass that have holes, without "./".</summary>
+    public PathList Sparse { get; private set; } = new();
+
     /// <summary>Call it before the first <see cref="Add"/> of a pass.</summary>
     public void BeginPass()
     {
         _listed = new();
         _unchangedPaths = new();
         _renames = new();
+        Sparse = new();
         Plan = _held is null ? null : new(_held);
         _writtenBeforePass = _written;
         // This pass will change the copy.
@@ -48,6 +52,8 @@ internal sealed class FileLedger
             isUnchanged = false;
         if (isUnchanged)
             _unchangedPaths.Add(entry.Path);
+        else if (entry is { HasHoles: true, Path.IsEmpty: false })
+            Sparse.Add(entry.Path["./".Length..]);
         Plan?.AddListed(entry, isUnchanged);
     }
 

@@ -95,6 +95,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         var spec = service.SpecFor(assignment.Id, assignment.Index);
         spec.Beside?.Id = assignment.Beside;
         spec.WasUp = assignment.WasUp;
+        spec.NewPaths.AddRange(assignment.NewPaths);
         spec.ReplicatedOwners.AddRange(assignment.ReplicatedOwners);
         // The launcher refuses a volume without an owner, and one outside the instance's horde.
         foreach (var volume in spec.NamedVolumes.Where(volume => volume.Owner.Length == 0))

@@ -96,6 +96,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Volumes = { program.Volumes.Select(volume => volume.Name) },
             NamedVolumes = { facts.Named.IdsOf(service).Select(id => $"{id}") },
             ReplicatedOwners = { facts.Replicas.ListOnCopies(service, index) },
+            NewPaths = { facts.Mounts.ListNew(program, index, facts.Versions.Record) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,

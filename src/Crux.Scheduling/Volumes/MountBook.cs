@@ -108,6 +108,18 @@ public sealed class MountBook
         return writer is null ? null : $"{writer.Service} to stop, which writes to the same path";
     }
 
+    /// <summary>The paths that an instance must have to itself, and that a program outside Crux may have had until now.</summary>
+    public IEnumerable<string> ListNew(ProgramSettings program, int index, RolloutRecord? rollout)
+    {
+        // A binding outlives its service, and another program may have had the path since.
+        var isNewService = !_service.IsJob && rollout?.Current is null or { From: "", Phase: RolloutPhase.Rolling };
+        return program
+            .StorageMounts.Where(mount => isNewService || (IsMounted(mount.Source) && !HasBeenUsed(mount)))
+            .Select(mount => mount.Source);
+
+        bool HasBeenUsed(MountLine mount) => _bindings.GetValueOrDefault(IdOf(index, mount)) is { Created: true };
+    }
+
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
     public IEnumerable<InfoWrite> Writes()
     {

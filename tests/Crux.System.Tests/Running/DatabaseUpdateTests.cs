@@ -39,6 +39,7 @@ public sealed class DatabaseUpdateTests
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
         await using var flock = await RunningFlock.CreateAsync(1);
         var shell = await StartAsync(flock);
+        await RefuseOutsideWritersAsync(shell);
         await shell.RunAsync("crux apply compose.yaml --wait");
         await shell.UntilAsync($"[ $({Committed} | wc -l) -ge 5 ]");
 
@@ -92,6 +93,29 @@ public sealed class DatabaseUpdateTests
         await shell.RunAsync($"{Update} --switch-volumes");
         Assert.Equal("7\n", await shell.RunAsync($"{Sql} 'select n from pages'"));
         Assert.Matches(@"/prod/pgdata.* snapshot", await shell.RunAsync("crux lists wiki"));
+    }
+
+    // As Docker would run them: each sees the folder at another path, in namespaces of its own.
+    private static async Task RefuseOutsideWritersAsync(OperatorShell shell)
+    {
+        foreach (
+            var (use, named) in new[]
+            {
+                ("exec 3>>/mnt/password", @"\(sleep\)\s+has\s+/mnt/password\s+open\s+for\s+writing"),
+                ("cd /mnt", @"\(sleep\)\s+of\s+another\s+container\s+works\s+in\s+/mnt"),
+            }
+        )
+        {
+            var outsider = shell.Start(
+                $"exec unshare --mount --pid --kill-child sh -c 'mount --bind pgdata /mnt; {use}; echo up; exec sleep inf'"
+            );
+            await Networks.AddressTests.WhenPrintedAsync(outsider, "up");
+            var refusal = await shell.RunAsync("crux apply compose.yaml --wait", expected: 1);
+            Assert.Matches($"(?s){named}.*'shared'", refusal);
+            await shell.RunAsync("crux delete shop --wait; [ \"$(ls pgdata)\" = password ]");
+            outsider.Signal(LabSignal.Kill);
+            await outsider.WaitForExitAsync(RunningFlock.Limit, TestContext.Current.CancellationToken);
+        }
     }
 
     private static List<int> Numbers(string lines) =>
