@@ -34,11 +34,11 @@ internal sealed class LogReader(LauncherLink launcher, TimeProvider time)
             {
                 (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
                 var isLast = chunk.Next >= end && (!follow || chunk.Closed);
-                yield return lines.Take(
-                    chunk,
-                    isLast,
-                    isCaughtUp: chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End)
-                );
+                var isCaughtUp = chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End);
+                yield return lines.Take(chunk, isLast, isCaughtUp) with
+                {
+                    Secrets = chunk.Secrets,
+                };
                 if (isLast)
                     yield break;
                 if (chunk.Next < end)

@@ -19,7 +19,7 @@ public sealed class OutputTests : IDisposable
 
     public OutputTests()
     {
-        _log = new(_folder);
+        _log = new(_folder, new(), new(Launcher.Disks.DiskRoom.Of));
         _writer = Start();
     }
 

@@ -88,17 +88,12 @@ public sealed class SpecMapper(ManifestBinder binder)
     public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
     {
         spec = spec.Clone();
-        IEnumerable<Template> templates =
-        [
-            .. spec.Environment.Select(variable => variable.Value),
-            .. spec.Files.Select(file => file.Content),
-            .. spec.Command,
-            .. spec.Check?.Command ?? [],
-        ];
-        foreach (var part in templates.SelectMany(template => template.Parts))
+        foreach (var part in spec.Templates.SelectMany(template => template.Parts))
         {
-            if (SecretOf(part) is { } name)
-                part.Literal = secrets[name];
+            if (SecretOf(part) is not { } name)
+                continue;
+            part.Literal = secrets[name];
+            part.IsSecret = true;
         }
         return spec;
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -8,10 +9,13 @@ namespace Crux.Launcher.Launching;
 internal static class ExecCheck
 {
     /// <summary>So much of a failed check's output goes into its reason.</summary>
-    private const int MaxOutputBytes = 200;
+    private const int MaxReasonLength = 200;
+
+    /// <summary>So much is masked first, so that no secret is cut in two.</summary>
+    private const int MaxOutputBytes = 64 << 10;
 
     /// <summary>Returns why the check failed, or null if it exited with 0 in time.</summary>
-    public static string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout)
+    public static string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout, SecretMask secrets)
     {
         var ends = Libc.CreatePipe();
         using SafeFileHandle reader = ends.Reader,
@@ -38,9 +42,10 @@ internal static class ExecCheck
         var status = process.Reap();
         if (!exited)
             return $"no result within {timeout.TotalSeconds:0.#} s";
-        var text = Encoding.UTF8.GetString([.. output]).ReplaceLineEndings(" ").Trim();
-        return status == 0
-            ? null
-            : Lifecycle.Describe(status, outOfMemory: false) + (text.Length > 0 ? $": {text}" : "");
+        if (status == 0)
+            return null;
+        var masked = secrets.Apply(Encoding.UTF8.GetString([.. output]));
+        var text = string.Concat(masked.EnumerateRunes().Take(MaxReasonLength)).ReplaceLineEndings(" ").Trim();
+        return Lifecycle.Describe(status, outOfMemory: false) + (text.Length > 0 ? $": {text}" : "");
     }
 }

@@ -35,11 +35,9 @@ public sealed class Instance
     public Instance(LauncherSite site, StoredSpec stored, InstanceFolder folder, InstanceState state, Action changed)
     {
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
-        (_sandbox, _log, _summary) = (
-            new Sandbox(site, stored, folder),
-            new OutputLog(folder.Root),
-            SpecRules.Summarize(Spec)
-        );
+        _sandbox = new Sandbox(site, stored, folder);
+        _log = new OutputLog(folder.Root, Spec, site.Backlog);
+        _summary = SpecRules.Summarize(Spec);
         _files = new InstanceFiles(stored, folder, _sandbox, site.Isolation.Users);
         _ports = new InstancePorts(site, stored, folder, _files);
         (state.Version, state.User) = (Wire.Version, stored.User);
@@ -189,6 +187,7 @@ public sealed class Instance
             if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
                 return;
             _files.Take(call);
+            _log.Secrets.Add(Spec);
             if (_files.Write() && _tree is { Main: not null } tree)
             {
                 _state.Stale = !Spec.HasChangeSignal;
@@ -252,7 +251,8 @@ public sealed class Instance
         {
             var failure = ExecCheck.Run(
                 output => Enter("check", command: null, new(output)),
-                CheckTimes.Timeout(Spec.Check ?? new())
+                CheckTimes.Timeout(Spec.Check ?? new()),
+                _log.Secrets.Mask
             );
             // Only the runtime names that path, when it has no such container yet, or no longer.
             return failure?.Contains(Folder.RuntimeState, StringComparison.Ordinal) is true

@@ -1,5 +1,6 @@
 using Crux.Launcher.Addresses;
 using Crux.Launcher.Containers;
+using Crux.Launcher.Disks;
 using Crux.Launcher.Networks;
 using Crux.Launcher.Replicas;
 
@@ -27,6 +28,8 @@ public sealed record LauncherSite(
     public ReplicaGate Replicas => LazyInitializer.EnsureInitialized(ref field, () => new(Volumes));
 
     public VolumePrograms VolumePrograms { get; } = new();
+
+    public OutputBacklog Backlog { get; } = new(DiskRoom.Of);
 
     public Trash Trash { get; } = new(Path.Combine(Folder, "trash"));
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
 using Google.Protobuf;
@@ -22,21 +23,26 @@ internal sealed class OutputLog
 
     public const int PipeBytes = 1 << 20;
 
-    /// <summary>The two newest segments always stay. Those that the daemon has yet to archive stay too, up to this many in all.</summary>
-    private const int MaxSegments = 64;
+    /// <summary>So much before the last output is masked with it, so that no secret is cut in two.</summary>
+    private const int MaskedBeforeBytes = 64 << 10;
 
     private const int SetPipeSize = 1031,
         SpliceNoWait = 2;
 
     private readonly string _folder;
     private readonly OutputTimes _times;
+    private readonly OutputBacklog _backlog;
+    private readonly LogLimits? _limits;
     private long _end;
     private long _firstSegment;
     private long _archived = long.MaxValue;
     private long _droppedBytes;
 
-    public OutputLog(string folder)
+    public OutputLog(string folder, InstanceSpec spec, OutputBacklog backlog)
     {
+        _backlog = backlog;
+        _limits = spec.Logs;
+        Secrets = new(folder, spec);
         (_folder, _times) = (folder, new OutputTimes(folder));
         var newest = Directory
             .GetFiles(folder, "log.*")
@@ -52,7 +58,11 @@ internal sealed class OutputLog
         // An earlier launcher has held these for the daemon.
         while (_firstSegment > 0 && File.Exists(SegmentPath(_firstSegment - 1)))
             _archived = --_firstSegment * SegmentBytes;
+        // An earlier launcher may have been killed between a write and its scan.
+        ScanFrom(_end - PipeBytes);
     }
+
+    public OutputSecrets Secrets { get; }
 
     /// <summary>The launcher's end of the pipe; null while it is closed.</summary>
     public SafeFileHandle? Pipe { get; private set; }
@@ -130,13 +140,16 @@ internal sealed class OutputLog
             AfterRemoved = offset == Start && offset > 0,
             Idle = Pipe is null,
             DroppedBytes = _droppedBytes,
+            Secrets = { Secrets.Printed },
         };
     }
 
-    /// <summary>The end of the output as text of at most <paramref name="maxBytes"/> bytes of UTF-8.</summary>
+    /// <summary>The end of the output as text of at most <paramref name="maxBytes"/> bytes of UTF-8, without secrets.</summary>
     public string Last(int maxBytes)
     {
-        var text = Encoding.UTF8.GetString(ReadAt(Math.Max(Start, _end - maxBytes), maxBytes));
+        var printed = ReadAt(Math.Max(Start, _end - maxBytes - MaskedBeforeBytes), int.MaxValue);
+        var text = Secrets.Mask.Apply(Encoding.UTF8.GetString(printed));
+        text = text[Math.Max(0, text.Length - maxBytes)..];
         // Each invalid byte has become three.
         while (Encoding.UTF8.GetByteCount(text) - maxBytes is > 0 and var excess)
             text = text[((excess + 2) / 3)..];
@@ -146,6 +159,7 @@ internal sealed class OutputLog
     /// <summary>Closes the pipe. The log stays readable.</summary>
     public void Close()
     {
+        Secrets.Save();
         Pipe?.Dispose();
         Pipe = null;
     }
@@ -181,16 +195,25 @@ internal sealed class OutputLog
         using var file = Libc.Open(SegmentPath(segment), Libc.WriteOnly | Libc.Create);
         var written = write(file, offset);
         _end += written;
+        ScanFrom(_end - written);
         // Only after the write: a full disk must not cost the older output too.
         if (offset == 0 && written > 0)
             RemoveOld();
         return written;
     }
 
+    // A secret may have begun before the offset.
+    private void ScanFrom(long offset)
+    {
+        if (Secrets.LongestBytes > 0)
+            Secrets.Scan(ReadAt(Math.Max(Start, offset - Secrets.LongestBytes), int.MaxValue));
+    }
+
     private void RemoveOld()
     {
-        var newest = (_end - 1) / SegmentBytes;
-        var first = Math.Clamp(_archived / SegmentBytes, newest - MaxSegments + 1, newest - 1);
+        var count = ((_end - 1) / SegmentBytes) + 1;
+        var unarchived = count - Math.Max(_firstSegment, _archived / SegmentBytes);
+        var first = count - _backlog.Grant(_folder, unarchived, _limits);
         for (; _firstSegment < first; _firstSegment++)
         {
             _times.Remove(_firstSegment);

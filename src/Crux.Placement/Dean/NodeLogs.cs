@@ -78,6 +78,7 @@ internal sealed class NodeLogs(NodeContext node, IPicket picket, LogArchive arch
             SinceUnixMs = request.SinceUnixMs,
             UntilUnixMs = request.UntilUnixMs,
             Follows = request.Follow,
+            ShowsSecrets = request.ShowsSecrets,
         };
 
     private static bool IsAskedFor(LogRequest request, LogOwner owner)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Launcher.Disks;
@@ -56,6 +57,9 @@ internal sealed class ArchiveDriver(LogArchive archive, IPicket picket, Func<str
             Trim(store, statuses);
         return _progress.Values.Any(it => it.IsBehind);
     }
+
+    private static HashSet<string> FindIn(ReadOnlySpan<byte> text, IReadOnlyList<string> secrets) =>
+        secrets.Count == 0 ? [] : new SecretMask(secrets).FindIn(Encoding.UTF8.GetString(text));
 
     private bool IsDue(Progress progress, InstanceStatus status)
     {
@@ -162,12 +166,14 @@ internal sealed class ArchiveDriver(LogArchive archive, IPicket picket, Func<str
     {
         var text = new ArrayBufferWriter<byte>();
         var times = new List<long>();
+        IReadOnlyList<string> secrets = [];
         var (blocks, next) = (0, progress.Next!.Value);
         await foreach (var read in chunks)
         {
             var chunk = WholeLines.Of(read, HasEnded(status));
             text.Write(chunk.Data.Span);
             times.AddRange(chunk.LineUnixMs);
+            secrets = chunk.Secrets;
             next = chunk.Next ?? next;
             if (text.WrittenCount < BlockCodec.TextBytes)
                 continue;
@@ -195,6 +201,7 @@ internal sealed class ArchiveDriver(LogArchive archive, IPicket picket, Func<str
                         Owner = owner,
                         Start = Math.Min(progress.Next!.Value, next),
                         Next = next,
+                        Secrets = { FindIn(text.WrittenSpan, secrets) },
                     },
                     text.WrittenSpan,
                     times

@@ -86,6 +86,7 @@ internal sealed class ArchiveReader(ArchiveStore store, string id, LogQuery quer
         return new(text[skipped..], firstLine == 0 ? times : times[firstLine..], IsCaughtUp: false)
         {
             Next = header.Next,
+            Secrets = header.Secrets,
         };
     }
 }

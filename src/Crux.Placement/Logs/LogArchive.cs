@@ -29,16 +29,28 @@ public sealed class LogArchive(string folder, IPicket picket)
         bool isKnown,
         LogQuery query,
         CancellationToken cancellationToken
-    ) =>
-        isKnown && query is { Pattern: "", UntilUnixMs: 0, TailLines: <= RecentLines }
-            ? picket.ReadLogAsync(id, query.TailLines, query.Follows, cancellationToken, query.SinceUnixMs, query.From)
-            : LogSearch.FilterAsync(
-                ReadUnfilteredAsync(id, isKnown, query, cancellationToken),
-                query,
-                cancellationToken
+    )
+    {
+        if (isKnown && query is { Pattern: "", UntilUnixMs: 0, TailLines: <= RecentLines })
+            return Shown(
+                picket.ReadLogAsync(
+                    id,
+                    query.TailLines,
+                    query.Follows,
+                    cancellationToken,
+                    query.SinceUnixMs,
+                    query.From
+                )
             );
+        // The mask comes before the search, which would otherwise reveal a secret letter by letter.
+        var all = Shown(ReadUnfilteredAsync(id, isKnown, query, cancellationToken));
+        return LogSearch.FilterAsync(all, query, cancellationToken);
 
-    /// <summary>The same before any filter. A chunk may take 2 MiB, and its bytes are valid only until the next one is read.</summary>
+        IAsyncEnumerable<OutputChunk> Shown(IAsyncEnumerable<OutputChunk> chunks) =>
+            query.ShowsSecrets ? chunks : chunks.Select(chunk => chunk.Mask());
+    }
+
+    /// <summary>The same before any filter or mask. A chunk may take 2 MiB, and its bytes are valid only until the next one is read.</summary>
     public async IAsyncEnumerable<OutputChunk> ReadUnfilteredAsync(
         string id,
         bool isKnown,

@@ -18,6 +18,9 @@ public sealed record LogQuery(int TailLines = int.MaxValue)
 
     public bool Follows { get; init; }
 
+    /// <summary>Whether the reader may see the instance's secrets.</summary>
+    public bool ShowsSecrets { get; init; }
+
     public bool Overlaps(long firstUnixMs, long lastUnixMs) =>
         lastUnixMs >= SinceUnixMs && (UntilUnixMs == 0 || firstUnixMs <= UntilUnixMs);
 }

@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Placement.Commands;
 using Crux.Placement.Dean;
@@ -8,6 +9,7 @@ using Crux.Placement.History;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Services.Hordes;
+using Crux.Services.Operator;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Grpc.Core;
@@ -173,11 +175,20 @@ internal sealed class PlacementsService(
     {
         if (request.Service.Length == 0)
             throw CallFault.Refused("Name a service; 'crux ps' lists them.");
+        request.ShowsSecrets = await MayRunCommandsAsync(request.Service, context);
         await foreach (
             var part in new FlockLogs(node, ownLogs, queries, logConnections, request).ReadAsync(
                 context.CancellationToken
             )
         )
             await responseStream.WriteAsync(part, context.CancellationToken);
+    }
+
+    private async Task<bool> MayRunCommandsAsync(string service, ServerCallContext context)
+    {
+        if (CallerHorde.Find(context) is not { IsGuest: true, Key: { } key })
+            return CallerRole.MayOperate(context);
+        var roleOf = await node.Operators.RolesAboutAsync(service, context.CancellationToken);
+        return roleOf(key) >= OperatorRole.Operate;
     }
 }

@@ -41,7 +41,9 @@ kill $!
 wait $!
 
 mkdir -p /var/lib/crux-launcher/{volumes/data,instances}
-dpkg --purge crux
+useradd --home-dir /run/ann ann
+install -D /dev/null /run/ann/.config/crux/default.operator
+dpkg --purge crux | grep "key /run/ann/.config/crux/default.operator was kept"
 [[ $(ls /var/lib/crux-launcher/*) = data && ! -e /etc/crux && ! -e /var/lib/crux && ! -e /usr/lib/crux ]]
 
 tar -xf "$packages"/*.tar.gz

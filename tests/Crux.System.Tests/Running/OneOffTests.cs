@@ -147,6 +147,9 @@ public sealed class OneOffTests
             echo fig | crux secret set idle1 word --horde blog; crux apply own.khan --horde blog --wait
             """
         );
+        const string Logs = "crux logs db1 --grep says";
+        Assert.Contains("db says pear", await shell.RunAsync(Logs));
+        Assert.Contains("db says [secret]", await shell.RunAsync($"{Logs} --operator-key vera.operator"));
         const string Dora = "--operator-key dora.operator";
         Assert.Equal(
             "fig\n",
