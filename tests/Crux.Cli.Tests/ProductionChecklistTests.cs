@@ -1,7 +1,10 @@
 using Crux.Backups;
+using Crux.Ingress;
 using Crux.Operations.Alerts;
 using Crux.Operations.Flock;
+using Crux.Operations.Ingress;
 using Crux.Operations.Lists;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Tests;
 
@@ -15,7 +18,7 @@ public sealed class ProductionChecklistTests
         NeedsApproval: true,
         Backups(),
         [Phone],
-        new LossesJson(Safe: true, Nodes: 3, [], 0)
+        LossesWith(new() { Holders = { "n1" }, Standbys = { "n2" } })
     );
 
     private static readonly Dictionary<string, (string Code, ProductionFacts Facts)> Faults = new()
@@ -25,6 +28,14 @@ public sealed class ProductionChecklistTests
             Ready with
             {
                 Losses = new(false, 3, [new("n1", [new("service", "db1", "its volume is there")], 0)], 0),
+            }
+        ),
+        ["a shared address that no node holds"] = ("machines", Ready with { Losses = LossesWith(new()) }),
+        ["a shared address without a standby"] = (
+            "machines",
+            Ready with
+            {
+                Losses = LossesWith(new() { Holders = { "n1" } }),
             }
         ),
         ["a first backup that is still to come"] = ("backups", Ready with { Backups = Backups("pending") }),
@@ -91,4 +102,11 @@ public sealed class ProductionChecklistTests
                 },
             },
         };
+
+    private static LossesJson LossesWith(SharedAddress address)
+    {
+        var reply = new PreviewReply { Nodes = 3 };
+        AddressLosses.AddToSurvey(reply, [address]);
+        return LossesJson.Of(reply);
+    }
 }

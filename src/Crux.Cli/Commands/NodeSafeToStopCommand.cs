@@ -12,9 +12,13 @@ internal static class NodeSafeToStopCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var target = new System.CommandLine.Argument<string>("NODE") { Description = NodeNames.InWords };
+        var allowsStop = new System.CommandLine.Option<bool>("--allow-stop")
+        {
+            Description = "Accept that services which no other node can take are down meanwhile",
+        };
         var command = new TaughtCommand(
             "safe-to-stop",
-            "Says whether a node can be powered off without the loss of a quorum, or of the only current copy of a volume. Exit code 1 if not.",
+            "Says whether a node can be powered off without the loss of a quorum, of a service, or of the only current copy of a volume. Exit code 1 if not.",
             Traits.OnlyReads | Traits.OnNamedNode
         )
         {
@@ -25,11 +29,17 @@ internal static class NodeSafeToStopCommand
             ],
         };
         command.Add(target);
-        command.Reads(terminal, options, values => values.GetNonEmpty(target)!).Answers(QuorumCheck.CheckAsync, Write);
+        command.Add(allowsStop);
+        command
+            .Reads(terminal, options, values => new SafeToStopRequest(
+                values.GetNonEmpty(target)!,
+                values.Get(allowsStop)
+            ))
+            .Answers(QuorumCheck.CheckAsync, Write);
         return command;
     }
 
-    private static void Write(Terminal terminal, string _, SafeToStopJson answer)
+    private static void Write(Terminal terminal, SafeToStopRequest _, SafeToStopJson answer)
     {
         terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
         foreach (var reason in answer.Reasons)

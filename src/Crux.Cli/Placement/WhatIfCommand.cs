@@ -116,11 +116,18 @@ internal static class WhatIfCommand
     private static void WriteLosses(Terminal terminal, NoRequest _, LossesJson answer)
     {
         var count = answer.Losses.Count + answer.More;
-        terminal.Out.WriteLine(
-            $"Nodes whose loss takes something down: {(answer.Safe ? "none" : count)} of {answer.Nodes}."
-        );
+        foreach (var part in answer.Down)
+            Paragraph.Write(
+                terminal.Out,
+                terminal,
+                new Cell("!", Tone.Bad),
+                $"{part.Name} is down even now: {part.Reason}."
+            );
         if (answer.Safe)
+            terminal.Out.WriteLine($"Nodes whose loss takes something down: none of {answer.Nodes}.");
+        if (count == 0)
             return;
+        terminal.Out.WriteLine($"Nodes whose loss takes something down: {count} of {answer.Nodes}.");
         var table = new TextTable("NODE", "TAKES DOWN", "BECAUSE");
         foreach (var loss in answer.Losses)
         {

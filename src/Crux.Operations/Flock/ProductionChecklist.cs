@@ -22,6 +22,8 @@ public static class ProductionChecklist
         const string Code = "production-machines";
         if (losses.Safe)
             return Met(Code, "Any one machine may die.");
+        if (losses.Down is [var down, ..])
+            return Open(Code, $"{down.Name} is down even now: {down.Reason}.", "Run 'crux status'.");
         var first = losses.Losses[0];
         return Open(
             Code,

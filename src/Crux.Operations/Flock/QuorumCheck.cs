@@ -5,17 +5,17 @@ using Grpc.Core;
 
 namespace Crux.Operations.Flock;
 
-/// <summary>Whether the voters and the keepers of group info keep their majorities without a node.</summary>
+/// <summary>Whether the voters and the keepers of group info keep their majorities without a node, and no data or service needs it.</summary>
 public static class QuorumCheck
 {
     public static async Task<Outcome<SafeToStopJson>> CheckAsync(
         Session session,
-        string word,
+        SafeToStopRequest request,
         CancellationToken cancellationToken
     )
     {
         var node = session.Node;
-        var id = (await NodeNames.FindLiveAsync(node, [word], cancellationToken))[0];
+        var id = (await NodeNames.FindLiveAsync(node, [request.Node], cancellationToken))[0];
         var call = node.Within(cancellationToken);
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
@@ -37,8 +37,10 @@ public static class QuorumCheck
                 : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
         if (Array.TrueForAll(verdicts, verdict => verdict is null) && !status.SealedAs.IsEmpty)
             verdicts = [await SoleCopies.JudgeAsync(session, id, cancellationToken)];
+        if (verdicts is [null] && target is not null && !request.AllowsStop)
+            verdicts = [await TiedServices.JudgeAsync(session, target.Name, cancellationToken)];
         var answer = new SafeToStopJson(
-            target?.Name ?? word,
+            target?.Name ?? request.Node,
             Array.TrueForAll(verdicts, verdict => verdict is null),
             [.. verdicts.OfType<string>()]
         );

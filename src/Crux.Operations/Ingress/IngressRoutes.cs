@@ -9,6 +9,25 @@ public static class IngressRoutes
 {
     public static IngressDesk.IngressDeskClient CallsOf(PlacementClient client) => new(client.Node.Invoker);
 
+    /// <summary>The shared addresses, with the nodes that hold them and those that could.</summary>
+    public static async Task<IEnumerable<SharedAddress>> ListAddressesAsync(
+        PlacementClient client,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            var overview = await CallsOf(client)
+                .GetStateAsync(new() { OnlyTroubles = true }, client.Options(cancellationToken));
+            return overview.Addresses;
+        }
+        catch (RpcException problem) when (problem.StatusCode == StatusCode.Unimplemented)
+        {
+            // The node runs without an ingress.
+            return [];
+        }
+    }
+
     public static async Task<Outcome<IngressOverview>> ShowAsync(
         Session session,
         NoRequest _,

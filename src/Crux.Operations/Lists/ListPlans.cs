@@ -68,7 +68,10 @@ public static class ListPlans
         var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
         reply.Admission = null;
         if (!loss.Drains)
+        {
+            AddressLosses.AddToLoss(reply, await IngressRoutes.ListAddressesAsync(client, cancellationToken));
             return Judge(session, reply, new(), planId: null);
+        }
         var isStuck = reply.Staying.Any(it => it.Cause != StayCauses.Job);
         return new(new ListPlan(reply, [], PlanId: null), isStuck ? ExitCode.No : ExitCode.Ok);
     }
@@ -86,6 +89,7 @@ public static class ListPlans
         var reply = await client.Calls.PreviewAsync(new() { EachNode = true }, client.Options(cancellationToken));
         foreach (var warning in reply.Warnings)
             session.Warn(warning);
+        AddressLosses.AddToSurvey(reply, await IngressRoutes.ListAddressesAsync(client, cancellationToken));
         var answer = LossesJson.Of(reply);
         return new(answer, answer.Safe ? ExitCode.Ok : ExitCode.No);
     }

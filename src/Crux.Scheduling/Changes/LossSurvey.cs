@@ -2,7 +2,6 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
-using Crux.Scheduling.Holds;
 
 namespace Crux.Scheduling.Changes;
 
@@ -28,7 +27,7 @@ internal sealed class LossSurvey
     /// <summary>By service, the connected nodes that it is planned on.</summary>
     private readonly Dictionary<string, HashSet<NodeId>> _hosts = [];
 
-    private readonly List<string> _downAlready = [];
+    private readonly List<LostPart> _downAlready = [];
 
     public LossSurvey(Situation situation, PreviewRequest request)
     {
@@ -52,7 +51,14 @@ internal sealed class LossSurvey
             var slots = plan.Slots.Concat(plan.Misplaced.Select(it => it.Slot));
             _hosts[name] = [.. slots.Select(slot => slot.Node).Where(node => !away.Contains(node))];
             if (plan.Wanted > 0 && _hosts[name].Count == 0 && ServiceNames.IsIn(request.Horde, name))
-                _downAlready.Add(name);
+                _downAlready.Add(
+                    new()
+                    {
+                        Kind = _services[name].IsJob ? "job" : "service",
+                        Name = name,
+                        Reason = LossEffects.ReasonOf(plan),
+                    }
+                );
         }
     }
 
@@ -67,6 +73,7 @@ internal sealed class LossSurvey
             Nodes = (uint)_connected.Count,
             ListsRevision = _situation.Intent.ListsLock,
             Warnings = { ListWarnings() },
+            Down = { _downAlready.Take(MaxParts) },
         };
         foreach (var node in _connected.OrderBy(node => node.Name, StringComparer.Ordinal))
         {
@@ -88,8 +95,6 @@ internal sealed class LossSurvey
 
     private IEnumerable<string> ListWarnings()
     {
-        if (_downAlready.Count > 0)
-            yield return $"No node can take {HoldText.Names(_downAlready)} even now, so the answer leaves that out. See 'crux status'.";
         if (_request.Store is { IsEtcd: true })
             yield return "The store is in etcd. This assumes that etcd keeps its majority without any one of these machines.";
         foreach (var assumption in _effects.Assumptions)

@@ -30,7 +30,7 @@ public sealed class PlanPreview
             .Where(it => it.Manifest is { } manifest && HordeNames.HordeOf(manifest.App) == request.List?.Horde);
         situation = situation with { Catalog = situation.Catalog.WithManifests(manifests) };
         // Nodes that have yet to report would seem to run nothing.
-        if (request.EachNode && situation.Restraint == Restraint.Starting)
+        if ((request.EachNode || request.LostKey.Length > 0) && situation.Restraint == Restraint.Starting)
             throw new RefusalException(
                 "The scheduler has just started, and waits for the nodes to report. Try again in a moment."
             );

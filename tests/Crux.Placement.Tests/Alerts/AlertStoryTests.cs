@@ -84,6 +84,39 @@ public sealed class AlertStoryTests
         Assert.Contains("db1 has 0 of 1 serving", site.Texts[0]);
     }
 
+    [Theory]
+    [InlineData(false, 20)]
+    [InlineData(true, 660)]
+    public void A_drained_node_that_still_has_the_database_is_told_of_like_any_other(bool isShutDown, int seconds)
+    {
+        var site = new AlertedFlock(3, $"run db1 {Database}");
+        var node = site.Flock.Running("db1")[0].Node;
+        site.Drain(node, true);
+        site.Flock.Run(60);
+
+        if (isShutDown)
+            site.ShutDown(node);
+        else
+            site.CutPower(node);
+        site.Flock.Run(seconds * 0.4);
+        Assert.Empty(site.Texts);
+        site.Flock.Run(seconds * 0.6);
+
+        Assert.Matches($"(?s)^{node.Name} (is lost|was shut down).*db1 has 0 of 1 serving", Assert.Single(site.Texts));
+    }
+
+    [Fact]
+    public void A_drained_node_that_is_empty_may_stay_off()
+    {
+        var site = new AlertedFlock(3, "run web1 x3");
+        site.Drain(site.Flock.Nodes[1], true);
+        site.Flock.Run(60);
+        site.CutPower(site.Flock.Nodes[1]);
+        site.Flock.Run(660);
+
+        Assert.Empty(site.Texts);
+    }
+
     [Fact]
     [Trait("Length", "Long")]
     public void A_crash_is_told_although_a_drained_node_is_off()
@@ -201,9 +234,11 @@ public sealed class AlertStoryTests
             node = round == 1 ? flock.Running("db1")[0].Node : flock.Nodes[random.Next(4)];
             site.Drain(node, true);
             flock.Run(60);
+            // Only a node that the drain has emptied may stay off.
+            var offSeconds = node.Running.Any() ? random.Next(60, 400) : random.Next(660, 900);
             site.ShutDown(node);
             site.ReplaceLeader();
-            flock.Run(random.Next(660, 900));
+            flock.Run(offSeconds);
             node.PowerOn();
             flock.Run(60);
             site.Drain(node, false);

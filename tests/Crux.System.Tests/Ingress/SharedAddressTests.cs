@@ -71,6 +71,9 @@ public sealed class SharedAddressTests
         await client.RunAsync("crux apply site.khan");
         const string AllRefuse = "[ $(crux ingress --json | grep -o 'machine is off' | wc -l) = 3 ]";
         await client.UntilAsync(AllRefuse);
+        var unheld = $@"{V4}\s+is\s+down\s+even\s+now";
+        Assert.Matches(unheld, await client.RunAsync("crux whatif any", expected: 1));
+        Assert.Matches(unheld, await client.RunAsync("crux doctor --production", expected: 1));
 
         await client.RunAsync($"ip address delete {V4}/24 dev eth0");
         await flock.PowerOffAsync([.. flock.Nodes.Take(3)]);

@@ -116,7 +116,7 @@ public sealed class ManualTests
         await reader.PushAsync("nginx", "1.27");
         // Step 7 ends with the advice to switch node3 on again.
         await reader.DemandAsync("node3", "systemctl restart fulcrum");
-        await reader.DemandAsync("node1", "until crux node safe-to-stop node2; do sleep 0.5; done");
+        await reader.DemandAsync("node1", "until crux node safe-to-stop node2 --allow-stop; do sleep 0.5; done");
         foreach (var page in pages)
             await reader.FollowAsync(page);
     }

@@ -132,7 +132,7 @@ LIST
     cp ~/.config/crux/main.flock .
     ;;
 "backup.md: A lost majority")
-    eventually crux node safe-to-stop node2
+    eventually crux node safe-to-stop node2 --allow-stop
     lose_with_its_disk node2 &
     lose_with_its_disk node3
     wait $!

@@ -26,6 +26,13 @@ public sealed class VolumeMoveTests
         await shell.RunAsync("crux apply idle.khan --wait");
         var source = flock.Nodes.Single(node => Directory.Exists(PathOn(node)));
         var target = flock.Nodes.First(node => node != source);
+        await shell.UntilAsync(
+            $"crux node safe-to-stop {target.Name}; crux node safe-to-stop {source.Name} --allow-stop"
+        );
+        Assert.Contains(
+            "idle1 would be down",
+            await shell.RunAsync($"crux node safe-to-stop {source.Name}", expected: 1)
+        );
         await shell.RunAsync(
             $"cd {PathOn(source)}; mkdir a b keep; echo 1 | tee a/f >a/g; echo 2 | tee b/f >b/g; ln a/g keep; "
                 + "touch -d @5000 */*; chown -R --reference=. .; sleep 4"

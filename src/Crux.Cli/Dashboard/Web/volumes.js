@@ -101,9 +101,9 @@ function use({ usedBytes, freeBytes, sizeBytes }) {
 }
 
 /** The answer of 'crux whatif any'. It is costly, so it is asked seldom unless `cause` changes. */
-export const lossCard = (visit, cause) => card('If one node is lost', null, loaded(visit.watch('losses', {}, 60000, cause), ({ losses, more }) => [
-  table(losses.flatMap(loss => loss.down.map(part => ({ node: loss.node, ...part }))), {
-    Node: it => link('flock', it.node),
+export const lossCard = (visit, cause) => card('If one node is lost', null, loaded(visit.watch('losses', {}, 60000, cause), ({ down, losses, more }) => [
+  table([...down, ...losses.flatMap(loss => loss.down.map(part => ({ node: loss.node, ...part })))], {
+    Node: it => it.node ? link('flock', it.node) : 'down even now',
     'Takes down': it => ['service', 'job'].includes(it.kind) ? link('services', it.name) : it.name,
     Because: it => prose(it.reason),
   }, 'No single loss takes anything down.'),

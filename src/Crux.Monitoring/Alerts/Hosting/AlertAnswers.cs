@@ -52,9 +52,9 @@ internal sealed class AlertAnswers(
         if (filter.Kinds.Select(AlertKinds.FindProblem).FirstOrDefault(it => it is not null) is { } invalid)
             throw CallFault.Refused(invalid);
         var seen = await signs.ObserveAsync(await signs.AskSystemsAsync(cancellationToken), cancellationToken);
-        // A service that a drain has stopped is down all the same. And a filter must not hide that nothing could be checked.
+        // A filter must not hide that nothing could be checked.
         var wrong = seen
-            .Problems.Where(it => it.Critical || seen.ExcuseOf(it) != Excuse.Requested)
+            .Problems.Where(it => seen.ExcuseOf(it) != Excuse.Requested)
             .Where(it => AlertKinds.Matches(filter, it) || it.Kind is "proctor-unavailable" or "proctor-starting");
         var problems = AlertText.Summarize(wrong);
         return new()

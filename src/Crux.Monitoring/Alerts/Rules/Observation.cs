@@ -23,8 +23,8 @@ public sealed record Observation(IReadOnlyList<Problem> Problems, bool IsComplet
     {
         var causes = problem.Causes.Select(key => _byKey.GetValueOrDefault(key)).OfType<Problem>();
         var inherited = depth == 0 ? Excuse.None : causes.Select(it => ExcuseOf(it, depth - 1)).DefaultIfEmpty().Min();
-        // Nobody asks for a flock that can't decide, however its nodes were stopped.
-        if (problem.Kind is AlertKinds.NoLeader or AlertKinds.NoMajority && inherited == Excuse.Requested)
+        // Nobody asks for a flock that can't decide, or for a service of which nothing serves, however its nodes were stopped.
+        if (problem.Critical && inherited == Excuse.Requested)
             return Excuse.Changing;
         return inherited > problem.Excuse ? inherited : problem.Excuse;
     }

@@ -45,9 +45,11 @@ public static partial class Problems
             .. warnings.GroupBy(it => IdentityOf(it.Text)).Select(OfWarnings),
         ];
         named.ForEach(problem => AddCauses(problem, missing));
+        // A drain excuses the absence of a node only if it has emptied it. Nobody has asked to lose a database that had to stay.
+        var emptied = drained.Except(state.Troubles.SelectMany(it => it.Nodes)).ToHashSet();
         List<Problem> all =
         [
-            .. missing.Order(StringComparer.Ordinal).Select(name => OfNode(name, drained, signs)),
+            .. missing.Order(StringComparer.Ordinal).Select(name => OfNode(name, emptied, signs)),
             .. drained
                 .Except(missing)
                 .Select(name => new Problem(OfNode(name, drained, signs)) { Kind = AlertKinds.NodeDrained }),
