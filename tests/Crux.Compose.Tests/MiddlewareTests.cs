@@ -30,10 +30,10 @@ public sealed class MiddlewareTests
     )]
     [InlineData(
         @"redirectregex.regex=^https?://www\.(.+); redirectregex.replacement=https://$${1}",
-        "route \"www.a.example/api\" redirect \"a.example\""
+        "route \"www.a.example/api\" redirect \"a.example\" temporary"
     )]
     [InlineData(
-        @"redirectregex.regex=^https://www.a.example/(.*); redirectregex.replacement=https://b.example/$$1",
+        @"redirectregex.regex=^https://www.a.example/(.*); redirectregex.replacement=https://b.example/$$1; redirectregex.permanent=true",
         "route \"www.a.example/api\" redirect \"b.example\""
     )]
     [InlineData(
@@ -97,7 +97,7 @@ public sealed class MiddlewareTests
 
     [Theory]
     [InlineData("Host(`www.a.example`) && PathPrefix(`/api`)", "")]
-    [InlineData("Host(`www.a.example`) && PathPrefix(`/api/x`)", "  - traefik.http.routers.a.priority=9\n")]
+    [InlineData("Host(`www.a.example`) && PathPrefix(`/api/x`)", "  - traefik.http.routers.a.priority=99\n")]
     public void An_open_router_never_takes_the_requests_of_a_guarded_one(string rule, string more) =>
         WithMiddleware("ipallowlist.sourcerange=::1", $"  - traefik.http.routers.b.rule={rule}\n{more}")
             .Says(MessageKind.Error, "Another router");

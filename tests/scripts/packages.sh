@@ -84,6 +84,15 @@ find_ntfy() {
         export CRUX_TEST_NTFY=$own/bin/ntfy
 }
 
+# Sets CRUX_TEST_TRAEFIK to a Traefik, from conda-forge. Debian has none.
+find_traefik() {
+    local own=$PWD/artifacts/traefik
+    [ ! -x "${CRUX_TEST_TRAEFIK:-}" ] || return 0
+    unset CRUX_TEST_TRAEFIK
+    { [ -x "$own/bin/traefik" ] || timeout 120 micromamba create -qy -p "$own" -c conda-forge traefik >/dev/null 2>&1; } &&
+        export CRUX_TEST_TRAEFIK=$own/bin/traefik
+}
+
 # Unpacks Debian packages into the folder $1, unless that exists. They are not installed, so the machine gets no service and no firewall rules.
 unpack_packages() {
     local folder=$1 package
@@ -144,6 +153,9 @@ unpack_patroni() {
 find_peers() {
     if { chosen Crux.Compose.Tests || chosen Crux.System.Tests; } && ! find_compose; then
         say "Missing: Docker Compose 2 or later, so the tests that compare with it are skipped. Install it or micromamba, or name it in CRUX_TEST_COMPOSE."
+    fi
+    if chosen Crux.Compose.Tests && ! find_traefik; then
+        say "Missing: Traefik, so the tests that compare with it are skipped. Install micromamba, or name it in CRUX_TEST_TRAEFIK."
     fi
     if chosen Crux.System.Tests && ! find_docker; then
         say "Missing: Debian's docker.io, so the tests that compare with Docker are skipped. Check that 'apt-get download docker.io' works."

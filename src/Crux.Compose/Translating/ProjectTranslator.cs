@@ -105,7 +105,9 @@ internal sealed class ProjectTranslator(
         Each(ProcessTranslator.Translate);
         Each(networks.Translate);
         Each(PortTranslator.Translate);
-        Each(new RouteTranslator(_statements, project.LeftOut.Values).Translate);
+        var routes = new RouteTranslator(project, files, _statements);
+        Each(routes.Translate);
+        routes.Order.Check();
         Each(EnvironmentTranslator.Translate);
         Each(storage.Translate);
         _log.Try("", () => _volumes.AddRange(storage.Declarations));

@@ -5,13 +5,21 @@ using Crux.Khan.Syntax;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
-/// <param name="leftOut">The services that are skipped, or whose profiles are off.</param>
-internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> statements, IEnumerable<Node> leftOut)
+internal sealed class RouteTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements)
 {
     private bool _hasCheckedProxies;
 
+    public RouterOrder Order { get; } = new();
+
+    // Also those that are skipped, or whose profiles are off.
+    private IEnumerable<Node> AllServices => statements.Values.Select(it => it.Service).Concat(project.LeftOut.Values);
+
     private TraefikDefinitions Definitions =>
-        field ??= new(statements, [.. leftOut.Where(TraefikProxy.Is).Select(service => new TraefikProxy(service))]);
+        field ??= new(
+            statements,
+            [.. AllServices.Where(TraefikProxy.Is).Select(service => new TraefikProxy(service, project, files))],
+            project.LeftOut.Where(it => TraefikProxy.Is(it.Value)).Select(it => (it.Key, it.Value))
+        );
 
     /// <summary>Adds the routes of one label, which can name any number of hosts and paths.</summary>
     public static void AddRoutes(List<LabelRoute> routes, IEnumerable<LabelRoute> more)
@@ -83,18 +91,19 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
         foreach (var map in new[] { statement.Service, statement.Service["deploy"] })
             _ = map?["labels"]?.AsMap("labels");
         var labels = LabelsOf(statement.Service);
-        var routes = TraefikLabels
-            .Read(statement, labels, Definitions)
-            .Concat(CaddyLabels.Read(statement, labels))
-            .ToList();
+        var routes = labels.Keys.Any(TraefikLabels.Has) ? TraefikLabels.Read(statement, labels, Definitions) : [];
+        var sites = CaddyLabels.Read(statement, labels);
+        if (sites is [var site, ..])
+            DemandPublicCaddy(site);
+        routes.AddRange(sites);
         // A host that is served over HTTPS redirects plain HTTP there.
         var redirected = routes.Select(route => $"http://{route.Address}").ToHashSet();
         routes.RemoveAll(route => redirected.Contains(route.Address));
-        DemandNoOverlap(routes);
+        Order.Add(statement, routes);
         if (routes.Count > 0 && !_hasCheckedProxies)
             CheckProxies(statement);
-        foreach (var route in routes.DistinctBy(route => route.Address))
-            Add(statement, route);
+        foreach (var rivals in routes.GroupBy(route => (route.Address, route.IsHidden ? route.Port : null)))
+            Add(statement, rivals.MaxBy(route => route.Priority)!);
         if (
             labels.Where(label => !TraefikLabels.Has(label.Key) && !CaddyLabels.Has(label.Key)).ToList()
             is [var first, .. var others]
@@ -124,31 +133,18 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
         );
     }
 
-    // Traefik chooses among routers by entry point and priority, and the ingress by the longest path alone.
-    private static void DemandNoOverlap(List<LabelRoute> routes)
-    {
-        foreach (var guarded in routes.Where(route => route.HasGuards))
-        {
-            var isPassed = routes.Exists(other =>
-                other.Address == guarded.Address
-                    ? !other.Options.SequenceEqual(guarded.Options)
-                    : guarded.Priority > (other.Priority ?? 0)
-                        && other.Address.StartsWith($"{guarded.Address}/", StringComparison.Ordinal)
-            );
-            if (isPassed)
-                throw new ComposeException(
-                    guarded.At.Place,
-                    "Traefik rule",
-                    $"Another router takes requests for {guarded.Address} with other middleware, which might expose the service. "
-                        + "The longest path wins here, so give each host and path one router."
-                );
-        }
-    }
-
     private static void Add(Statement statement, LabelRoute route)
     {
         var at = route.At;
-        if (statement.IsOnHostNetwork || statement.NetworkOwner != statement || statement.IsJob)
+        var hasOwnPorts = !statement.IsOnHostNetwork && statement.NetworkOwner == statement && !statement.IsJob;
+        if (route.IsHidden)
+        {
+            // So a service is not replaced when its router is turned on or off.
+            if (route.Port is { } port && hasOwnPorts)
+                PortName(statement, at, port);
+            return;
+        }
+        if (!hasOwnPorts)
             throw new ComposeException(
                 at.Place,
                 "route",
@@ -161,7 +157,7 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
                 "The labels name no port for this route. Name it there, or add it to 'expose'."
             );
         var target = route.Redirect is { } url
-            ? $"redirect {KhanText.Quote(url)}"
+            ? $"redirect {KhanText.Quote(url)}{(route.IsTemporary ? " temporary" : "")}"
             : $"to {PortName(statement, at, route.Port ?? statement.Ports.Keys.Min())}";
         statement.Todo(
             at,
@@ -172,22 +168,34 @@ internal sealed class RouteTranslator(IReadOnlyDictionary<string, Statement> sta
         statement.AddBlock(at, route.Options.Count == 0 ? [line] : [$"{line} {{", .. route.Options, "}"]);
     }
 
+    private void DemandPublicCaddy(LabelRoute site)
+    {
+        var proxies = AllServices.Where(service => TraefikProxy.ToolOf(service) == "caddy-docker-proxy").ToList();
+        if (proxies.Count > 0 && !proxies.Exists(TraefikProxy.HasPublicPort))
+            throw new ComposeException(
+                site.At.Place,
+                "Caddy label",
+                "Caddy publishes no port on all addresses, and a route is open to everybody who reaches an ingress node. "
+                    + "If that is right, publish one so in Caddy's 'ports'. Otherwise replace the labels by a route with 'allow' in 'x-crux'."
+            );
+    }
+
     // Traefik may guard all routers at once, in a file that is not read here.
     private void CheckProxies(Statement first)
     {
         _hasCheckedProxies = true;
         foreach (var proxy in Definitions.Proxies)
         {
-            foreach (var (key, value) in proxy.Labels.Where(label => TraefikLabels.Has(label.Key)))
+            foreach (var (key, value) in LabelsOf(proxy.Service).Where(label => TraefikLabels.Has(label.Key)))
             {
                 if (TraefikRules.FindGuard(key) is { } name && !Definitions.IsUsed(name))
                     first.Refuse(value, "Traefik label", $"{key} {TraefikRules.Unused}");
             }
-            if (proxy.ConfigurationFile is { } file)
+            if (proxy.Settings.UnreadFolder is { } folder)
                 first.Todo(
-                    file,
+                    folder,
                     "Traefik entry point",
-                    "Traefik's own files are not read. If they put middleware on an entry point, give each of its routers the same in labels."
+                    "The routes follow Traefik's command, because this folder can't be read here. If it has a traefik.yml, put that into the project."
                 );
         }
     }

@@ -11,21 +11,25 @@ internal sealed class TraefikDefinitions
     private readonly HashSet<string> _used = new(StringComparer.OrdinalIgnoreCase),
         _disputed = new(StringComparer.OrdinalIgnoreCase);
 
-    public TraefikDefinitions(IReadOnlyDictionary<string, Statement> statements, IReadOnlyList<TraefikProxy> proxies)
+    /// <param name="skipped">The services of those proxies that have no statement.</param>
+    public TraefikDefinitions(IReadOnlyDictionary<string, Statement> statements, IReadOnlyList<TraefikProxy> proxies, IEnumerable<(string Name, Node Service)> skipped)
     {
         Statements = statements;
         Proxies = proxies;
+        Reach = new(proxies, statements.Values);
         foreach (var list in proxies.SelectMany(proxy => proxy.MiddlewareLists))
             _used.UnionWith(ItemsOf(list.Text).Select(NameOf));
-        var others = statements.Values.Select(statement => RouteTranslator.LabelsOf(statement.Service));
-        foreach (var labels in others.Concat(proxies.Select(proxy => proxy.Labels)))
+        foreach (var (name, service) in statements.Values.Select(it => (it.Name, it.Service)).Concat(skipped))
         {
-            if (labels.GetValueOrDefault("traefik.enable")?.Text?.ToLowerInvariant() is "false")
+            var labels = RouteTranslator.LabelsOf(service);
+            if (labels.GetValueOrDefault(TraefikLabels.Enable)?.Text?.ToLowerInvariant() is "false")
                 continue;
-            foreach (var (key, value) in labels.Where(label => TraefikLabels.Has(label.Key)))
+            foreach (var (key, value) in labels.Where(it => TraefikLabels.Has(it.Key) && Reach.Reads(name, service, it.Key)))
                 Take(key, value, labels);
         }
     }
+
+    public TraefikReach Reach { get; }
 
     /// <summary>By their names in the Compose file.</summary>
     public IReadOnlyDictionary<string, Statement> Statements { get; }

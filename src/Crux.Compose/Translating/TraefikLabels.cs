@@ -6,6 +6,8 @@ namespace Crux.Compose.Translating;
 /// <summary>Reads the HTTP routers of Traefik's labels.</summary>
 internal static class TraefikLabels
 {
+    public const string Enable = "traefik.enable";
+
     private const string Routers = "traefik.http.routers.",
         Services = "traefik.http.services.";
 
@@ -23,7 +25,7 @@ internal static class TraefikLabels
     )
     {
         var routes = new List<LabelRoute>();
-        if (labels.GetValueOrDefault("traefik.enable")?.AsFlag("traefik.enable") is false)
+        if (labels.GetValueOrDefault(Enable)?.AsFlag(Enable) is false)
             return routes;
         var groups = labels.Keys.ToLookup(GroupOf, StringComparer.OrdinalIgnoreCase);
         var ports = labels
@@ -32,38 +34,40 @@ internal static class TraefikLabels
         var secrets = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
-            if (TraefikRules.FindRefusal(key, value.Text ?? "", definitions.IsUsed) is { } refusal)
+            var isRead = definitions.Reach.Reads(statement.Name, statement.Service, key);
+            if (isRead && TraefikRules.FindRefusal(key, value.Text ?? "", definitions.IsUsed) is { } refusal)
                 statement.Refuse(value, "Traefik label", $"{key} {refusal}");
             else if (TraefikRules.IsLeftOut(key))
                 statement.Note(value, "Traefik label", $"The label {key} is ignored.");
             else if (key.ToLowerInvariant().Split('.') is [_, "http", "routers", var router, "rule"])
                 statement.Try(() =>
-                    RouteTranslator.AddRoutes(
-                        routes,
-                        Router(new(statement, definitions, secrets), labels, groups, ports, router, value)
-                    )
-                );
+                {
+                    var entryPoints = TraefikDefinitions.ItemsOf(labels.GetValueOrDefault($"{Routers}{router}.entrypoints")?.Text);
+                    var before = definitions.Reach.FindEntry(statement, key, value, entryPoints);
+                    var middlewares = new TraefikMiddlewares(statement, definitions, secrets);
+                    before?.ForEach(middlewares.TakeAll);
+                    RouteTranslator.AddRoutes(routes, before is null ? [Hidden(Routers, Services, router, value)] : Router(middlewares, labels, groups, ports, router, value));
+                });
             else if (key.ToLowerInvariant().Split('.') is [_, "tcp", "routers", var tcp, "rule"])
                 statement.Try(() =>
-                    RouteTranslator.AddRoutes(routes, TraefikTcp.RoutesOf(tcp, value, labels, ports, definitions))
+                    RouteTranslator.AddRoutes(routes, definitions.Reach.FindReaders(statement, key, value) is { } readers
+                        ? TraefikTcp.RoutesOf(tcp, value, labels, ports, readers)
+                        : [Hidden("traefik.tcp.routers.", "traefik.tcp.services.", tcp, value)])
                 );
         }
-        if (
-            routes.Find(route =>
-                route.HasGuards
-                && route
-                    .Address.Replace("http://", "", StringComparison.Ordinal)
-                    .Contains('/', StringComparison.Ordinal)
-            ) is
-            { } guarded
-        )
-            statement.Todo(
-                guarded.At,
-                "Traefik rule",
-                "A route's guards cover whole segments of a path, while PathPrefix(`/admin`) also covers /admin2. "
-                    + "If the service has such paths, give each a router."
-            );
         return routes;
+
+        LabelRoute Hidden(string routers, string services, string router, Node rule)
+        {
+            var port = FindPort(ports, services, labels.GetValueOrDefault($"{routers}{router}.service"));
+            return new(rule, "", port is null ? null : Units.Whole(port, "port")) { IsHidden = true };
+        }
+    }
+
+    private static Node? FindPort(List<KeyValuePair<string, Node>> ports, string services, Node? service)
+    {
+        var prefix = service?.Text is { } name ? $"{services}{name.Split('@')[0]}." : services;
+        return ports.Find(label => label.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).Value;
     }
 
     // Such as traefik.http.routers.NAME. With the keys grouped so, no router goes through all labels.
@@ -93,17 +97,13 @@ internal static class TraefikLabels
             groups[GroupOf(tlsPrefix)].Any(key => key.StartsWith(tlsPrefix, StringComparison.OrdinalIgnoreCase))
             && Setting("tls")?.Text != "false";
         var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
-        middlewares.TakeEntryPoints(TraefikDefinitions.ItemsOf(Setting("entrypoints")?.Text), isPlain);
         middlewares.TakeAll(Setting("middlewares"));
         // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
         if (isPlain && middlewares.RedirectsScheme)
             return [];
         var scheme = isPlain ? "http://" : "";
         var service = Setting("service")?.Text?.Split('@')[0];
-        var servicePrefix = service is null ? Services : $"{Services}{service}.";
-        var port = ports
-            .FirstOrDefault(label => label.Key.StartsWith(servicePrefix, StringComparison.OrdinalIgnoreCase))
-            .Value;
+        var port = FindPort(ports, Services, Setting("service"));
         if (service is not null && port is null)
             throw new ComposeException(
                 rule.Place,
@@ -118,15 +118,17 @@ internal static class TraefikLabels
         var sticky = StickyOf(labels, serviceKeys);
         var route = new LabelRoute(rule, "", port is null ? null : Units.Whole(port, "port"))
         {
-            Priority = int.TryParse(Setting("priority")?.Text, out var priority) ? priority : null,
+            // Without a priority, Traefik prefers the longer rule.
+            Priority = long.TryParse(Setting("priority")?.Text, out var priority) && priority != 0 ? priority : rule.Text!.Length,
         };
         return AddressesOf(rule)
-            .Select(address => middlewares.ApplyTo(route with { Address = scheme + address }, sticky));
+            .Select(it => route with { Address = scheme + it.Host.ToLowerInvariant() + it.Path.TrimEnd('/'), IsCharacterPrefix = it.Path is [.., not '/'] })
+            .Select(it => middlewares.ApplyTo(it, sticky));
 
         Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");
     }
 
-    private static IEnumerable<string> AddressesOf(Node rule)
+    private static IEnumerable<(string Host, string Path)> AddressesOf(Node rule)
     {
         var text = rule.AsPlain("labels");
         // Brackets around alternatives would let one path hold for several of them.
@@ -155,7 +157,7 @@ internal static class TraefikLabels
             foreach (var host in values["Host"].Single())
             {
                 foreach (var path in values["PathPrefix"].SingleOrDefault() ?? [""])
-                    yield return host + path.TrimEnd('/');
+                    yield return (host, path);
             }
         }
     }

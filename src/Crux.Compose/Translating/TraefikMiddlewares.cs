@@ -21,16 +21,10 @@ internal sealed class TraefikMiddlewares(
     private readonly TraefikHeaders _headers = new();
     private Node? _prefixes;
     private TraefikRedirect? _redirect;
+    private bool _isPermanent;
 
     /// <summary>Whether it sends clients to HTTPS, as a route does by itself.</summary>
     public bool RedirectsScheme { get; private set; }
-
-    /// <summary>Takes those of the router's entry points, which come before its own.</summary>
-    public void TakeEntryPoints(string[] names, bool isPlain)
-    {
-        foreach (var list in definitions.Proxies.SelectMany(proxy => proxy.MiddlewaresBefore(names, isPlain)))
-            TakeAll(list);
-    }
 
     /// <summary>Takes the middlewares that a label names.</summary>
     public void TakeAll(Node? list)
@@ -53,13 +47,15 @@ internal sealed class TraefikMiddlewares(
     /// <param name="sticky">The line that the router's service asks for; null if there is none.</param>
     public LabelRoute ApplyTo(LabelRoute route, string? sticky)
     {
+        var isGuarded = (route with { Options = [.. _lines.Values] }).HasGuards;
+        string[] cover = isGuarded && route.IsCharacterPrefix ? ["guard prefix"] : [];
         if (_redirect?.TargetOf(route.Address) is { } target)
         {
             var guards = _lines.Where(it => it.Key is not ("compress" or "max-body")).Select(it => it.Value);
-            return route with { Redirect = target, Options = [.. guards, .. _headers.Lines] };
+            return route with { Redirect = target, IsTemporary = !_isPermanent, Options = [.. guards, .. cover, .. _headers.Lines] };
         }
         string?[] more = [Strips(route.Address) ? "strip" : null, sticky];
-        return route with { Options = [.. _lines.Values, .. _headers.Lines, .. more.OfType<string>()] };
+        return route with { Options = [.. _lines.Values, .. cover, .. _headers.Lines, .. more.OfType<string>()] };
     }
 
     private static string Quoted(Node list) =>
@@ -160,6 +156,7 @@ internal sealed class TraefikMiddlewares(
             case "redirectregex.regex"
                 when _redirect is null && settings.TryGetValue("redirectregex.replacement", out var replacement):
                 _redirect = new(value, replacement);
+                _isPermanent = TraefikSettings.IsTrue(settings.GetValueOrDefault("redirectregex.permanent"));
                 return true;
             case "redirectscheme.scheme" when value.Text == "https":
                 RedirectsScheme = true;

@@ -13,7 +13,7 @@ internal static class TraefikTcp
         Node rule,
         OrderedDictionary<string, Node> labels,
         List<KeyValuePair<string, Node>> ports,
-        TraefikDefinitions definitions
+        List<TraefikProxy> proxies
     )
     {
         if (rule.AsPlain("labels").Trim() is not ("HostSNI(`*`)" or "HostSNI(\"*\")"))
@@ -38,10 +38,10 @@ internal static class TraefikTcp
 
         // A route is open on every ingress node, so it can't stand for a port that Traefik keeps to one address.
         int PortOf(string name) =>
-            definitions.Proxies.Select(proxy => proxy.FindPublicPort(name)).FirstOrDefault(it => it is not null)
+            proxies.Select(proxy => proxy.FindPublicPort(name)).FirstOrDefault(it => it > 0)
             ?? throw Refusal(
                 rule,
-                $"No skipped Traefik of this project has the entry point {name} in its command, and publishes its port on all addresses"
+                $"No Traefik of this project has the entry point {name}, and publishes its port on all addresses"
             );
     }
 

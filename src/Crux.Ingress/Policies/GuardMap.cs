@@ -8,6 +8,7 @@ namespace Crux.Ingress.Policies;
 internal sealed class GuardMap
 {
     private readonly RouteTable<ServedRoute[]> _folded;
+    private readonly ILookup<string, (string Path, Guards Guards)> _prefixes;
     private readonly HashSet<string> _hosts,
         _wildcards;
 
@@ -19,6 +20,9 @@ internal sealed class GuardMap
             .Where(it => Concerns(it.Route.Host))
             .GroupBy(it => (it.Route.Host, Path: PathReadings.Fold(it.Route.Path)));
         _folded = new(places.Select(place => (place.Key.Host, place.Key.Path, place.ToArray())));
+        _prefixes = routes
+            .Where(it => it.Guards is not null && it.Route.Options.Guards.CoversPrefix)
+            .ToLookup(it => it.Route.Host, it => (PathReadings.Fold(it.Route.Path), it.Guards!));
     }
 
     /// <summary>Whether a name that this host's routes serve can have a route with guards.</summary>
@@ -64,6 +68,15 @@ internal sealed class GuardMap
                 // With "/api" stripped, "/api/admin" is the "/admin" of the same service.
                 var isSamePlace = route.Service == chosen.Service && route.Path.Length > 0 && !route.Options.Strips;
                 if ((!isStripped || isSamePlace) && found?.Contains(guards) != true)
+                    (found ??= []).Add(guards);
+            }
+            if (isStripped)
+                return;
+            // As with whole segments, a route with a longer path inherits no guards.
+            foreach (var (prefix, guards) in _prefixes[chosen.Host])
+            {
+                var isCovered = prefix.Length > chosen.Path.Length && reading.StartsWith(prefix, StringComparison.Ordinal);
+                if (isCovered && found?.Contains(guards) != true)
                     (found ??= []).Add(guards);
             }
         }

@@ -35,7 +35,7 @@ internal sealed class RoutePolicy(ServedRoute served, GuardMap? map, FrozenSet<s
             return refused;
         if (_options.Redirect.Length > 0)
         {
-            context.Response.StatusCode = StatusCodes.Status308PermanentRedirect;
+            context.Response.StatusCode = RedirectStatusOf(context.Request.Method);
             context.Response.Headers.Location = LocationOf(request.Path.Target);
             return refused;
         }
@@ -115,6 +115,14 @@ internal sealed class RoutePolicy(ServedRoute served, GuardMap? map, FrozenSet<s
     }
 
     private string Strip(string target) => RestOf(target) is var rest && rest is ['/', ..] ? rest : $"/{rest}";
+
+    // After a 302, a browser would repeat a POST as a GET.
+    private int RedirectStatusOf(string method)
+    {
+        if (!_options.Temporary)
+            return StatusCodes.Status308PermanentRedirect;
+        return HttpMethods.IsGet(method) ? StatusCodes.Status302Found : StatusCodes.Status307TemporaryRedirect;
+    }
 
     private string LocationOf(string target)
     {

@@ -43,6 +43,7 @@ internal static class TableRoutes
             : new()
             {
                 Allowed = { options.Allowed },
+                CoversPrefix = options.GuardsPrefix,
                 PerSecond = options.Limit?.PerSecond ?? 0,
                 Burst = options.Limit?.Burst ?? 0,
                 Password = options.PasswordSecret.Length > 0 ? new() : null,
@@ -98,6 +99,7 @@ internal static class TableRoutes
         {
             Guards = guards,
             Redirect = options.Redirect,
+            Temporary = options.IsTemporary,
             Strips = options.Strips,
             RequestHeaders = { headers[true] },
             ResponseHeaders = { headers[false] },

@@ -8,6 +8,12 @@ public sealed record RouteOptions
     /// <summary>A URL with its scheme. Its path, if it has one, takes the place of the route's.</summary>
     public string Redirect { get; init; } = "";
 
+    /// <summary>Whether browsers must not remember the redirect.</summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>Whether its guards also cover longer names, as <c>/admin</c> covers <c>/admin2</c>.</summary>
+    public bool GuardsPrefix { get; init; }
+
     /// <summary>Whether the service gets the path without the route's.</summary>
     public bool Strips { get; init; }
 

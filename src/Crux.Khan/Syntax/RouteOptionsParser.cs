@@ -13,8 +13,8 @@ internal sealed class RouteOptionsParser(TokenReader tokens, RouteLine route)
     private const string DefaultCookie = "crux-instance";
 
     private static readonly string[] Guards = ["allow", "limit", "password", "ask"];
-    private static readonly string[] OfHttp = [.. Guards, "header", "strip", "sticky", "compress", "max-body"],
-        OfRedirect = [.. Guards, "header"],
+    private static readonly string[] OfHttp = [.. Guards, "header", "strip", "sticky", "compress", "max-body", "guard"],
+        OfRedirect = [.. Guards, "header", "guard"],
         OfTcp = ["allow", "limit", "proxy"];
 
     /// <summary>These say where a message ends, or concern only one connection.</summary>
@@ -96,6 +96,7 @@ internal sealed class RouteOptionsParser(TokenReader tokens, RouteLine route)
                 "Give it one, as in \"shop.example/api\", or remove the line."
             ),
             "strip" => _options with { Strips = true },
+            "guard" => WithPrefix(),
             "sticky" => _options with { StickyCookie = Cookie() },
             "compress" => _options with { Compresses = true },
             "max-body" => _options with { MaxBodyBytes = BodySize() },
@@ -107,6 +108,12 @@ internal sealed class RouteOptionsParser(TokenReader tokens, RouteLine route)
                 $"Expected the end of the line, found {tokens.Next.Quoted}.",
                 "Put each option on its own line."
             );
+    }
+
+    private RouteOptions WithPrefix()
+    {
+        tokens.Expect("prefix", "guard prefix");
+        return _options with { GuardsPrefix = true };
     }
 
     // The strings of a line may have commas between them.

@@ -36,6 +36,13 @@ public sealed class OptionSite : IAsyncLifetime
           route "http://shop/old" redirect "shop:8443/new"
           route "http://shop/gone" redirect "http://other/"
           route "http://www.shop" redirect "shop"
+          route "http://soon" redirect "shop" temporary
+          route "http://wide" to http
+          route "http://wide/admin" to http {
+            allow "127.0.7.7"
+            guard prefix
+          }
+          route "http://wide/admin-help" to http
           route "http://locked" to http { password "${secret.users}" }
           route "http://locked/robots.txt" to http
           route "http://unread" to http { password "${secret.unread}" }

@@ -44,6 +44,24 @@ public sealed class OptionTests(OptionSite site) : IClassFixture<OptionSite>
     }
 
     [Theory]
+    [InlineData("/admin2")]
+    [InlineData("/%41dministration/x")]
+    public async Task The_guard_of_a_prefix_covers_longer_names(string target)
+    {
+        Assert.StartsWith("HTTP/1.1 403", await site.GetAsync("wide", target));
+        Assert.StartsWith("HTTP/1.1 200", await site.GetAsync("wide", target, from: "127.0.7.7"));
+    }
+
+    [Theory]
+    [InlineData("GET", "soon", 302)]
+    [InlineData("DELETE", "soon", 307)]
+    [InlineData("GET", "www.shop", 308)]
+    public async Task Only_a_redirect_that_is_not_temporary_may_be_remembered(string method, string host, int status) =>
+        Assert.StartsWith($"HTTP/1.1 {status}", await site.ExchangeAsync(OptionSite.HttpPort, $"{method} / HTTP/1.0|Host: {host}||", "127.0.0.1"));
+
+    [Theory]
+    [InlineData("wide", "/admi")]
+    [InlineData("wide", "/admin-help/a")]
     [InlineData("shop", "/administration")]
     [InlineData("shop", "/admin/open/a.css")]
     [InlineData("shop", "/x/admin?/admin")]
