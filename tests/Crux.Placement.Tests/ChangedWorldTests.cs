@@ -141,13 +141,10 @@ public sealed class ChangedWorldTests
     }
 
     [Theory]
-    [InlineData("x100%", true)]
-    [InlineData("x100% apart node", false)]
-    [InlineData("on all", false)]
-    public void A_job_that_counts_nodes_does_not_succeed_without_the_index_of_a_lost_node(
-        string placement,
-        bool runsElsewhere
-    )
+    [InlineData("x100%")]
+    [InlineData("x100% apart node")]
+    [InlineData("on all")]
+    public void A_job_that_counts_nodes_does_not_succeed_without_the_index_of_a_lost_node(string placement)
     {
         _flock = new SimulatedFlock(4);
         _flock.Apply($"once job1 {placement} {{ exec \"/quit\" }}");
@@ -155,9 +152,7 @@ public sealed class ChangedWorldTests
         _flock.Nodes[3].PowerOff();
         _flock.Run(120);
         var record = _flock.Proctor.Intent.Jobs["job1"];
-        Assert.Equal((runsElsewhere, runsElsewhere ? 4 : 3), (record.Succeeded, record.Done.Count));
-        if (runsElsewhere)
-            return;
+        Assert.Equal((false, 3), (record.Succeeded, record.Done.Count));
 
         Assert.Contains("crux node forget n4", _flock.State.Services[0].WaitsFor);
         _flock.Write(IntentKeys.Nodes + _flock.Nodes[3].Id, null);

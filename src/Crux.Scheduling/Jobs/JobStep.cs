@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Khan.Planning;
 using Crux.Machines.Registry;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -16,6 +17,9 @@ internal sealed class JobStep : ServiceStep
 
     /// <summary>How often the wall clock is read again, since it may be set.</summary>
     private const long MaxWaitMs = 30_000;
+
+    /// <summary>How often a claim is tried again. No event tells a job of the return of a node that has none of its instances.</summary>
+    private static readonly TimeSpan ClaimPeriod = TimeSpan.FromSeconds(1);
 
     private readonly IReadOnlyList<Absence> _absent;
     private readonly long _heldSinceUnixMs;
@@ -69,7 +73,10 @@ internal sealed class JobStep : ServiceStep
     public JobRecord? Change { get; }
 
     /// <summary>How soon it must be stepped again even if nothing changes.</summary>
-    public TimeSpan? Wait { get; }
+    public TimeSpan? Wait { get; private set; }
+
+    /// <summary>See <see cref="JobHosts.LostNode"/>.</summary>
+    public string LostNode { get; private set; } = "";
 
     /// <summary>How many indexes must succeed.</summary>
     public int Needed => Math.Max(Plan.Wanted, JobCalendar.LeastOf(Service, Facts.Intent, _absent));
@@ -100,7 +107,16 @@ internal sealed class JobStep : ServiceStep
         next.Done.AddRange(
             kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add)
         );
-        var hasBegun = kept.Count + done.Count > 0;
+        var hosts = new JobHosts(Facts, run, kept, done, _absent);
+        run.Hosts.Clear();
+        if (hosts.IsGivenUp)
+        {
+            run.EndedUnixMs = nowUnixMs;
+            run.Failure = $"{hosts.LostNode} was lost with it, and an operator has asked for another run";
+            return;
+        }
+        LostNode = hosts.LostNode;
+        var hasBegun = kept.Count + done.Count > 0 || LostNode.Length > 0;
         if (!hasBegun && Facts.Order.Wait == OrderWait.Revert)
         {
             run.EndedUnixMs = nowUnixMs;
@@ -124,7 +140,8 @@ internal sealed class JobStep : ServiceStep
         var isComplete =
             kept.TrueForAll(HasEnded)
             && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Needed)));
-        if (isComplete || isOverdue)
+        // A run that has failed is repeated at the next apply, so it must not end while a lost node may know better.
+        if ((isComplete || isOverdue) && LostNode.Length == 0)
         {
             var failure =
                 failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason
@@ -151,23 +168,27 @@ internal sealed class JobStep : ServiceStep
                 $"{lost.Record.Name}, which is away. If it is gone for good, run 'crux node forget {lost.Record.Name}'";
         // A missing node may be running an index of a run that is older than the hold.
         if (missing.Count > 0 && run.StartedUnixMs < _heldSinceUnixMs)
-        {
             WaitsFor = ServiceFacts.Held;
-            return;
-        }
-        foreach (var slot in failed is null ? missing : [])
+        else if (failed is null)
+            Start(missing.Where(slot => !hosts.IsLost(slot.Index)), hosts);
+        if (LostNode.Length > 0)
+            WaitsFor =
+                $"{LostNode}, which is away and may have run it. If it is gone for good, run 'crux node forget {LostNode}'. "
+                + $"'crux job run {Service.Name}' starts a new run all the same";
+        run.Hosts.AddRange(hosts.All);
+    }
+
+    private void Start(IEnumerable<Slot> slots, JobHosts hosts)
+    {
+        foreach (var slot in slots)
         {
-            if (
-                (
-                    Facts.At(slot.Index).Count > 0 || Facts.Leaving.Contains(slot.Index)
-                        ? EarlierInstance
-                        : Facts.FindObstacle(slot)
-                ) is
-                { } obstacle
-            )
+            var isTaken = Facts.At(slot.Index).Count > 0 || Facts.Leaving.Contains(slot.Index);
+            if ((isTaken ? EarlierInstance : Facts.FindObstacle(slot)) is { } obstacle)
                 WaitsFor = obstacle;
-            else
+            else if (hosts.TryClaim(slot))
                 Starts.Add((slot, Service, TrafficStage.Active));
+            else
+                Wait = ClaimPeriod;
         }
     }
 

@@ -52,6 +52,9 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
 
     public JobState? Job { get; init; }
 
+    /// <summary>The name of a lost node that may still run the job, or have finished it; empty if there is none.</summary>
+    public string LostJobNode { get; init; } = "";
+
     /// <summary>The ids of the instances that stay only until they are replaced.</summary>
     public IReadOnlySet<string> Outdated { get; init; } = new HashSet<string>();
 

@@ -289,6 +289,7 @@ internal sealed class ServiceStepper(
             new ServiceOutcome(facts.Service.Name, facts.Versions)
             {
                 Job = job.State,
+                LostJobNode = job.LostNode,
                 Writes = isStored ? [] : [new(IntentKeys.Jobs + facts.Service.Name, job.Change.ToByteArray())],
                 Due = situation.Now + job.Wait ?? Instant.Never,
             }

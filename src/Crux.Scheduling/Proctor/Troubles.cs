@@ -184,6 +184,17 @@ internal static class Troubles
     {
         var situation = snapshot.Situation;
         var name = outcome.Name;
+        if (outcome.LostJobNode is { Length: > 0 } lost)
+        {
+            return new()
+            {
+                Kind = "job-waits",
+                Subject = name,
+                Service = name,
+                Text = $"The job {name} waits for {lost}, which is away. It may still run there, or have finished.",
+                Advice = $"Bring {lost} back. To run the job again all the same, run 'crux job run {name}'.",
+            };
+        }
         if (outcome.Job is { } job)
         {
             var problem =
