@@ -119,7 +119,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
             stopping,
             LeadAsync,
             Machines.RunAsync,
-            new CopyHolderWatch(node, info).RunAsync
+            new NeededNodeWatch(node, info).RunAsync
         );
     }
 

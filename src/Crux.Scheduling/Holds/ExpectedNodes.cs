@@ -43,7 +43,7 @@ internal sealed class ExpectedNodes
     /// <summary>When <see cref="GiveUpOverdue"/> has something to do.</summary>
     public Instant Due => Awaited.Count == 0 ? Instant.Never : Awaited.Min(it => it.Since) + MissingFor;
 
-    /// <summary>Call it when a node has come, or has a new name or release.</summary>
+    /// <summary>Call it when a node has come, or has a new name or release, or another <see cref="NodeRecord.IsNeeded"/>.</summary>
     public void Review() => _isChanged = true;
 
     public void Lose(NodeRecord node, Instant now)
@@ -135,6 +135,7 @@ internal sealed class ExpectedNodes
             Version = Version,
             Name = node.Inventory.Name,
             HadNamesake = HadNamesake(node.Id),
+            Needed = node.IsNeeded,
         };
 
     private void MoveDrains(Successors successors)

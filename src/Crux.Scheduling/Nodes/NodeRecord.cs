@@ -20,6 +20,9 @@ public sealed record NodeRecord(NodeId Id, DeanReport Report)
     /// <summary>The node's share.</summary>
     public IEnumerable<InstanceRecord> Assigned => Instances.Values.Where(instance => instance.Assignment is not null);
 
+    /// <summary>See <see cref="ExpectedNode.Needed"/>.</summary>
+    public bool IsNeeded => Report.Instances.Any(it => it.Assignment is { Exclusive: true });
+
     /// <summary>The services of which it has an instance.</summary>
     public IEnumerable<string> Services =>
         Instances.Values.Select(instance => instance.Service).Where(name => name.Length > 0).Distinct();
