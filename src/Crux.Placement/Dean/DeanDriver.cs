@@ -34,6 +34,7 @@ public sealed class DeanDriver(
     private readonly RolloutWitness _witness = new(node, pastiche, ingress, changed);
     private readonly ImageUnpacker _unpacker = new(node, picket, pastiche, changed);
     private readonly MountSurveyor _surveyor = new(picket, node.Clock.Time, changed);
+    private readonly ShareSecrets _secrets = new(node, manifests, reporter);
     private readonly Lock _gate = new();
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -68,6 +69,7 @@ public sealed class DeanDriver(
     {
         // At once, because adopted processes are registering again.
         Update(() => _witness.Take(machine.Duties));
+        _secrets.Follow(machine.Share?.Stored);
         node.Reeve.Shadowing = machine.Duties.Shadowing.ToHashSet();
         return Loops.UntilFirstEndsAsync(
             cancellationToken,
@@ -76,6 +78,7 @@ public sealed class DeanDriver(
             _witness.RunAsync,
             _unpacker.RunAsync,
             _surveyor.RunAsync,
+            token => _secrets.RunAsync(ListRunning, token),
             token => moves.RunAsync(changed.Set, token),
             token => replicas.RunAsync(() => Update(() => machine.Replicas = replicas.Copies), token)
         );
@@ -122,6 +125,7 @@ public sealed class DeanDriver(
             it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? ""
         );
         // Before any instance of this share starts.
+        _secrets.Follow(share.Stored);
         node.Reeve.Shadowing = share.Stored.Duties?.Shadowing.ToHashSet() ?? [];
         Update(() =>
         {
@@ -147,6 +151,16 @@ public sealed class DeanDriver(
     {
         lock (_gate)
             return machine.IsWanted(id);
+    }
+
+    private (StoredShare, List<StoredAssignment>) ListRunning()
+    {
+        lock (_gate)
+        {
+            var share = machine.Share?.Stored ?? new();
+            var live = machine.Statuses.Where(it => it.Phase != InstancePhase.Stopped).Select(it => it.Id).ToHashSet();
+            return (share, [.. share.Assignments.Where(it => live.Contains(it.Spec.Id))]);
+        }
     }
 
     private void Update(Action change)
@@ -265,7 +279,7 @@ public sealed class DeanDriver(
         // Its files may have changed meanwhile, together with the manifest.
         if ((spec = EnvoyValues.Bind(stored.Spec, share)).Secrets.Count == 0)
             return spec;
-        return SpecMapper.Reveal(spec, await InstanceSecrets.ReadAsync(manifests, share, stored, cancellationToken));
+        return SpecMapper.Reveal(spec, await _secrets.ReadAsync(share, stored, cancellationToken));
     }
 
     private async Task AskPicketAsync(string id, Func<Task> request)
