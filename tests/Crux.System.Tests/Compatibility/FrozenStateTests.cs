@@ -53,6 +53,8 @@ public sealed class FrozenStateTests
             "APP_PASSWORD=plum\n.* a picture\n.* the first setting\n",
             await node.RunAsync("crux rollback wiki --wait >&2; inside wiki-app /data/note /etc/app.conf")
         );
+        // This release's backup has the mount too.
+        await node.RunAsync("rm blog/uploads/note");
         await RestoreOnEmptyNodeAsync(node);
 
         Assert.Equal(described, await node.RunAsync(Describe));
