@@ -47,6 +47,30 @@ public sealed class AlertStoryTests
     }
 
     [Fact]
+    public void A_service_that_crashes_every_few_minutes_and_is_back_at_once_gives_one_alert()
+    {
+        var site = new AlertedFlock(1, $"run db1 {Database}");
+        var node = site.Flock.Nodes[0];
+        site.Flock.Run(60);
+        for (var crashes = 1; crashes <= 5; crashes++)
+        {
+            node.Crashes.Add("db1");
+            node.Step(site.Flock.Now);
+            node.Crashes.Clear();
+            // It needs two seconds to start.
+            node.FailsChecks.Add("db1");
+            site.Flock.Run(2);
+            node.FailsChecks.Clear();
+            site.Flock.Run(150);
+            Assert.Equal(crashes < 3 ? 0 : 1, site.Texts.Count);
+        }
+        Assert.Matches("^db1 has 0 of 1 serving.* 3 times in 6 hours", site.Texts[0]);
+
+        site.Flock.Run(600);
+        Assert.StartsWith("Over: db1", site.Texts[^1]);
+    }
+
+    [Fact]
     public void A_lost_node_and_all_that_it_takes_down_give_one_message_also_if_the_leader_changes()
     {
         var site = new AlertedFlock(3, Shop);

@@ -23,6 +23,7 @@ public sealed class AlertMachine(AlertLedger ledger)
         FlapClearance = TimeSpan.FromMinutes(10);
 
     private readonly GraceBook _graces = new();
+    private readonly ReturnBook _returns = new();
     private readonly Dictionary<string, ReceiverPace> _paces = [];
 
     /// <summary>Since when the problem of an open alert has only been recovering. If it then ends, it has ended at that time.</summary>
@@ -36,6 +37,7 @@ public sealed class AlertMachine(AlertLedger ledger)
     {
         var open = Ledger.Alerts.Where(it => it.Value.EndedUnixMs == 0).Select(it => it.Key).ToHashSet();
         _graces.Advance(seen, open, now);
+        _returns.Advance(seen, open, _graces.IsOver, now);
         _recovering.Keys.Except(open).ToList().ForEach(ended => _recovering.Remove(ended));
         foreach (var key in open.Order(StringComparer.Ordinal))
             Review(Ledger.Alerts[key], seen, unixMs);
@@ -151,7 +153,7 @@ public sealed class AlertMachine(AlertLedger ledger)
     private List<Problem> FindDue(Observation seen, HashSet<string> open)
     {
         var waiting = seen.Problems.Where(it => !open.Contains(it.Key) && it.Kind != AlertKinds.NodeDrained).ToList();
-        var due = waiting.FindAll(_graces.HasOutlasted);
+        var due = waiting.FindAll(it => _graces.HasOutlasted(it) || _returns.KeepsReturning(it));
         if (due.Count == 0)
             return due;
         // A cause that has an excuse comes along only if its effect has outlasted the same excuse.
@@ -175,12 +177,19 @@ public sealed class AlertMachine(AlertLedger ledger)
             return;
         if (earlier is not null)
             Ledger.Earlier.Add(earlier);
+        var keepsReturning = _returns.KeepsReturning(problem);
+        if (keepsReturning)
+            problem = new(problem)
+            {
+                Advice =
+                    $"That has happened {ReturnBook.Limit} times in {ReturnBook.Window.TotalHours} hours. {problem.Advice}",
+            };
         Ledger.Alerts[problem.Key] = new()
         {
             Problem = problem,
             SinceUnixMs = unixMs - (long)_graces.AgeOf(problem.Key).TotalMilliseconds,
             RaisedUnixMs = unixMs,
-            Flaps = earlier is not null && unixMs - earlier.EndedUnixMs < FlapWindow.TotalMilliseconds,
+            Flaps = keepsReturning || unixMs - earlier?.EndedUnixMs < FlapWindow.TotalMilliseconds,
         };
         // For a receiver that was not told of its end, it has never ended.
         foreach (var log in Ledger.Receivers.Values.Where(it => it.Told.GetValueOrDefault(problem.Key) == Told.Ended))

@@ -40,6 +40,9 @@ internal sealed class GraceBook
     /// <summary>Null if the problem is there.</summary>
     public TimeSpan? AbsenceOf(string key) => _absences.TryGetValue(key, out var time) ? time : null;
 
+    /// <summary>Whether the problem has been away for <see cref="Clearance"/>, or was never there.</summary>
+    public bool IsOver(string key) => !_timings.ContainsKey(key);
+
     public TimeSpan AgeOf(string key) => _timings.GetValueOrDefault(key).Unrequested;
 
     public bool HasOutlasted(Problem problem) =>

@@ -18,7 +18,8 @@ internal sealed class ReceiverNews(AlertLedger ledger, Receiver receiver, Receiv
             .ToList();
         var open = visible.FindAll(it => it is { EndedUnixMs: 0, HealedUnixMs: 0 });
         // One that has gone for now waits until it is back or has ended. Otherwise the end of its cause would send it.
-        var untold = open.FindAll(it => ToldOf(it) < LevelOf(it) && !isAway(it.Problem.Key));
+        // One that flaps may never stay for as long as a message takes.
+        var untold = open.FindAll(it => ToldOf(it) < LevelOf(it) && (it.Flaps || !isAway(it.Problem.Key)));
         var raised = untold.FindAll(it => !IsSideEffect(it, cause => cause.EndedUnixMs == 0 && ToldOf(cause) > 0));
         return new(receiver, raised, visible.FindAll(HasUntoldEnd), open);
     }
