@@ -251,7 +251,9 @@ internal sealed class Http1Exchange : IDisposable
     // Returns false if the client takes no more.
     private async ValueTask<bool> DownloadAsync(BodyReader body, PipeWriter? output)
     {
-        // The first byte of the body may be long in coming.
+        // The first byte of the body may be long in coming. With 'compress', only the stream flushes a head that has no body yet.
+        if (!_hasUnread && output is not null && !_isUpgraded)
+            await _context.Response.Body.FlushAsync();
         if (!_hasUnread && !await FlushAsync(output))
             return false;
         while (true)

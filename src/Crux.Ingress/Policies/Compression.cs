@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -18,7 +19,7 @@ internal sealed class Compression : ResponseCompressionProvider
         : base(new ServiceCollection().AddLogging().BuildServiceProvider(), Options.Create(CreateOptions())) { }
 
     public static Task RunAsync(HttpContext context, RequestDelegate respond) =>
-        new ResponseCompressionMiddleware(respond, Shared).Invoke(context);
+        new ResponseCompressionMiddleware(inner => RespondAsync(inner, respond), Shared).Invoke(context);
 
     public override bool ShouldCompressResponse(HttpContext context)
     {
@@ -33,6 +34,13 @@ internal sealed class Compression : ResponseCompressionProvider
         if (response.Headers.ETag is [['"', ..] tag] && GetCompressionProvider(context) is not null)
             response.Headers.ETag = $"W/{tag}";
         return true;
+    }
+
+    // Otherwise the compressor would hold a part of a streamed answer until more comes.
+    private static Task RespondAsync(HttpContext context, RequestDelegate respond)
+    {
+        context.Features.GetRequiredFeature<IHttpResponseBodyFeature>().DisableBuffering();
+        return respond(context);
     }
 
     private static ResponseCompressionOptions CreateOptions() =>

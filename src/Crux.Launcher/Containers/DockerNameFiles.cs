@@ -55,9 +55,9 @@ internal sealed class DockerNameFiles(InstanceSpec spec, PrivateNetwork? network
         {
             // The gateway asks the other servers, and can't reach one on the container's own loopback.
             servers = [NetworkLayout.Resolver, .. Settings.NameServers.Where(NetworkLayout.IsLocal)];
-            // The name of a service then wins over a host of that name in a search domain.
-            if (!options.Exists(option => option.StartsWith("ndots:", StringComparison.Ordinal)))
-                options.Add("ndots:0");
+            // The name of a service then wins over a host of that name in a search domain, whatever the machine prefers.
+            if (!Settings.ResolverOptions.Any(IsDots))
+                options = [.. options.Where(option => !IsDots(option)), "ndots:0"];
         }
         return
         [
@@ -77,6 +77,8 @@ internal sealed class DockerNameFiles(InstanceSpec spec, PrivateNetwork? network
                         .SelectMany(words => words[1..]),
                 ];
     }
+
+    private static bool IsDots(string option) => option.StartsWith("ndots:", StringComparison.Ordinal);
 
     private static string[] Line(string key, List<string> words) =>
         words.Count > 0 ? [$"{key} {string.Join(' ', words)}"] : [];

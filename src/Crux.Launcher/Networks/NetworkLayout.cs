@@ -79,12 +79,14 @@ public static class NetworkLayout
     }
 
     /// <summary>The instance's <c>/etc/resolv.conf</c>: the machine's, with the gateway as the only server.</summary>
+    /// <remarks>The last option counts. With it, the name of a service wins over a host of that name in a search domain.</remarks>
     public static string ResolverSettings(IEnumerable<string> machine) =>
         string.Join(
             '\n',
             machine
                 .Where(line => WordsOf(line) is ["search" or "domain" or "options", ..])
                 .Prepend($"nameserver {Resolver}")
+                .Append("options ndots:0")
         ) + '\n';
 
     /// <summary>The words of a line of these two files, without its comment.</summary>

@@ -90,6 +90,8 @@ public sealed class OptionSite : IAsyncLifetime
     /// <summary>The heads of the requests that the service 'login1' has got.</summary>
     public ConcurrentQueue<string> Questions { get; } = [];
 
+    public Uri Address => new($"http://{_node.Address}:{HttpPort}");
+
     public async ValueTask InitializeAsync()
     {
         var list = AppliedList.Of(
@@ -204,12 +206,26 @@ public sealed class OptionSite : IAsyncLifetime
     private static async Task AnswerAsync(HttpContext context)
     {
         await context.Request.Body.CopyToAsync(Stream.Null);
+        if (context.Request.Path == "/stream")
+        {
+            await StreamAsync(context);
+            return;
+        }
         var text = HeadOf(context) + (context.Request.Path == "/large" ? new string('x', 100_000) : "");
         context.Response.Headers["X-Instance"] = $"{context.Connection.LocalPort}";
         context.Response.Headers.ETag = "\"1\"";
         context.Response.ContentType = "text/plain";
         context.Response.ContentLength = text.Length;
         await context.Response.WriteAsync(text);
+    }
+
+    // It sends its head and the line that is asked for, and never ends.
+    private static async Task StreamAsync(HttpContext context)
+    {
+        context.Response.ContentType = context.Request.Query["type"];
+        await context.Response.WriteAsync(context.Request.Query["line"].ToString());
+        await context.Response.Body.FlushAsync();
+        await Task.Delay(Timeout.Infinite, context.RequestAborted);
     }
 
     private async Task DecideAsync(HttpContext context)

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -57,7 +58,10 @@ public sealed class OptionTests(OptionSite site) : IClassFixture<OptionSite>
     [InlineData("DELETE", "soon", 307)]
     [InlineData("GET", "www.shop", 308)]
     public async Task Only_a_redirect_that_is_not_temporary_may_be_remembered(string method, string host, int status) =>
-        Assert.StartsWith($"HTTP/1.1 {status}", await site.ExchangeAsync(OptionSite.HttpPort, $"{method} / HTTP/1.0|Host: {host}||", "127.0.0.1"));
+        Assert.StartsWith(
+            $"HTTP/1.1 {status}",
+            await site.ExchangeAsync(OptionSite.HttpPort, $"{method} / HTTP/1.0|Host: {host}||", "127.0.0.1")
+        );
 
     [Theory]
     [InlineData("wide", "/admi")]
@@ -180,6 +184,31 @@ public sealed class OptionTests(OptionSite site) : IClassFixture<OptionSite>
         using var packed = new MemoryStream(Encoding.Latin1.GetBytes(large[1]));
         using var reader = new StreamReader(new GZipStream(packed, CompressionMode.Decompress));
         Assert.EndsWith(new string('x', 100_000), await reader.ReadToEndAsync(TestContext.Current.CancellationToken));
+    }
+
+    [Theory]
+    [InlineData("text/event-stream", "")]
+    [InlineData("text/plain", "")]
+    [InlineData("text/plain", "first")]
+    public async Task Compression_holds_back_neither_the_head_nor_a_part_of_a_stream(string type, string line)
+    {
+        using var limit = new CancellationTokenSource(Forwarding.TestSite.Limit);
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            AutomaticDecompression = DecompressionMethods.All,
+        };
+        using var client = new HttpClient(handler)
+        {
+            BaseAddress = site.Address,
+            DefaultRequestHeaders = { Host = "tuned" },
+        };
+
+        await using var body = await client.GetStreamAsync($"/stream?type={type}&line={line}", limit.Token);
+        var start = new byte[line.Length];
+        await body.ReadExactlyAsync(start, limit.Token);
+
+        Assert.Equal(line, Encoding.ASCII.GetString(start));
     }
 
     [Theory]
