@@ -44,6 +44,18 @@ public sealed class RuleTests
     }
 
     [Fact]
+    public void A_snapshot_from_a_clock_that_had_jumped_ahead_stops_no_later_one()
+    {
+        var record = new PartRecord { Newest = Taken(9_000), AttemptUnixMs = 9_000 * Hour };
+        Assert.True(ScheduleRules.ShouldStart(Nightly, record, 30 * Hour));
+
+        // The clock of the volume's node stays ahead.
+        record.AttemptUnixMs = 30 * Hour;
+        Assert.False(ScheduleRules.ShouldStart(Nightly, record, 50 * Hour));
+        Assert.True(ScheduleRules.ShouldStart(Nightly, record, 51 * Hour));
+    }
+
+    [Fact]
     public void A_node_whose_clock_is_behind_does_not_get_one_snapshot_after_the_other() =>
         Assert.False(
             ScheduleRules.ShouldStart(

@@ -18,7 +18,7 @@ internal static class StateRules
             Newest = record.Newest,
             Count = record.Count,
             Schedule = subject.Settings.Schedule?.ToString() ?? "",
-            DueUnixMs = ScheduleRules.DueOf(subject.Settings, record) ?? 0,
+            DueUnixMs = ScheduleRules.DueOf(subject.Settings, record, nowMs) ?? 0,
             Problem = record.Problem,
             Note = record.Note,
             Node = subject.Node,

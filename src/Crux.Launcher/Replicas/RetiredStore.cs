@@ -3,6 +3,7 @@ using Crux.Contracts.Instances;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Launching;
 using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Launcher.Replicas;
 
@@ -13,6 +14,7 @@ internal sealed class RetiredStore(string launcher)
     private static readonly TimeSpan Keep = TimeSpan.FromDays(1);
 
     private readonly Lock _deleting = new();
+    private readonly ExpiryClock _expiry = new(TimeProvider.System);
     private readonly string _orphans = Path.Combine(LauncherSite.VolumesIn(launcher), ".orphans-v1");
 
     public string Root { get; } = RootIn(launcher);
@@ -33,7 +35,7 @@ internal sealed class RetiredStore(string launcher)
 
     public void Expire()
     {
-        var limit = (DateTimeOffset.UtcNow - Keep).ToUnixTimeMilliseconds();
+        var limit = _expiry.UnixMs - (long)Keep.TotalMilliseconds;
         Delete((_, stamp) => stamp < limit);
     }
 

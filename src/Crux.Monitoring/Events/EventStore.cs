@@ -21,6 +21,7 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
 
     private readonly List<FlockEvent> _events = [];
     private readonly Dictionary<(string, string), int> _counts = [];
+    private readonly ExpiryClock _expiry = new(TimeProvider.System);
     private bool _hasWarned;
 
     public int Count
@@ -45,7 +46,8 @@ internal sealed class EventStore(string path, MonitorReporter reporter)
         {
             _events.Add(happened);
             _counts[SourceOf(happened)] = _counts.GetValueOrDefault(SourceOf(happened)) + 1;
-            while (_events.Count > MinEvents && happened.UnixMs - _events[0].UnixMs > Memory.TotalMilliseconds)
+            var now = Math.Min(happened.UnixMs, _expiry.UnixMs);
+            while (_events.Count > MinEvents && now - _events[0].UnixMs > Memory.TotalMilliseconds)
                 RemoveAt(0);
             if (_events.Count <= MaxEvents)
                 return;

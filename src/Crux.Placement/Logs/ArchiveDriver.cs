@@ -27,6 +27,7 @@ internal sealed class ArchiveDriver(LogArchive archive, IPicket picket, Func<str
     private static readonly TimeSpan FlushPeriod = TimeSpan.FromHours(1);
 
     private readonly Wakeup _wakeup = new(time);
+    private readonly ExpiryClock _expiry = new(time);
     private readonly Dictionary<string, Progress> _progress = [];
     private volatile IReadOnlyList<InstanceStatus> _statuses = [];
     private volatile string? _problem;
@@ -222,8 +223,7 @@ internal sealed class ArchiveDriver(LogArchive archive, IPicket picket, Func<str
             .ToDictionary(it => ServiceNames.ApiOf(it.Instance), LogLimits? (it) => it.Logs);
         try
         {
-            var unixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            LogRetention.Choose(store.Files, limits, DiskRoom.Of(store.Folder), unixMs).ForEach(store.Remove);
+            LogRetention.Choose(store.Files, limits, DiskRoom.Of(store.Folder), _expiry.UnixMs).ForEach(store.Remove);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
