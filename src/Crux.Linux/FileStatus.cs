@@ -14,6 +14,9 @@ public readonly record struct FileStatus(ushort TypeAndMode, uint User, uint Gro
     /// <summary>The same for all names of one file, and for no other file.</summary>
     public (long Device, long Inode) Identity { get; init; }
 
+    /// <summary>When it was created, in nanoseconds; 0 if its file system does not say. It tells two files with one inode apart.</summary>
+    public long Born { get; init; }
+
     /// <summary>How many names it has.</summary>
     public uint Links { get; init; }
 

@@ -18,6 +18,7 @@ public static unsafe partial class RawFiles
     public static FileStatus? Inspect(string path, bool followLast = false)
     {
         const int WantBasics = 0x7FF,
+            WantBirth = 0x800,
             MountRoot = 0x2000;
         const int AttributesField = 1,
             LinksField = 4,
@@ -27,9 +28,10 @@ public static unsafe partial class RawFiles
             InodeField = 4,
             DeviceField = 17,
             SizeField = 5,
+            BornField = 10,
             ModifiedField = 14;
         var status = stackalloc long[32];
-        var result = Statx(Libc.CurrentDirectory, path, followLast ? 0 : NoFollow, WantBasics, status);
+        var result = Statx(Libc.CurrentDirectory, path, followLast ? 0 : NoFollow, WantBasics | WantBirth, status);
         if (result < 0 && Marshal.GetLastPInvokeError() is Missing or NotDirectory)
             return null;
         Libc.Demand(result, $"inspect {path}");
@@ -40,6 +42,7 @@ public static unsafe partial class RawFiles
         return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified)
         {
             Identity = (status[DeviceField], status[InodeField]),
+            Born = (words[0] & WantBirth) == 0 ? 0 : (status[BornField] * 1_000_000_000) + (uint)status[BornField + 1],
             Links = words[LinksField],
             IsMounted = (status[AttributesField] & MountRoot) != 0,
         };

@@ -126,14 +126,22 @@ public sealed class NetworkRulesTests
         );
         Assert.Equal("127.0.0.1 localhost\n127.77.0.1 db\n10.207.0.2 box\n10.0.0.8 nas\n", hosts);
         Assert.Equal(
-            "nameserver 127.0.0.11\nsearch lan\n",
-            NetworkLayout.ResolverSettings(["nameserver 127.0.0.53", "search lan", "# x"])
+            "nameserver 127.0.0.11\nsearch lan\noptions ndots:5\noptions ndots:0\n",
+            NetworkLayout.ResolverSettings(["nameserver 127.0.0.53", "search lan", "# x", "options ndots:5"])
         );
 
         Assert.Null(SpecRules.FindProblem(Private));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Uses[0].Name = "db\n1.2.3.4 bank")));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Uses[1].Address = "127.0.0.1:9000 accept")));
         Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.PrivateNetwork = false)));
+    }
+
+    [Fact]
+    public void A_tool_that_hangs_is_given_up()
+    {
+        var (succeeded, output) = NetworkTool.Run("/bin/sleep", ["inf"], limit: TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal((false, "sleep did not end within 0.1 s"), (succeeded, output));
     }
 
     [Theory]

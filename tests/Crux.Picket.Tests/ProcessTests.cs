@@ -206,9 +206,15 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task Only_the_newest_stopped_instances_are_remembered()
+    public async Task Only_the_newest_stopped_instances_are_remembered_and_those_whose_output_is_not_archived()
     {
         await using var lab = await StartAsync();
+        foreach (var id in new[] { "archived", "unarchived" })
+        {
+            await lab.RunAsync(Once(id, "echo last words"), InstancePhase.Exited);
+            await lab.StopAsync(id);
+        }
+        await lab.Picket.NoteArchivedAsync("archived", "last words\n".Length, Cancel);
         for (var i = 0; i < InstanceTable.MaxStopped + 2; i++)
         {
             await lab.Picket.StartAsync(Sleeper($"s{i}").With(spec => spec.Exclusive = true), [], Cancel);
@@ -217,8 +223,9 @@ public sealed class ProcessTests
         }
         await UntilAsync(
             async () =>
-                (await lab.ListAsync()).Count == InstanceTable.MaxStopped && !Directory.Exists(lab.FolderOf("s0")),
+                (await lab.ListAsync()).Count == InstanceTable.MaxStopped + 1 && !Directory.Exists(lab.FolderOf("s0")),
             "the oldest to be removed"
         );
+        Assert.Equal("last words\n", await lab.LogAsync("unarchived"));
     }
 }

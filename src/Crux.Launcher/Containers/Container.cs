@@ -89,6 +89,7 @@ public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFold
         var host = default(HostMounts);
         try
         {
+            site.Mounts.Demand(Settings.Mounts);
             host = HostMounts.Open(Settings, site.Consent);
             return new(image, host, ArchiveMounts.Open(stored.Start.Spec, site.Artifacts));
         }

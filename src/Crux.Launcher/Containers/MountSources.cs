@@ -6,17 +6,17 @@ namespace Crux.Launcher.Containers;
 /// <summary>Looks at the paths of the node that containers mount, and only at those to which the node consents.</summary>
 internal sealed class MountSources(ConsentFile consent)
 {
+    /// <summary>Whether it is a file, or a directory with more than the folder that a new file system has.</summary>
+    public static bool HasFiles(string path) =>
+        !Directory.Exists(path)
+        || Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
+
     public MountState Inspect(MountSpec mount)
     {
         try
         {
             using var source = HostMounts.OpenSource(mount, consent);
-            var path = source.ProcPath();
-            // A new file system has that folder, and no data.
-            var hasFiles =
-                !Directory.Exists(path)
-                || Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
-            return new() { HasFiles = hasFiles };
+            return new() { HasFiles = HasFiles(source.ProcPath()) };
         }
         catch (InstanceRefusedException refusal)
         {
@@ -58,10 +58,10 @@ internal sealed class MountSources(ConsentFile consent)
     }
 
     /// <summary>Refuses to take over data that another program still uses.</summary>
-    /// <exception cref="InstanceRefusedException">A process outside Crux writes to one of the spec's new paths.</exception>
-    public void DemandNoOutsideWriter(InstanceSpec spec)
+    /// <exception cref="InstanceRefusedException">A process outside Crux writes to one of these paths.</exception>
+    public void DemandNoOutsideWriter(InstanceSpec spec, IList<string> newPaths)
     {
-        foreach (var mount in WritableOf(spec).Where(mount => spec.NewPaths.Contains(mount.Source)))
+        foreach (var mount in WritableOf(spec).Where(mount => newPaths.Contains(mount.Source)))
         {
             using var source = HostMounts.OpenSource(mount, consent);
             if (OutsideWriters.Find(RawFiles.ReadLink(source.ProcPath())) is { } writer)

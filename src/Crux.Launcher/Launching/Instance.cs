@@ -21,6 +21,7 @@ public sealed class Instance
     private readonly InstanceFiles _files;
     private readonly InstancePorts _ports;
     private readonly Action _changed;
+    private readonly ExecCheck _check = new();
     private readonly HashSet<int> _drainedBy = [];
     private volatile ProcessTree? _tree;
     private volatile InstanceView _view = new();
@@ -28,7 +29,6 @@ public sealed class Instance
     private InstanceSpec _summary;
     private long _leaseMs;
     private long _pumpAtMs;
-    private int _checking;
     private bool _waitsForSidecars;
 
     /// <param name="changed">Called after each change of <see cref="View"/>.</param>
@@ -62,6 +62,9 @@ public sealed class Instance
 
     /// <summary>The running processes. Reading it takes no lock.</summary>
     public ProcessTree? Tree => _tree;
+
+    /// <summary>Whether the daemon has all its output. Reading it takes no lock.</summary>
+    public bool IsArchived => _log.IsArchived;
 
     public long LeaseMs => Volatile.Read(ref _leaseMs);
 
@@ -245,24 +248,12 @@ public sealed class Instance
     /// <summary>Runs the exec check once. Returns why it failed, or null.</summary>
     public string? Check()
     {
-        if (Interlocked.Exchange(ref _checking, 1) == 1)
-            return "the previous check is still running";
-        try
-        {
-            var failure = ExecCheck.Run(
-                output => Enter("check", command: null, new(output)),
-                CheckTimes.Timeout(Spec.Check ?? new()),
-                _log.Secrets.Mask
-            );
-            // Only the runtime names that path, when it has no such container yet, or no longer.
-            return failure?.Contains(Folder.RuntimeState, StringComparison.Ordinal) is true
-                ? "the container is not running"
-                : failure;
-        }
-        finally
-        {
-            Volatile.Write(ref _checking, 0);
-        }
+        var timeout = CheckTimes.Timeout(Spec.Check ?? new());
+        var failure = _check.Run(output => Enter("check", command: null, new(output)), timeout, _log.Secrets.Mask);
+        // Only the runtime names that path, when it has no such container yet, or no longer.
+        return failure?.Contains(Folder.RuntimeState, StringComparison.Ordinal) is true
+            ? "the container is not running"
+            : failure;
     }
 
     /// <summary>Does what is due, adds the descriptors to wait for to <paramref name="watched"/>, and returns when it is due next.</summary>

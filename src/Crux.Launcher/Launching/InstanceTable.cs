@@ -17,7 +17,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>With so many instances that are not stopped, a start is refused.</summary>
     public const int MaxInstances = 1_000;
 
-    /// <summary>So many stopped instances are remembered; the oldest are removed with their logs and folders.</summary>
+    /// <summary>So many stopped instances are remembered; the oldest are removed with their logs and folders, once those logs are archived.</summary>
     public const int MaxStopped = 64;
 
     private const int MaxUserDraws = 10_000;
@@ -152,14 +152,16 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             // After it counts as starting: either this sees a restore's commit, or the commit sees this.
             if (StorageUse.OwnersOf(spec).ToList() is [_, ..] owners)
                 site.Volumes.DemandSettled(owners, spec.WrittenPaths());
-            // Likewise, of two starts at once at least one sees the other.
+            // An instance that continues after a reboot has had its paths before.
+            var newPaths = previous is null && !spec.OneOff ? spec.NewPaths : [];
+            site.Mounts.Forget(newPaths);
+            site.Mounts.Demand(spec.Container?.Mounts ?? []);
+            // Of two starts at once, at least one sees the other.
             _mounts.DemandNoTwin(
                 spec,
                 LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds))
             );
-            // An instance that continues after a reboot has had its paths before.
-            if (previous is null && !spec.OneOff)
-                _mounts.DemandNoOutsideWriter(spec);
+            _mounts.DemandNoOutsideWriter(spec, newPaths);
             site.Artifacts.Ensure(spec, archive);
             site.Artifacts.EnsureFolders(spec, fileAt ?? (_ => []));
             Container.AddImageCheck(spec, site.Artifacts);
@@ -227,13 +229,13 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             .OrderByDescending(it => it.View.State.StoppedUnixMs)
             .ToList();
         // Each service's newest comes first, so that a frequent job does not push out the log of a nightly one.
-        foreach (
-            var old in stopped
-                .DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api)
-                .Union(stopped)
-                .Skip(MaxStopped)
-        )
-            TryForget(old);
+        var ranked = stopped.DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api).Union(stopped);
+        foreach (var (rank, old) in ranked.Index().Skip(MaxStopped))
+        {
+            // A daemon that archives nothing must not make the table grow without end.
+            if (old.IsArchived || rank >= MaxStopped + MaxInstances)
+                TryForget(old);
+        }
     }
 
     /// <summary>Removes a stopped instance with its folder, unless it is being started again.</summary>

@@ -27,6 +27,11 @@ public sealed record LauncherSite(
 
     public ReplicaGate Replicas => LazyInitializer.EnsureInitialized(ref field, () => new(Volumes));
 
+    internal MountLedger Mounts =>
+        LazyInitializer.EnsureInitialized(ref field, () =>
+            new(Path.Combine(Folder, "mounts1"), Consent, MountLedger.DefaultLimit)
+        );
+
     public VolumePrograms VolumePrograms { get; } = new();
 
     public OutputBacklog Backlog { get; } = new(DiskRoom.Of);

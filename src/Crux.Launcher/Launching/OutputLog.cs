@@ -36,6 +36,7 @@ internal sealed class OutputLog
     private long _end;
     private long _firstSegment;
     private long _archived = long.MaxValue;
+    private long _confirmed;
     private long _droppedBytes;
 
     public OutputLog(string folder, InstanceSpec spec, OutputBacklog backlog)
@@ -63,6 +64,9 @@ internal sealed class OutputLog
     }
 
     public OutputSecrets Secrets { get; }
+
+    /// <summary>Whether the daemon has said that it needs none of the output any more.</summary>
+    public bool IsArchived => _confirmed >= _end;
 
     /// <summary>The launcher's end of the pipe; null while it is closed.</summary>
     public SafeFileHandle? Pipe { get; private set; }
@@ -122,6 +126,7 @@ internal sealed class OutputLog
         if (call.HasArchived)
         {
             _archived = call.Archived;
+            _confirmed = call.Archived;
             RemoveOld();
         }
         var offset = call.Offset < 0 ? FindTail(call.TailLines) : Math.Clamp(call.Offset, Start, _end);

@@ -71,7 +71,10 @@ internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlac
         using var users = ReservedUsers.IsInBlock(user)
             ? UserNamespace.Create(user, site.Isolation.Group)
             : UserNamespace.CreateForMount(0, user, 0, user, count: 1);
-        using var mounts = HostMounts.Open(NeededMounts(), site.Consent);
+        var needed = NeededMounts();
+        // Only a restore may have a path whose content has gone.
+        site.Mounts.Demand(needed.Mounts.Where(mount => mount.ReadOnly));
+        using var mounts = HostMounts.Open(needed, site.Consent);
         return MountView.Enter(() =>
         {
             EnterRoot(users, mounts);
