@@ -34,7 +34,7 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
 
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
     /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
-    /// <param name="confined">The services with the closed defaults, without their horde. In a horde, those have a private network.</param>
+    /// <param name="confined">The services with the closed defaults, without their horde. Those have a private network, unless they say otherwise.</param>
     public static KhanList Read(string text, string horde = "", IEnumerable<string>? confined = null)
     {
         if (text.Length > KhanText.MaxBytes)

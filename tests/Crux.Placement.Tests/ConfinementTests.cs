@@ -62,8 +62,8 @@ public sealed class ConfinementTests
         var body = BodyOf("team", Shop);
         body.Artifacts[0] = ListFormat.ArtifactOf(SimulatedFlock.Build(2));
         var newer = body.Clone();
-        Confinement.Mark(body, ["web1"], BodyOf("team", Shop), running: ["web1_2"]);
-        Confinement.Mark(newer, ["web1"], BodyOf("team", Shop), running: ["web1_1"]);
+        Confinement.Mark(body, [KhanList.Read(Shop).Services[^1]], BodyOf("team", Shop), running: ["web1_2"]);
+        Confinement.Mark(newer, [KhanList.Read(Shop).Services[^1]], BodyOf("team", Shop), running: ["web1_1"]);
         Assert.Empty(body.Confined);
         Assert.Equal(["web1"], newer.Confined);
     }
@@ -84,7 +84,7 @@ public sealed class ConfinementTests
     private static ListBody Resolve(string horde, string text, ListBody? applied)
     {
         var body = BodyOf(horde, text);
-        Confinement.Mark(body, [.. Confinement.Candidates(KhanList.Read(text), horde)], applied, running: []);
+        Confinement.Mark(body, [.. Confinement.Candidates(KhanList.Read(text), body)], applied, running: []);
         return body;
     }
 }

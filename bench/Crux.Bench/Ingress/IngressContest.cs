@@ -9,6 +9,7 @@ internal static class IngressContest
         Seconds = 2;
 
     private const string Routes = """
+        network host # the other proxies call its port
         route "h0.shop.internal"
         route "guarded.shop.internal" {
           allow "192.168.0.0/16", "10.77.0.0/24"

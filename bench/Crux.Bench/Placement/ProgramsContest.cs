@@ -27,7 +27,10 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
           uses sink1 as 127.0.0.1:9001
           uses page1 as 127.0.0.1:9002
         }
-        once box1 { image "./image" }
+        once box1 {
+          image "./image"
+          network host
+        }
         """;
 
     public static Bench Bench { get; } =

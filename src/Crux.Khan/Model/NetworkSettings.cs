@@ -9,6 +9,9 @@ public sealed record NetworkSettings
     /// <summary>Whether each instance has a network namespace of its own.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>Whether the block says <c>network host</c>.</summary>
+    public bool AsksForHost { get; init; }
+
     /// <summary>Whether the closed defaults apply: see <c>ListBody.confined</c>. No line says this.</summary>
     public bool IsConfined { get; init; }
 

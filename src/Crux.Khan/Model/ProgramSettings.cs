@@ -39,6 +39,18 @@ public sealed record ProgramSettings
     /// <summary>The memory limit.</summary>
     public long MemoryBytes { get; init; }
 
+    /// <summary>What <c>reserve cpu</c> says; null without such a line.</summary>
+    public int? ReservedCpuMillis { get; init; }
+
+    /// <summary>What <c>reserve memory</c> says; null without such a line.</summary>
+    public long? ReservedMemoryBytes { get; init; }
+
+    /// <summary>What the planner books on a node for each instance. Quotas count the limit instead.</summary>
+    public int BookedCpuMillis => ReservedCpuMillis ?? CpuMillis;
+
+    /// <inheritdoc cref="BookedCpuMillis"/>
+    public long BookedMemoryBytes => ReservedMemoryBytes ?? MemoryBytes;
+
     /// <summary>The disk space that the planner reserves. Nothing limits the program to it.</summary>
     public long DiskBytes { get; init; }
 
@@ -56,6 +68,9 @@ public sealed record ProgramSettings
 
     /// <summary>How much of its compressed output each node keeps.</summary>
     public long LogBytes { get; init; }
+
+    /// <summary>Whether its output is thrown away.</summary>
+    public bool DiscardsOutput { get; init; }
 
     /// <summary>An instance that is unhealthy for this long is replaced.</summary>
     public TimeSpan RestartUnhealthyAfter { get; init; }
@@ -138,6 +153,10 @@ public sealed record ProgramSettings
 
     /// <summary>The requests that the ingress sends to it.</summary>
     public IReadOnlyList<RouteLine> Routes { get; init; } = [];
+
+    /// <summary>Those that keep clients out of the program. A port of the node would be a way around them.</summary>
+    public IEnumerable<RouteLine> GuardedRoutes =>
+        Routes.Where(route => route.Options is { HasGuards: true, Redirect: "" });
 
     /// <summary>Local ports that lead to other services.</summary>
     public IReadOnlyList<(string Service, NetAddress Address)> Uses { get; init; } = [];

@@ -1,6 +1,6 @@
 namespace Crux.Khan.Model;
 
-/// <summary>What instances reserve together, or a quota for that. In a quota, 0 means no limit.</summary>
+/// <summary>The limits of instances together, or a quota for that. In a quota, 0 means no limit.</summary>
 public readonly record struct Resources(long CpuMillis, long MemoryBytes, long Instances)
 {
     /// <summary>These and <paramref name="count"/> more instances, which may be negative.</summary>

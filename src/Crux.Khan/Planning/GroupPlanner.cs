@@ -104,8 +104,8 @@ public sealed class GroupPlanner(PlanningTable table, IReadOnlyList<ServiceInput
             Preferences = [.. services.SelectMany(it => it.Preferences)],
             Program = new()
             {
-                CpuMillis = (int)Math.Min(Sum(it => it.CpuMillis), int.MaxValue),
-                MemoryBytes = Sum(it => it.MemoryBytes),
+                CpuMillis = (int)Math.Min(Sum(it => it.BookedCpuMillis), int.MaxValue),
+                MemoryBytes = Sum(it => it.BookedMemoryBytes),
                 DiskBytes = Sum(it => it.DiskBytes),
                 Ports = [.. services.SelectMany(it => it.Program.FixedPorts).Distinct().Select(port => ("", port))],
             },

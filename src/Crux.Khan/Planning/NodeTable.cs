@@ -84,8 +84,8 @@ internal sealed class NodeTable
     public void Reserve(int node, ProgramSettings program, int sign)
     {
         Load[node] += sign;
-        _cpuMillis[node] += (long)sign * program.CpuMillis;
-        _memoryBytes[node] += sign * program.MemoryBytes;
+        _cpuMillis[node] += (long)sign * program.BookedCpuMillis;
+        _memoryBytes[node] += sign * program.BookedMemoryBytes;
         _diskBytes[node] += sign * program.DiskBytes;
         foreach (var port in program.FixedPorts)
             _ports[(node, port)] = _ports.GetValueOrDefault((node, port)) + sign;
@@ -96,9 +96,9 @@ internal sealed class NodeTable
     {
         if (Load[node] >= _nodes[node].MaxInstances)
             return $"the node has its limit of {_nodes[node].MaxInstances} instances";
-        if (program.CpuMillis > 0 && _cpuMillis[node] + program.CpuMillis > _nodes[node].CpuMillis)
+        if (program.BookedCpuMillis > 0 && _cpuMillis[node] + program.BookedCpuMillis > _nodes[node].CpuMillis)
             return "not enough free cpu";
-        if (program.MemoryBytes > 0 && _memoryBytes[node] + program.MemoryBytes > _nodes[node].MemoryBytes)
+        if (program.BookedMemoryBytes > 0 && _memoryBytes[node] + program.BookedMemoryBytes > _nodes[node].MemoryBytes)
             return "not enough free memory";
         if (program.DiskBytes > 0 && _diskBytes[node] + program.DiskBytes > _nodes[node].Disk.ReservableBytes)
             return "not enough unreserved disk";

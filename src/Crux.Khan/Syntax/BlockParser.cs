@@ -1,4 +1,3 @@
-using System.Globalization;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
@@ -8,9 +7,7 @@ namespace Crux.Khan.Syntax;
 public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
     private const int MaxVariables = 1_000,
-        MaxCores = 1_024,
         MaxRetries = 1_000;
-    private const long MinMemoryBytes = 4 << 20;
     private const long MinDiskBytes = 1 << 20;
     private const string RestartUnhealthy = "restart unhealthy";
     private const string EnvoyExample = "envoy dbenvoy1 sets primary, peers";
@@ -33,6 +30,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         "join",
         "cpu",
         "memory",
+        "reserve",
         "disk",
         "restart",
         "retry",
@@ -65,6 +63,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     private readonly ResourceParser _resources = new(tokens);
     private readonly NetworkParser _network = new(tokens);
     private readonly ContainerParser _container = new(tokens);
+    private readonly LimitParser _limits = new(tokens);
     private readonly LoadParser _load = new(tokens);
     private readonly HashSet<string> _seen = [];
     private ProgramSettings _program = head;
@@ -111,7 +110,9 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         }
         foreach (var use in _values.VolumeUses.Where(use => _program.AllVolumes.All(volume => volume.Name != use.Text)))
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
+        _program = _network.WithImpliedNetwork(_program);
         _network.Check(_program, _values.PortUses);
+        _limits.Check(_program);
         _container.Check(_program);
         _load.Check(_program.Load);
         new RouteParser(tokens, _values).Check(_program);
@@ -162,6 +163,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
                     or "route"
                     or "host"
                     or "scale"
+                    or "reserve"
                 )
         )
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
@@ -191,8 +193,9 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             _ when _container.Reads(setting) => _container.Read(word, _program),
             "check" => _program with { Check = Check() },
             "env" => _program with { Environment = [.. _program.Environment, Variable()] },
-            "cpu" => _program with { CpuMillis = Cpu() },
-            "memory" => _program with { MemoryBytes = Memory() },
+            "cpu" => _program with { CpuMillis = _limits.Cpu() },
+            "memory" => _program with { MemoryBytes = _limits.Memory() },
+            "reserve" => _limits.Reserve(_program),
             "disk" => _program with { DiskBytes = Disk() },
             RestartUnhealthy => _program with { RestartUnhealthyAfter = UnhealthyTime() },
             "watch" => _program with { Update = _program.Update with { Watch = WatchTime() } },
@@ -372,30 +375,6 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         while (tokens.TryTake(keys.Count == 0 ? "sets" : ","))
             keys.Add(tokens.Expect(TokenKind.Word, "a key of the manifest", EnvoyExample).Text);
         return keys;
-    }
-
-    private int Cpu()
-    {
-        var number = tokens.Expect(TokenKind.Number, "a number of cores", "cpu 0.5");
-        var (text, millisPerUnit) = number.Text.EndsWith('m') ? (number.Text[..^1], 1) : (number.Text, 1_000);
-        return
-            double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
-            && value * millisPerUnit is >= 10 and <= MaxCores * 1_000
-            ? (int)Math.Round(value * millisPerUnit)
-            : throw new SyntaxException(
-                number,
-                $"{number.Quoted} can't be a number of cores.",
-                $"Write one from 0.01 to {MaxCores} with a decimal point, such as 0.5, or thousandths, such as 500m."
-            );
-    }
-
-    private long Memory()
-    {
-        var number = tokens.Next;
-        var bytes = _values.Size();
-        return bytes >= MinMemoryBytes
-            ? bytes
-            : throw new SyntaxException(number, "No program starts in so little memory.", "Give it at least 4MiB.");
     }
 
     private long Disk()

@@ -81,6 +81,19 @@ internal sealed class HostParser(TokenReader tokens)
             : throw new SyntaxException(token, $"{token.Quoted} is not an IPv4 address.", $"For example: {example}");
     }
 
+    /// <summary>An IPv6 address in quotes. Without one, it is the address that stands for all.</summary>
+    public string Ipv6Address()
+    {
+        const string Example = "port http = 80 publish 8080 on 127.0.0.1 ipv6 \"::1\"";
+        var token = tokens.Next;
+        if (token.Kind != TokenKind.String)
+            return $"{IPAddress.IPv6Any}";
+        return IPAddress.TryParse(_values.PlainString("an IPv6 address", Example), out var address)
+            && address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false, ScopeId: 0 }
+            ? $"{address}"
+            : throw new SyntaxException(token, $"{token.Quoted} is not an IPv6 address.", $"For example: {Example}");
+    }
+
     private string HostAddress()
     {
         var text = tokens.Next.Text.Trim('"');

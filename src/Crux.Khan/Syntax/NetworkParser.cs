@@ -33,7 +33,16 @@ internal sealed class NetworkParser(TokenReader tokens)
             );
         if (!isPrivate && !tokens.TryTake("host"))
             throw tokens.Unexpected("'private' or 'host'", "network private", "private", "host");
-        return program with { Network = program.Network with { IsPrivate = isPrivate } };
+        return program with { Network = program.Network with { IsPrivate = isPrivate, AsksForHost = !isPrivate } };
+    }
+
+    /// <summary>A private network is the default of a container and of a guarded service, so their lines may rely on it.</summary>
+    public ProgramSettings WithImpliedNetwork(ProgramSettings program)
+    {
+        var hasDefault = program is { Beside: null, Network.AsksForHost: false };
+        return hasDefault && _needPrivate.Count > 0 && (program.Image is not null || program.GuardedRoutes.Any())
+            ? program with { Network = program.Network with { IsPrivate = true } }
+            : program;
     }
 
     public ProgramSettings Drain(ProgramSettings program)
@@ -76,6 +85,7 @@ internal sealed class NetworkParser(TokenReader tokens)
             );
         var address =
             isPublished && tokens.TryTake("on") ? _hosts.Address("port http = 80 publish 8080 on 127.0.0.1") : "";
+        var ipv6Address = isPublished && tokens.TryTake("ipv6") ? _hosts.Ipv6Address() : "";
         if (program.Ports.Count + count > MaxPortsWithRanges)
             throw new SyntaxException(
                 name,
@@ -105,7 +115,7 @@ internal sealed class NetworkParser(TokenReader tokens)
                 );
             ports.Add((each, number > 0 ? inside : 0));
             if (isUdp || isPublished)
-                options.Add(new(each, isUdp, outside, address));
+                options.Add(new(each, isUdp, outside, address) { Ipv6Address = ipv6Address });
         }
         return program with { Ports = ports, Network = program.Network with { Ports = options } };
     }

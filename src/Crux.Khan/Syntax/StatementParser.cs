@@ -67,7 +67,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
                     Network = new()
                     {
                         IsConfined = true,
-                        IsPrivate = tokens.Horde.Length > 0 && program.Beside is null,
+                        IsPrivate = program.Beside is null,
                     },
                 };
             if (tokens.Next.Is("{"))

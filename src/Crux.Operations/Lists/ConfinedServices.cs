@@ -1,10 +1,7 @@
-using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Operations.Services;
-using Crux.Placement;
-using Grpc.Core;
 
 namespace Crux.Operations.Lists;
 
@@ -17,34 +14,17 @@ internal static class ConfinedServices
         ListBody body,
         KhanList list,
         CancellationToken cancellationToken
-    )
-    {
-        var candidates = Confinement.Candidates(list, body.Horde).ToList();
-        if (candidates.Count == 0)
-            return [];
-        var stored = await FindAsync(client, body.Name, cancellationToken);
-        var applied =
-            stored is not null && SignedDocument.TryRead(stored.Document.Memory, out var document)
-                ? ListBody.Parser.ParseFrom(document.Body.Span)
-                : null;
-        Confinement.Mark(body, candidates, applied, stored?.Instances ?? []);
-        return body.Horde.Length > 0 ? KhanList.Read(body.Source, body.Horde, body.Confined).Errors : [];
-    }
+    ) =>
+        Confinement.Candidates(list, body).Any()
+            ? Mark(body, list, await StoredList.FindAsync(client, body.Name, cancellationToken))
+            : [];
 
-    private static async Task<ListState?> FindAsync(
-        PlacementClient client,
-        string name,
-        CancellationToken cancellationToken
-    )
+    /// <inheritdoc cref="MarkAsync"/>
+    public static IReadOnlyList<KhanError> Mark(ListBody body, KhanList list, StoredList? stored)
     {
-        try
-        {
-            return (await client.GetListsAsync(name, cancellationToken)).FirstOrDefault();
-        }
-        catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
-        {
-            // The apply is refused too, and names the role that it needs.
-            return null;
-        }
+        body.Confined.Clear();
+        body.Version = ListFormat.VersionFor(body.Horde);
+        Confinement.Mark(body, [.. Confinement.Candidates(list, body)], stored?.Body, stored?.Running ?? []);
+        return body.Confined.Count > 0 ? KhanList.Read(body.Source, body.Horde, body.Confined).Errors : [];
     }
 }

@@ -63,6 +63,7 @@ public sealed class LocalList
             else if (
                 statement.Program.RestartUnhealthyAfter > TimeSpan.Zero
                 || statement.Program.DiskBytes > 0
+                || statement.Program is { ReservedCpuMillis: not null } or { ReservedMemoryBytes: not null }
                 || statement.FollowsLoad
                 || statement.After.Any(it => it.Limit is not null)
             )
@@ -71,7 +72,7 @@ public sealed class LocalList
                         statement.Line,
                         statement.Column,
                         statement.Name.Length,
-                        "A node's own list can't have 'scale', 'sleep', 'restart unhealthy', 'disk' or 'at most', which need the scheduler.",
+                        "A node's own list can't have 'scale', 'sleep', 'restart unhealthy', 'disk', 'reserve' or 'at most', which need the scheduler.",
                         "Put it in a list for 'crux apply'."
                     )
                 );

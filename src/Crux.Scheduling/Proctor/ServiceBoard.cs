@@ -117,8 +117,9 @@ internal sealed class ServiceBoard
         var kept = after.CountBy(Key).ToDictionary();
         return before.CountBy(Key).Any(it => kept.GetValueOrDefault(it.Key) < it.Value);
 
-        static (NodeId, int, long, string) Key(Reservation it) =>
-            (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, string.Join(' ', it.Program.FixedPorts));
+        // The limits count against quotas.
+        static (NodeId, int, long, int, long, string) Key(Reservation it) =>
+            (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, it.Program.BookedCpuMillis, it.Program.BookedMemoryBytes, string.Join(' ', it.Program.FixedPorts));
     }
 
     private static Instant PauseAtStart(Situation situation) =>

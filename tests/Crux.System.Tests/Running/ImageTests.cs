@@ -7,7 +7,7 @@ public sealed class ImageTests
 {
     private const string Registry = "127.0.0.1:5000";
     private const string Run =
-        """{"User":"app","Cmd":["sh","-c","trap exit TERM; httpd -f -h /www -p 127.0.0.1:$CRUX_PORT_HTTP & wait"]}""";
+        """{"User":"app","Cmd":["sh","-c","trap exit TERM; httpd -f -h /www -p $CRUX_PORT_HTTP & wait"]}""";
 
     [Fact]
     public async Task Images_come_from_a_registry_a_layout_or_an_archive_and_need_no_registry_to_restart()
