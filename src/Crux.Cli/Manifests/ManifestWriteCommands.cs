@@ -78,16 +78,20 @@ internal static class ManifestWriteCommands
         {
             Description = "Remove the values that the file does not have. Secrets stay",
         };
+        var plain = new Option<bool>("--plain")
+        {
+            Description = "Let the role view read the values, even if not all users may read the file",
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Show what would change, and change nothing" };
         var app = ManifestCommand.AppArgument();
         var command = new TaughtCommand(
             "import",
-            "Sets all values of a file in one new version, or none.",
+            "Sets all values of a file in one new version, or none. Those of a private file become secrets.",
             Traits.ChangesNamed
         )
         {
             Arguments = { app, file },
-            Options = { format, document, endpoint, replace, dryRun, options.AllowStop },
+            Options = { format, document, endpoint, replace, plain, dryRun, options.AllowStop },
             Examples =
             [
                 ("crux manifest import shop4 prod.yaml --dry-run", "see the changes first"),
@@ -102,6 +106,7 @@ internal static class ManifestWriteCommands
                 Document = values.Get(document),
                 Endpoint = values.GetNonEmpty(endpoint),
                 Replaces = values.Get(replace),
+                IsPlain = values.Get(plain),
             })
             .WithoutNode()
             .Answers(ManifestWrites.ImportAsync, ManifestText.WriteChange);

@@ -106,9 +106,10 @@ public static class Publisher
         if (existing is not null && MusterRules.FindConflict(existing, record) is { } conflict)
             throw new Failure(ExitCode.Refused, conflict);
 
+        // A program's folder may have a .env file or a key, so the role view gets none of it.
         var holders = await (
             image?.SendAsync(session, node, progress, cancellationToken)
-            ?? upload.SendAsync(session, node, FileMarks.None, progress, cancellationToken)
+            ?? upload.SendAsync(session, node, FileMarks.None, progress, cancellationToken, isPrivate: true)
         );
         var reply = await SignAsync(node, key, record, cancellationToken);
         return new Publication(record, reply.Created, holders, reply.Removed);

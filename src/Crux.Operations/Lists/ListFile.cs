@@ -33,7 +33,7 @@ public sealed record ListFile(string Path, string Name, string Text)
     public IReadOnlySet<string>? Only { get; init; }
 
     /// <summary>Those of its templates and time zones included.</summary>
-    public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors];
+    public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors, .. ShadowedVolumes.Find(List, isMeant: (service, _) => !service.Program.IsJob)];
 
     private ListSurroundings Surroundings => field ??= new(Path, List, RoomBytes, Applied);
 
@@ -121,6 +121,8 @@ public sealed record ListFile(string Path, string Name, string Text)
                 ExitCode.No,
                 $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'."
             );
+        var stored = await StoredList.FindAsync(client, Name, cancellationToken);
+        Demand(client.Session, [.. FindNewShadows(stored), .. Surroundings.HideConfidential(client.Session, stored?.Body)]);
         var body = new ListBody
         {
             Version = ListFormat.VersionFor(client.Node.Horde),
@@ -183,13 +185,24 @@ public sealed record ListFile(string Path, string Name, string Text)
         await new ListImages(client, this, keyPath, overrides).AddAsync(containers, body, cancellationToken);
         var uploads = new FolderUploads(client, isPreview: keyPath is null);
         await uploads.AddAsync(Surroundings.Folders.Archives, body, cancellationToken);
-        Demand(client.Session, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
+        Demand(client.Session, ConfinedServices.Mark(body, List, stored));
+        var ports = new OpenPorts(body, stored?.Body);
+        Demand(client.Session, ports.Errors);
+        ports.Warnings.ForEach(client.Session.Warn);
         return body.CalculateSize() <= MaxBodyBytes
             ? body
             : throw new Failure(
                 ExitCode.No,
                 $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files."
             );
+    }
+
+    // A service that has such a volume has its data there.
+    private IEnumerable<KhanError> FindNewShadows(StoredList? stored)
+    {
+        var before = new Lazy<KhanList>(() => KhanList.Read(stored?.Body.Source ?? ""));
+        return ShadowedVolumes.Find(List, (service, volume) =>
+            before.Value.Services.Any(it => it.Name == service.Name && it.Program.Volumes.Any(own => own.Name == volume)));
     }
 
     /// <summary>A resolved list as the id of a plan counts it. A plan and its apply may give a new archive different salts.</summary>

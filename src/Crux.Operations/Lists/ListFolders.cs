@@ -58,6 +58,16 @@ internal sealed class ListFolders(string folder, KhanList list, ListBody applied
         return errors;
     }
 
+    /// <summary>Moves a folder from <see cref="Inline"/> to <see cref="Archives"/>. Returns false if it can't be an archive.</summary>
+    public bool TryHide(string source)
+    {
+        if (!MayBeArchive(_users[source]) || !Path.Exists(Path.Join(folder, source)))
+            return false;
+        Inline.Remove(source);
+        AddArchive(source, PlacesOf(source));
+        return true;
+    }
+
     private static bool MayBeArchive(IEnumerable<(Service Service, string Path)> users) =>
         users.All(it => it.Path[0] == '/');
 
@@ -94,9 +104,7 @@ internal sealed class ListFolders(string folder, KhanList list, ListBody applied
             return;
         }
 
-        var places = users
-            .Select(it => FolderArchive.ListPlaces(it.Service.Program, it.Path, IsFile).ToList())
-            .ToList();
+        var places = PlacesOf(source);
         var inner = places.SelectMany(it => it).ToList();
         var hasPlaces = inner.TrueForAll(it => !it.IsShipped && Path.Exists(Path.Join(path, it.Path)));
         var fitBytes = users.Select(it => FolderRules.MaxTotalBytes - SizeOf(it.Service)).Append(roomBytes).Min();
@@ -105,7 +113,17 @@ internal sealed class ListFolders(string folder, KhanList list, ListBody applied
             Inline[source] = bytes;
             return;
         }
-        Archives[source] = new(path, inner.Select(it => it with { IsWithheld = it.IsWithheld && AllReplace(it) }));
+        AddArchive(source, places);
+    }
+
+    // For each line that names the folder: what its service has inside it.
+    private List<List<InnerPlace>> PlacesOf(string source) =>
+        [.. _users[source].Select(it => FolderArchive.ListPlaces(it.Service.Program, it.Path, IsFile).ToList())];
+
+    private void AddArchive(string source, List<List<InnerPlace>> places)
+    {
+        var inner = places.SelectMany(it => it).Select(it => it with { IsWithheld = it.IsWithheld && AllReplace(it) });
+        Archives[source] = new(Path.Join(folder, source), inner);
 
         // The services share one archive, so one that does not replace a file would find it empty.
         bool AllReplace(InnerPlace place) => places.TrueForAll(own => own.Exists(it => it.Path == place.Path));

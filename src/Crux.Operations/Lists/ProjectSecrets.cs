@@ -4,7 +4,6 @@ using Crux.Operations.Manifests;
 using Crux.Operations.Services;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Operations.Lists;
@@ -63,24 +62,9 @@ internal sealed class ProjectSecrets
     public async Task CompareAsync(string keyPath, CancellationToken cancellationToken)
     {
         var set = _secrets.Where(secret => secret.Value is not null && ReferenceOf(secret) is not null).ToList();
-        if (set.Count == 0)
-            return;
-        var node = _client.Node;
-        var candidates = set.Select(secret => new SecretCandidate
-        {
-            App = node.Qualify(secret.Api),
-            Reference = ReferenceOf(secret),
-            Digest = SecretCodec.DigestOf(ReferenceOf(secret)!, secret.Value!),
-        });
-        using var key = OperatorOrders.Read(keyPath);
-        var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
-        var body = new SecretCandidates { Candidates = { candidates } }.ToByteArray();
-        var document = SignedDocument.Sign(key.Signer, SecretCodec.CandidatesKind, $"{flock.Bloc}/{flock.Flock}", body);
-        var reply = await new ManifestAdmin.ManifestAdminClient(node.Invoker).CompareAsync(
-            new() { Document = ByteString.CopyFrom(document) },
-            _client.Options(cancellationToken)
-        );
-        _differing = [.. set.Where((_, index) => !reply.Matches.ElementAtOrDefault(index))];
+        var candidates = set.ConvertAll(secret => (secret.Api, ReferenceOf(secret)!, secret.Value!));
+        var matches = await SecretComparison.MatchAsync(_client.Node, keyPath, candidates, cancellationToken);
+        _differing = [.. set.Where((_, index) => !matches[index])];
     }
 
     /// <summary>The same for a preview, which only warns if its key can't compare.</summary>

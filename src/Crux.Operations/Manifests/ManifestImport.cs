@@ -15,4 +15,7 @@ public sealed record ManifestImport(string App, string Path)
 
     /// <summary>Whether the values that the file lacks are removed.</summary>
     public bool Replaces { get; init; }
+
+    /// <summary>Whether the values of a private file become plain values too, and not secrets.</summary>
+    public bool IsPlain { get; init; }
 }

@@ -47,6 +47,9 @@ public static class ManifestWrites
     {
         var settings = await ReadFileAsync(session, import, cancellationToken);
         await session.ConnectAsync(cancellationToken);
+        var files = new ConfidentialFiles(hasModes: !session.Caller.IsRemote);
+        if (!import.IsPlain && import.Path != "-" && files.IsPrivate(import.Path))
+            return await SecretImport.RunAsync(session, import, settings, cancellationToken);
         var client = new ManifestClient(session, import.App, cancellationToken);
         return await client.ChangeAsync(
             body =>

@@ -9,9 +9,11 @@ using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.Operations;
+using Crux.Placement;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Crux.System.Tests.Lab;
+using Google.Protobuf;
 
 namespace Crux.Cli.Tests.Applying;
 
@@ -87,6 +89,20 @@ public sealed class ApplyFlock : IAsyncLifetime
         await Root.RunAsync($"operator add {name} --role {role}");
         File.Move(made, At(made));
         return $"--operator-key {At(made)}";
+    }
+
+    /// <summary>Replaces a list by an edited one, past the defaults of an apply. That gives a list as an earlier release has applied it.</summary>
+    internal async Task RewriteAsync(string list, Action<ListBody> edit)
+    {
+        var body = (await ReadIntentAsync()).Lists[list].Body.Clone();
+        edit(body);
+        body.Version = body.Confined.Count > 0 ? body.Version : ListFormat.Version;
+        using var key = OperatorOrders.Read(Flock.KeyPath);
+        using var node = await NodeConnection.OpenAsync(Flock[1].SocketPath, OperatorShell.Limit, Cancel);
+        var flockId = (await node.Operator.GetStatusAsync(new(), node.Within(Cancel))).FlockId;
+        var signed = SignedDocument.Sign(key.Signer, ListFormat.Kind, flockId, body.ToByteArray());
+        var request = new ApplyRequest { Document = ByteString.CopyFrom(signed) };
+        await new Placements.PlacementsClient(node.Invoker).ApplyAsync(request, cancellationToken: Cancel);
     }
 
     internal Task<InfoListing> ListAsync(string prefix) => Info.Store.ListAsync(prefix, Cancel);
