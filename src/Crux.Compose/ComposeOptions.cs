@@ -8,7 +8,7 @@ public sealed record ComposeOptions(IReadOnlyList<string> Files)
     public static IReadOnlyList<string> DefaultNames { get; } =
     ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
-    /// <summary>Whether a single file with a default name is followed by its override file, if that exists.</summary>
+    /// <summary>Whether a single file with a default name is followed by its override file, or gives way to <c>COMPOSE_FILE</c>.</summary>
     public bool AddsOverride { get; init; } = true;
 
     /// <summary>Replaces the name that the files or their folder give.</summary>
@@ -28,4 +28,7 @@ public sealed record ComposeOptions(IReadOnlyList<string> Files)
 
     /// <summary>Reads a variable of the command's environment.</summary>
     public Func<string, string?> Variable { get; init; } = _ => null;
+
+    /// <summary>The names of those variables.</summary>
+    public IEnumerable<string> VariableNames { get; init; } = [];
 }

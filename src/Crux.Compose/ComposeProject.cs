@@ -32,6 +32,9 @@ public sealed class ComposeProject
 
     public OuterVariables Variables { get; internal init; } = new();
 
+    /// <summary>Whether <c>COMPOSE_FILE</c> has chosen its files.</summary>
+    public bool IsChosenByVariable => Variables.WasRead(ComposeVariables.Files);
+
     internal string Folder => Path.GetDirectoryName(File)!;
 
     internal Node Root { get; }

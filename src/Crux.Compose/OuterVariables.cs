@@ -19,8 +19,7 @@ public sealed class OuterVariables
     /// <summary>An error for each variable that had a value when this list was written, and is not set now.</summary>
     public IEnumerable<Message> FindLostSince(string appliedList)
     {
-        var line = appliedList.Split('\n').FirstOrDefault(line => line.StartsWith(Heading, StringComparison.Ordinal));
-        foreach (var name in _unset.Keys.Intersect(line?[Heading.Length..].Split(' ') ?? []).Except(_given))
+        foreach (var name in _unset.Keys.Intersect(ListGivenIn(appliedList)).Except(_given))
         {
             var text =
                 $"{name} is not set, but had a value when the project was last applied. "
@@ -28,6 +27,12 @@ public sealed class OuterVariables
             yield return new(MessageKind.Error, _unset[name], "", "variable would be lost", text);
         }
     }
+
+    /// <summary>Those that had a value when this list was written.</summary>
+    internal static string[] ListGivenIn(string list) =>
+        list.Split('\n').FirstOrDefault(line => line.StartsWith(Heading, StringComparison.Ordinal))?[Heading.Length..].Split(' ') ?? [];
+
+    internal bool WasRead(string name) => _given.Contains(name);
 
     /// <summary>Notes what a variable is, and returns that.</summary>
     internal Node? Note(string name, Node? value, Place file)

@@ -15,6 +15,15 @@ public sealed record StoredData(
     /// <summary>The names of the named volumes that the flock has for the project, also after it was deleted.</summary>
     public IReadOnlyList<string> NamedVolumes { get; init; } = [];
 
+    /// <summary>The text of the applied list; empty if there is none.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>That of the applied list, or of a deleted one whose volumes remain. Null if it has none.</summary>
+    public ProjectRecord? Record { get; init; }
+
+    /// <summary>The services that get the lines of an earlier release. See <see cref="Translation.Revisions"/>.</summary>
+    public IReadOnlyCollection<string> Held { get; init; } = [];
+
     /// <summary>Whether the operator allows other storage than that.</summary>
     public bool MaySwitch { get; init; }
 }

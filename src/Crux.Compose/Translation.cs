@@ -20,6 +20,9 @@ public sealed record Translation(string Name, string Text, IReadOnlyList<Message
     /// <summary>For each line of <see cref="Text"/>: where it comes from, and the name of its service in the Compose file.</summary>
     public IReadOnlyList<(Place Place, string Service)> Origins { get; init; } = [];
 
+    /// <summary>By api: what its lines say that release 0.4 did not, as clauses. That would replace a service whose file has not changed.</summary>
+    public IReadOnlyDictionary<string, List<string>> Revisions { get; init; } = new Dictionary<string, List<string>>();
+
     /// <summary>Translates a project, once. Never throws for bad files.</summary>
     /// <param name="imageVolumes">By api: the paths that the image declares with <c>VOLUME</c>, and at which the project mounts nothing.</param>
     public static Translation Of(

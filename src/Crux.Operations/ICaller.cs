@@ -37,6 +37,8 @@ public interface ICaller
     /// <summary>The caller's environment variable; null if it is not set.</summary>
     string? Variable(string name);
 
+    IEnumerable<string> VariableNames => [];
+
     /// <summary>Whether an operation may read this file or folder for the caller.</summary>
     bool MayRead(string path);
 }

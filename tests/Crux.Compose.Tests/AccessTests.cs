@@ -77,7 +77,7 @@ public sealed class AccessTests
             """
         );
 
-        translation.Has(isPublished ? "port tcp5432 = 5432 publish 5432" : "port tcp5432 = 5432");
+        translation.Has(isPublished ? "port tcp5432 = 5432 publish 5432 ipv6" : "port tcp5432 = 5432");
         Assert.Equal(
             isPublished,
             translation.Lines().Exists(line => line.Contains("publish", StringComparison.Ordinal))

@@ -48,9 +48,9 @@ public sealed class ListStatementTests
         Assert.Equal(
             [
                 "port tcp8080 = 8080",
-                "port tcp22 = 22 publish 2222",
+                "port tcp22 = 22 publish 2222 ipv6",
                 "port tcp8443 = 8443",
-                "port udp8443 = 8443 udp publish 443",
+                "port udp8443 = 8443 udp publish 443 ipv6",
             ],
             lines.Where(line => line.StartsWith("port ", StringComparison.Ordinal))
         );
@@ -58,5 +58,5 @@ public sealed class ListStatementTests
 
     [Fact]
     public void Without_a_route_they_are_published() =>
-        TranslateWeb("ports: ['80:8080']").Has("port tcp8080 = 8080 publish 80");
+        TranslateWeb("ports: ['80:8080']").Has("port tcp8080 = 8080 publish 80 ipv6");
 }

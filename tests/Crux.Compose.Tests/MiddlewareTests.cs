@@ -111,7 +111,7 @@ public sealed class MiddlewareTests
               - route tcp 1883 to tcp1883 { allow "10.0.0.0/8" }
             """;
 
-        TranslateWeb(Keys).Has("port tcp1883 = 1883", "port tcp80 = 80 publish 80");
+        TranslateWeb(Keys).Has("port tcp1883 = 1883", "port tcp80 = 80 publish 80 ipv6");
         TranslateWeb(
                 $"{Keys}\n  - |\n    route \"a.example\" {{\n      ask web \"/\"  # itself\n      compress\n    }}"
             )

@@ -173,6 +173,21 @@ public sealed class OracleTests : IDisposable
         Compare(new([In("compose.yaml")]) { Profiles = ["debug"] }, "--profile", "debug");
     }
 
+    [Theory]
+    [InlineData("COMPOSE_FILE=compose.yaml:prod.yaml")]
+    [InlineData("COMPOSE_FILE=compose.yaml;prod.yaml\nCOMPOSE_PATH_SEPARATOR=;")]
+    [InlineData("COMPOSE_FILE=inner/stack.yaml\nFIRST=outer")]
+    public void Files_that_a_variable_names(string variables)
+    {
+        Write(".env", variables);
+        Write("compose.yaml", Base);
+        Write("compose.override.yaml", Override);
+        Write("prod.yaml", "services: {db: {image: prod}}");
+        Write("inner/.env", "FIRST=inner\nSECOND=inner");
+        Write("inner/stack.yaml", "services: {db: {image: '${FIRST}-${SECOND}', volumes: ['./data:/data']}}");
+        Compare();
+    }
+
     private string In(string name) => Path.Join(_folder.FullName, name);
 
     private void Write(string name, string text)

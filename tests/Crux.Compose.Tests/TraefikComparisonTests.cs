@@ -75,8 +75,9 @@ public sealed class TraefikComparisonTests
         await using var traefik = new RealTraefik(ComposeProject.Load(new([$"{MemoryFiles.Folder}/compose.yaml"]), own.Files));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         limit.CancelAfter(TimeSpan.FromSeconds(60));
+        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (!await ServesAsync(traefik, own.Urls[0], limit.Token))
-            await Task.Delay(50, limit.Token);
+            await looks.WaitForNextTickAsync(limit.Token);
 
         var answers = await Task.WhenAll(own.Urls.Select(async url => $"{url} {await traefik.AskAsync("443", url, limit.Token)}"));
 

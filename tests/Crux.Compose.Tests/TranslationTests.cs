@@ -34,6 +34,7 @@ public sealed class TranslationTests
         Assert.Equal(
             """
             # From compose.yaml. Keep it in that folder as shop.khan.
+            # Project: shop
             # Variables: DB_PASSWORD
 
             volume data
@@ -44,7 +45,7 @@ public sealed class TranslationTests
               network private
               host "web"
               join default as web
-              port tcp80 = 80 publish 8080
+              port tcp80 = 80 publish 8080 ipv6
               ports all
               init off
               # 'logging' is ignored: Crux keeps the output itself, and 'crux logs' shows it.
@@ -83,17 +84,17 @@ public sealed class TranslationTests
             translation.Secrets.Select(it => (it.Api, it.Key, it.Value))
         );
         Assert.Equal(translation.Text, KhanFormatter.Format(translation.Text));
-        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[11]);
+        Assert.Equal((new Place($"{Folder}/compose.yaml", 5), "web"), translation.Origins[12]);
     }
 
     [Theory]
     [InlineData("ports: ['127.0.0.1:81:80']", "port tcp80 = 80 publish 81 on 127.0.0.1")]
-    [InlineData("ports: ['9000-9009:7000-7009/udp']", "port udp7000 = 7000-7009 udp publish 9000-9009")]
-    [InlineData("ports: [80]", "port tcp80 = 80 publish")]
-    [InlineData("ports: ['80:80', '8080:80']", "port tcp80b = 80 publish 8080")]
+    [InlineData("ports: ['9000-9009:7000-7009/udp']", "port udp7000 = 7000-7009 udp publish 9000-9009 ipv6")]
+    [InlineData("ports: [80]", "port tcp80 = 80 publish ipv6")]
+    [InlineData("ports: ['80:80', '8080:80']", "port tcp80b = 80 publish 8080 ipv6")]
     [InlineData(
         "ports: [{target: 53, published: 5353, protocol: udp, mode: host}]",
-        "port udp53 = 53 udp publish 5353"
+        "port udp53 = 53 udp publish 5353 ipv6"
     )]
     [InlineData("expose: [9000]", "port tcp9000 = 9000")]
     [InlineData("entrypoint: /run.sh -v\ncommand: [a b]", "entrypoint \"/run.sh\" \"-v\"")]
@@ -218,7 +219,6 @@ public sealed class TranslationTests
     [InlineData("cpu_shares: 512")]
     [InlineData("security_opt: ['systempaths=unconfined']")]
     [InlineData("labels: {team: a}")]
-    [InlineData("deploy: {resources: {reservations: {memory: 1g}}}")]
     [InlineData("networks: {default: {ipv4_address: 10.0.0.5}}")]
     [InlineData("environment: {VERSION: 1.10}")]
     public void What_is_ignored_or_changed_gets_a_note_and_a_comment(string keys)

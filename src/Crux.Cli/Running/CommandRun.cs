@@ -131,6 +131,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public string? Variable(string name) => terminal.Variable(name);
 
+    public IEnumerable<string> VariableNames => terminal.VariableNames;
+
     public bool MayRead(string path) => true;
 
     public IReply StartDraft()

@@ -41,6 +41,9 @@ internal sealed record Terminal
     /// <summary>Reads an environment variable.</summary>
     public required Func<string, string?> Variable { get; init; }
 
+    /// <summary>The names of all environment variables.</summary>
+    public IEnumerable<string> VariableNames { get; init; } = [];
+
     /// <summary>The terminal of this process. Colours only on a screen, and not where NO_COLOR is set or TERM is dumb.</summary>
     public static Terminal OfProcess()
     {
@@ -58,6 +61,7 @@ internal sealed record Terminal
             OpenError = Console.OpenStandardError,
             IsTyped = !Console.IsInputRedirected,
             Variable = Environment.GetEnvironmentVariable,
+            VariableNames = Environment.GetEnvironmentVariables().Keys.Cast<string>(),
         };
     }
 

@@ -6,6 +6,8 @@ namespace Crux.Compose.Reading;
 /// <param name="find">The value of a variable; null if it is not set.</param>
 internal sealed class Interpolator(Node source, Func<string, Node?> find, MessageLog log, Budget budget)
 {
+    private readonly StringBuilder _result = new();
+    private readonly List<OuterPart> _outerParts = [];
     private string? _secret;
     private bool _isMissing;
     private bool _isFromOutside;
@@ -29,12 +31,13 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
 
     public Node Fill()
     {
-        var text = Expand(source.Text!, depth: 0);
+        Expand(source.Text!, depth: 0);
         var mayStartWithSecret =
             _secret is not null && source.Text!.Split('=', 2)[0].Contains('$', StringComparison.Ordinal);
         return source with
         {
-            Text = text,
+            Text = _result.ToString(),
+            OuterParts = _outerParts,
             Unfilled = source.Text,
             Secret = _secret,
             MayStartWithSecret = mayStartWithSecret,
@@ -77,7 +80,7 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         return last;
     }
 
-    private string Expand(string text, int depth)
+    private void Expand(string text, int depth)
     {
         if (depth > Budget.MaxDepth)
             throw new ComposeException(
@@ -85,37 +88,41 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
                 "too large",
                 $"Variables nest more than {Budget.MaxDepth} deep. Use fewer levels."
             );
-        var result = new StringBuilder();
         for (var at = 0; at < text.Length; at++)
         {
             var next = at + 1 < text.Length ? text[at + 1] : ' ';
             if (text[at] != '$' || next == '$')
             {
-                result.Append(text[at]);
+                _result.Append(text[at]);
                 at += text[at] == '$' ? 1 : 0;
             }
             else if (next == '{')
             {
                 var end = FindEnd(text, at + 1);
-                result.Append(Braced(end < 0 ? throw Malformed() : text[(at + 2)..end], depth));
+                Braced(end < 0 ? throw Malformed() : text[(at + 2)..end], depth);
                 at = end;
             }
             else
             {
                 var length = NameLength(text.AsSpan(at + 1));
-                result.Append(length == 0 ? "$" : Plain(text.Substring(at + 1, length)));
+                if (length == 0)
+                    _result.Append('$');
+                else
+                    Plain(text.Substring(at + 1, length));
                 at += length;
             }
         }
-        return result.ToString();
     }
 
-    private string Braced(string inside, int depth)
+    private void Braced(string inside, int depth)
     {
         var name = inside[..NameLength(inside)];
         var rest = inside[name.Length..];
         if (name.Length > 0 && rest.Length == 0)
-            return Plain(name);
+        {
+            Plain(name);
+            return;
+        }
         var needsText = rest.StartsWith(':');
         if (
             name.Length == 0
@@ -127,19 +134,21 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
             _unset ??= name;
         else if (sign == '-' && find(name) is null)
             _defaulted ??= name;
-        return (sign, value) switch
-        {
-            ('+', null) => "",
-            ('+', _) or ('-', null) => Expand(argument, depth + 1),
-            (_, null) => Lacking(name, argument),
-            _ => Use(name, value),
-        };
+        if ((sign, value) is ('+', not null) or ('-', null))
+            Expand(argument, depth + 1);
+        else if (value is not null)
+            Use(name, value);
+        else if (sign == '?')
+            Lacking(name, argument);
     }
 
-    private string Plain(string name)
+    private void Plain(string name)
     {
         if (find(name) is { } value)
-            return Use(name, value);
+        {
+            Use(name, value);
+            return;
+        }
         _unset ??= name;
 
         // In the value of a secret, what follows a $ may be the rest of the password.
@@ -151,20 +160,21 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
             "unset variable",
             $"{shown} is not set, so it is empty. Set it, or write $$ for a literal $."
         );
-        return "";
     }
 
-    private string Use(string name, Node value)
+    private void Use(string name, Node value)
     {
         budget.Spend(source.Place, 0, value.Text!.Length);
         _secret ??= value.Secret is not null || SecretWords.IsSecret(name, value.Text) ? name : null;
         _isMissing |= value.IsMissing;
         _isFromOutside |= value.IsFromOutside;
-        return value.Text;
+        if (value is { IsFromOutside: true, Text.Length: > 0 })
+            _outerParts.Add(new(name, _result.Length, value.Text.Length));
+        _result.Append(value.Text);
     }
 
     // A secret can be set in the flock instead.
-    private string Lacking(string name, string reason)
+    private void Lacking(string name, string reason)
     {
         if (!SecretWords.IsSecretName(name))
         {
@@ -177,7 +187,6 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         }
         _secret = name;
         _isMissing = true;
-        return "";
     }
 
     private ComposeException Malformed() =>

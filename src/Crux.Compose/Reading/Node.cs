@@ -30,6 +30,9 @@ internal sealed record Node(Place Place)
     /// <summary>Whether a part of the text comes from the shell or from a file of variables. Whatever its name, it may be a secret.</summary>
     public bool IsFromOutside { get; init; }
 
+    /// <summary>Where variables from there were filled into the text, in its order.</summary>
+    public IReadOnlyList<OuterPart> OuterParts { get; init; } = [];
+
     /// <summary>The text before its variables were filled in; null if it had none.</summary>
     public string? Unfilled { get; init; }
 
@@ -66,6 +69,7 @@ internal sealed record Node(Place Place)
             Secret = Secret,
             IsMissing = IsMissing,
             IsFromOutside = IsFromOutside,
+            OuterParts = OuterParts.Count == 0 ? [] : OuterPartsOf(text),
             UnsetVariable = UnsetVariable,
             Unfilled = Unfilled,
         };
@@ -136,4 +140,13 @@ internal sealed record Node(Place Place)
         : Fields is not null
             ? new JsonObject(Fields.Select(field => KeyValuePair.Create(field.Key, field.Value.ToJson())))
         : JsonValue.Create(Text);
+
+    // The value of KEY=VALUE keeps its parts. Any other text counts as a whole.
+    private List<OuterPart> OuterPartsOf(string text)
+    {
+        var cut = Text!.Length - text.Length;
+        if (!Text.EndsWith(text, StringComparison.Ordinal))
+            return [new(OuterParts[0].Variable, 0, text.Length)];
+        return [.. from part in OuterParts where part.End > cut let start = Math.Max(part.Start, cut) select new OuterPart(part.Variable, start - cut, part.End - start)];
+    }
 }

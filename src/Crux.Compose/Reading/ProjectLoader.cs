@@ -3,7 +3,7 @@ namespace Crux.Compose.Reading;
 /// <summary>Reads all files of a project in the order of Compose: variables, long forms, <c>extends</c>, <c>include</c>, merging, profiles.</summary>
 internal sealed class ProjectLoader
 {
-    private const string NameVariable = "COMPOSE_PROJECT_NAME";
+    private const string NameVariable = ComposeVariables.ProjectName;
 
     private static readonly string[] Kinds = ["services", "volumes", "networks", "secrets", "configs"];
 
@@ -13,8 +13,9 @@ internal sealed class ProjectLoader
     private readonly OuterVariables _variables = new();
     private readonly SourceFiles _sources;
     private readonly Merger _merger;
-    private readonly Place _start;
+    private readonly HashSet<string> _defined = [];
     private readonly Dictionary<string, Node> _leftOut = [];
+    private Place _start;
     private string _name = "";
 
     public ProjectLoader(ComposeOptions options, IProjectFiles files)
@@ -31,10 +32,7 @@ internal sealed class ProjectLoader
         var missingFiles = new Dictionary<string, Node>();
         _log.Run(() =>
         {
-            var folder = Path.GetDirectoryName(_start.File)!;
-            var outer = new Scope(folder, FindInShell, []);
-            var scope = WithVariables(outer, _options.EnvFiles, _start);
-            var paths = FindPaths();
+            var (paths, scope) = FindSources();
             _name = FindName(paths, scope);
             root = ReadProject(
                 paths,
@@ -46,12 +44,13 @@ internal sealed class ProjectLoader
             );
             KeepEnabled(
                 root,
-                _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []
+                _options.Profiles.Count > 0 ? _options.Profiles : scope.Find(ComposeVariables.Profiles)?.Text!.Split(',') ?? []
             );
             new SkippedServices(_options.Skipped, _log).Remove(root, _leftOut);
             var resolver = new Resolver(_sources, scope, _log);
             resolver.Resolve(root);
             missingFiles = resolver.MissingFiles;
+            ComposeVariables.Check(_defined.Union(_options.VariableNames), scope.Find, _variables.WasRead, _log);
         });
         return new(_name, _start.File, root, _log, _sources.SecretValues)
         {
@@ -69,13 +68,35 @@ internal sealed class ProjectLoader
     private Node? FindInShell(string name) =>
         _options.Variable(name) is { } text ? new Node(_start) { Text = text, IsFromOutside = true } : null;
 
-    private List<string> FindPaths()
+    // The project's files, and its variables.
+    private (List<string> Paths, Scope Scope) FindSources()
     {
-        if (
-            _options is not { AddsOverride: true, Files: [var only] }
-            || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only))
-        )
-            return [.. _options.Files];
+        var folder = Path.GetDirectoryName(_start.File)!;
+        var named = _options.EnvFiles.Count > 0 ? _options.EnvFiles : PathsIn(FindInShell(ComposeVariables.EnvFiles), ",", folder);
+        var readsDefault = named.Count == 0 && !ComposeVariables.IsOn(FindInShell(ComposeVariables.DisableEnvFile));
+        var scope = new Scope(folder, FindInShell, []);
+        if (named.Count > 0 || readsDefault)
+            scope = WithVariables(scope, named, _start);
+        if (_options is not { AddsOverride: true, Files: [var only] } || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only)))
+            return ([.. _options.Files], scope);
+
+        // It is noted, so that a missing .env can't bring the developers' override back.
+        var chosen = _variables.Note(ComposeVariables.Files, scope.Find(ComposeVariables.Files), _start);
+        var separator = scope.Find(ComposeVariables.PathSeparator)?.Text is { Length: > 0 } given ? given : ":";
+        if (PathsIn(chosen, separator, folder) is not [var first, ..] paths)
+            return (WithOverride(only), scope);
+        var names = string.Join(", ", paths.Select(path => Path.GetRelativePath(folder, path)));
+        _log.Add(MessageKind.Note, chosen!.Place, "", "Compose variable", $"{ComposeVariables.Files} chooses the files: {names}. For others, use -f.");
+        _start = new(first, 1);
+        scope = scope with { Folder = Path.GetDirectoryName(first)! };
+        return (paths, readsDefault && scope.Folder != folder ? WithVariables(scope, [], _start) : scope);
+    }
+
+    private static List<string> PathsIn(Node? list, string separator, string folder) =>
+        [.. (list?.AsPlain(ComposeVariables.Files) ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries).Select(path => Path.GetFullPath(path, folder))];
+
+    private List<string> WithOverride(string only)
+    {
         string[] names =
         [
             "compose.override.yml",
@@ -103,6 +124,7 @@ internal sealed class ProjectLoader
         var values = new OrderedDictionary<string, Node>();
         foreach (var path in paths.Count > 0 ? paths : new[] { Path.Join(outer.Folder, ".env") }.Where(_sources.Exists))
             _sources.ReadVariables(path, at, outer.Find, values);
+        _defined.UnionWith(values.Keys);
         return outer with { Find = name => outer.Find(name) ?? values.GetValueOrDefault(name) };
     }
 

@@ -34,6 +34,11 @@ internal static class ContainerTranslator
                 isRestricted
             );
         });
+        if (statement.Service["logging"]?["driver"]?.Text == "none")
+        {
+            statement.Add(statement.Service.TakeAll("logging")!, "logs off");
+            statement.Revise("", "logs off", "its output is no longer kept");
+        }
         RightsTranslator.Translate(statement);
         ResolverTranslator.Translate(statement);
         if (statement.Service["pid"] is { Text: "host" } pid)
@@ -119,8 +124,7 @@ internal static class ContainerTranslator
         var cores = (double)Units.Whole(quota, "cpu_quota") / microseconds;
         statement.Add(
             quota,
-            string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}"),
-            "a limit, and also reserved"
+            string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}")
         );
     }
 

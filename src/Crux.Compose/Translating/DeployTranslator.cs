@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Crux.Compose.Reading;
 using Crux.Khan;
@@ -30,23 +29,7 @@ internal static class DeployTranslator
     public static void Translate(Statement statement)
     {
         var (service, deploy) = (statement.Service, statement.Service["deploy"]);
-        var limits = deploy?.Take("resources")?.Take("limits");
-        var (cpus, memory) = (service.Take("cpus"), service.Take("mem_limit"));
-        statement.Try(() =>
-        {
-            if ((limits?.Take("cpus") ?? cpus) is { } cores && Units.Number(cores, "cpus") is > 0 and var number)
-                statement.Add(
-                    cores,
-                    string.Create(CultureInfo.InvariantCulture, $"cpu {number:0.###}"),
-                    "a limit, and also reserved"
-                );
-        });
-        statement.Try(() =>
-        {
-            if ((limits?.Take("memory") ?? memory) is { } size && Units.Bytes(size, "memory") is > 0 and var bytes)
-                statement.Add(size, $"memory {Units.SizeText(bytes)}", "a limit, and also reserved");
-        });
-        deploy?["resources"]?.Take("reservations");
+        ResourceTranslator.Translate(statement);
         statement.With(deploy, "placement", placement => Placement(statement.Main ?? statement, placement));
         statement.With(deploy, "update_config", update => Update(statement, update));
         // The file does not say which of the node's ports such a program takes, and two can't have the same.

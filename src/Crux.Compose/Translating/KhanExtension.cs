@@ -7,7 +7,8 @@ namespace Crux.Compose.Translating;
 /// <param name="leftOut">The services that are skipped, or whose profiles are off.</param>
 internal sealed class KhanExtension(
     IReadOnlyDictionary<string, Statement> statements,
-    IReadOnlyDictionary<string, Node> leftOut
+    IReadOnlyDictionary<string, Node> leftOut,
+    OuterValues outer
 )
 {
     private const string ApartExample =
@@ -28,6 +29,7 @@ internal sealed class KhanExtension(
         "host",
         "route",
         "scale",
+        "reserve",
         .. ContainerParser.Repeatable,
     ];
 
@@ -57,7 +59,8 @@ internal sealed class KhanExtension(
 
     private void Line(Statement statement, Node item)
     {
-        var line = item.AsPlain("x-crux").Trim();
+        var line = outer.Hide(statement, item).Trim();
+        statement.Revise(item.Text!.Trim(), line, "its values from .env become secrets");
         var tokens = Lexer.Split(line);
         var first = tokens[0];
         var isClause = Clauses.Any(first.Is);
@@ -101,6 +104,8 @@ internal sealed class KhanExtension(
             statement.Lines.RemoveAll(other =>
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
+        if (first.Is("reserve"))
+            statement.Lines.RemoveAll(other => other.Code.Split(' ') is ["reserve", var kind, ..] && tokens[1].Is(kind));
         statement.Add(item, line);
     }
 

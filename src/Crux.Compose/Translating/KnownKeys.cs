@@ -15,10 +15,6 @@ internal static class KnownKeys
         ("develop", "it is for 'docker compose watch'"),
         ("annotations mac_address networks.*.mac_address deploy.endpoint_mode", "it has no counterpart"),
         (
-            "mem_reservation deploy.resources.reservations.memory deploy.resources.reservations.cpus",
-            "Crux reserves what the limit says"
-        ),
-        (
             "cpu_shares blkio_config.weight blkio_config.weight_device",
             "it is a weight and no limit, and all instances have the same"
         ),

@@ -17,6 +17,7 @@ internal static class ListStatements
             var items = LongForms.ListOf(value).Items;
             if (items?.TrueForAll(item => item.Text is not null) != true)
                 throw value.Wrong("x-crux", "a statement of khan, such as 'ingress on all', or a list of them");
+            items.ForEach(new OuterValues(project).CheckStatement);
             var texts = items.ConvertAll(item => (Text: item.AsPlain("x-crux").Trim(), item.Place));
             if (texts.Sum(it => (long)it.Text.Length) > KhanText.MaxBytes)
                 throw ComposeException.TooLarge(

@@ -13,6 +13,7 @@ internal sealed class ListWriter
     /// <param name="own">The lines of the statements that the project has written itself.</param>
     public ListWriter(
         ComposeProject project,
+        ProjectRecord record,
         IReadOnlyList<(string Code, Place Place)> volumes,
         IEnumerable<Statement> statements,
         List<(string Line, Place Place)> own
@@ -24,6 +25,8 @@ internal sealed class ListWriter
             start,
             ""
         );
+        foreach (var line in record.Lines)
+            Write(line, start, "");
         if (project.Variables.Comment is { } variables)
             Write(variables, start, "");
         if (volumes.Count > 0)
@@ -35,11 +38,13 @@ internal sealed class ListWriter
             var place = statement.Service.Place;
             Write("", place, statement.Name);
             Write($"{HeadOf(statement)} {{", place, statement.Name);
-            foreach (var (code, comment, from) in statement.Lines)
+            var isHeld = record.Held.Contains(statement.Api);
+            foreach (var (line, comment, from) in statement.Lines)
             {
-                if (code.Length == 0)
+                var code = isHeld && statement.Revisions.TryGetValue(line, out var revision) ? revision.Earlier : line;
+                if (line.Length == 0)
                     Comment(comment, from, statement.Name);
-                else
+                else if (code.Length > 0)
                     Write(
                         comment.Length == 0 ? code : $"{code} # {MessageLog.Printable(comment)}",
                         from,

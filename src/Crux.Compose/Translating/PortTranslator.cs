@@ -47,10 +47,11 @@ internal static class PortTranslator
                 run.Outside is not { } first ? ""
                 : first == 0 ? " publish"
                 : $" publish {Range(first, run.Count)}";
-            statement.Add(
-                run.At,
-                $"port {name} = {Range(run.Inside, run.Count)}{(run.IsUdp ? " udp" : "")}{outside}{(run.Address.Length > 0 ? $" on {run.Address}" : "")}"
-            );
+            var line = $"port {name} = {Range(run.Inside, run.Count)}{(run.IsUdp ? " udp" : "")}{outside}";
+            statement.Add(run.At, line + On(run.Address));
+            // A port that is for IPv6 alone is passed on through the node's loopback.
+            if (run is { Outside: not null, Ipv6: { } ipv6 })
+                statement.WithIpv6[line + On(run.Address)] = $"{line}{On(run.Ipv4 ?? "127.0.0.1")} ipv6{(ipv6.Length > 0 ? $" \"{ipv6}\"" : "")}";
         }
         if (statement.Count > 1 && runs.Find(run => run.Outside > 0) is { } fixedPort)
             statement.Note(
@@ -61,6 +62,31 @@ internal static class PortTranslator
         if (!statement.IsJob)
             statement.Add(service, "ports all");
     }
+
+    /// <summary>Publishes on IPv6 too, as Docker does. Call it once routes have taken the place of their ports.</summary>
+    public static void AddIpv6(Statement statement)
+    {
+        foreach (var (index, line) in statement.Lines.Index().ToList())
+        {
+            if (!statement.WithIpv6.TryGetValue(line.Code, out var code))
+                continue;
+            statement.Lines[index] = line with { Code = code };
+            statement.Revise(line.Code, code, "its ports are published on IPv6");
+        }
+    }
+
+    private static string On(string address) => address.Length > 0 ? $" on {address}" : "";
+
+    // As PortRun has them.
+    private static (string? Ipv4, string? Ipv6) AddressesOf(string address) =>
+        address switch
+        {
+            "" => ("", ""),
+            "0.0.0.0" => ("", null),
+            "::" => (null, ""),
+            _ when address.Contains(':', StringComparison.Ordinal) => (null, address),
+            _ => (address, null),
+        };
 
     private static string Range(int first, int count) => count == 1 ? $"{first}" : $"{first}-{first + count - 1}";
 
@@ -89,27 +115,21 @@ internal static class PortTranslator
         var address = port.Take("host_ip") is { } host ? host.AsPlain("host_ip") : "";
         if (address.Length > 0 && !IPAddress.TryParse(address, out _))
             throw port.Wrong("host_ip", "an address");
-        if (address.Contains(':', StringComparison.Ordinal))
-        {
-            if (address is not ("::" or "::1"))
-                throw new ComposeException(
-                    port.Place,
-                    "IPv6",
-                    "Ports are published on IPv4 only. Write an IPv4 address, or none."
-                );
-            statement.Note(port, "IPv6", "Ports are published on IPv4 only, so this one is too.");
-        }
+        var (ipv4, ipv6) = AddressesOf(address);
         address = address switch
         {
             "0.0.0.0" or "::" => "",
-            "::1" => "127.0.0.1",
+            _ when ipv4 is null => "127.0.0.1",
             _ => address,
         };
         if (count > 1)
             statement.Note(port, "ports", $"Of the range {published}, the port gets the first.");
-        var next = new PortRun(port, inside, 1, isUdp, outside, address);
-        if (runs.Exists(next.HasPortsOf))
+        var next = new PortRun(port, inside, 1, isUdp, outside, address) { Ipv4 = ipv4, Ipv6 = ipv6 };
+        if (runs.FindIndex(run => next.HasPortsOf(run) || next.IsOtherFamilyOf(run)) is >= 0 and var same)
+        {
+            runs[same] = runs[same] with { Ipv4 = runs[same].Ipv4 ?? ipv4, Ipv6 = runs[same].Ipv6 ?? ipv6 };
             return;
+        }
         if (
             runs is [.., var last]
             && outside > 0
@@ -158,8 +178,17 @@ internal static class PortTranslator
 
     private sealed record PortRun(Node At, int Inside, int Count, bool IsUdp, int? Outside, string Address)
     {
+        /// <summary>Empty for all addresses, and null for none.</summary>
+        public string? Ipv4 { get; init; }
+
+        /// <inheritdoc cref="Ipv4"/>
+        public string? Ipv6 { get; init; }
+
         public bool HasPortsOf(PortRun other) =>
             (Inside, Count, IsUdp, Outside, Address)
             == (other.Inside, other.Count, other.IsUdp, other.Outside, other.Address);
+
+        public bool IsOtherFamilyOf(PortRun other) =>
+            (Ipv4, Ipv6, other.Ipv4, other.Ipv6) is (null, _, _, null) or (_, null, null, _) && HasPortsOf(other with { Address = Address });
     }
 }

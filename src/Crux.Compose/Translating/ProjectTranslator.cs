@@ -19,6 +19,7 @@ internal sealed class ProjectTranslator(
     private readonly List<ImageBuild> _builds = [];
     private readonly List<(string Code, Place Place)> _volumes = [];
     private readonly List<(string Line, Place Place)> _own = [];
+    private IReadOnlyDictionary<string, string> _volumeNames = new Dictionary<string, string>();
     private CopyWords? _copies;
 
     public Translation Translate()
@@ -28,7 +29,8 @@ internal sealed class ProjectTranslator(
         // If a whole file could not be read, there is nothing more to say.
         if (!_log.HasEnded && (project.Root.Fields!.Count > 0 || !_log.HasErrors))
             _log.Run(TranslateServices);
-        var writer = new ListWriter(project, _volumes, _statements.Values, _own);
+        var record = new ProjectRecord(project.Name) { Volumes = _volumeNames, Held = project.Stored?.Held ?? [] };
+        var writer = new ListWriter(project, record, _volumes, _statements.Values, _own);
         if (!_log.HasEnded)
             _log.Run(() => CheckWithKhan(writer));
         List<Message> messages =
@@ -41,6 +43,7 @@ internal sealed class ProjectTranslator(
             {
                 Secrets = [.. _statements.Values.SelectMany(statement => statement.Secrets)],
                 Builds = _builds,
+                Revisions = _statements.Values.Where(it => it.Revisions.Count > 0).ToDictionary(it => it.Api, it => it.Revisions.Values.Select(revision => revision.Effect).Distinct().ToList()),
                 Origins = writer.Origins,
             };
     }
@@ -98,6 +101,7 @@ internal sealed class ProjectTranslator(
         Each(networks.Read);
         Each(storage.Read);
         storage.Decide();
+        _volumeNames = storage.VolumeNames.Record;
         new Colocation(_statements.Values, storage.Volumes).Group();
         // After the grouping, so that an image can't change which service is the main one.
         Each(statement => storage.AddImageVolumes(statement, imageVolumes?.GetValueOrDefault(statement.Api) ?? []));
@@ -105,7 +109,8 @@ internal sealed class ProjectTranslator(
         Each(ProcessTranslator.Translate);
         Each(networks.Translate);
         Each(PortTranslator.Translate);
-        var routes = new RouteTranslator(project, files, _statements);
+        var outer = new OuterValues(project);
+        var routes = new RouteTranslator(project, files, _statements, outer);
         Each(routes.Translate);
         routes.Order.Check();
         Each(EnvironmentTranslator.Translate);
@@ -115,11 +120,14 @@ internal sealed class ProjectTranslator(
         Each(ContainerTranslator.Translate);
         Each(HealthTranslator.Translate);
         Each(DeployTranslator.Translate);
-        Each(new KhanExtension(_statements, project.LeftOut).Translate);
+        Each(new KhanExtension(_statements, project.LeftOut, outer).Translate);
         Each(RouteTranslator.ReplaceWebPorts);
         Each(new LoadTranslator(_statements.Values).Translate);
+        Each(PortTranslator.AddIpv6);
         Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
+        foreach (var volume in root["volumes"]?.Fields?.Values.AsEnumerable() ?? [])
+            _log.Try("", () => volume["x-crux"]?.Descend().ToList().ForEach(outer.CheckStatement));
         new ProjectKeys(_log).Check(root);
     }
 

@@ -5,7 +5,7 @@ using Crux.Khan.Syntax;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
-internal sealed class RouteTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements)
+internal sealed class RouteTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements, OuterValues outer)
 {
     private bool _hasCheckedProxies;
 
@@ -100,6 +100,7 @@ internal sealed class RouteTranslator(ComposeProject project, IProjectFiles file
         var redirected = routes.Select(route => $"http://{route.Address}").ToHashSet();
         routes.RemoveAll(route => redirected.Contains(route.Address));
         Order.Add(statement, routes);
+        CheckValues(statement, labels);
         if (routes.Count > 0 && !_hasCheckedProxies)
             CheckProxies(statement);
         foreach (var rivals in routes.GroupBy(route => (route.Address, route.IsHidden ? route.Port : null)))
@@ -168,6 +169,12 @@ internal sealed class RouteTranslator(ComposeProject project, IProjectFiles file
         statement.AddBlock(at, route.Options.Count == 0 ? [line] : [$"{line} {{", .. route.Options, "}"]);
     }
 
+    private void CheckValues(Statement statement, OrderedDictionary<string, Node> labels)
+    {
+        foreach (var (key, value) in labels.Where(label => label.Value.OuterParts.Count > 0 && TraefikLabels.Has(label.Key)))
+            statement.Try(() => outer.CheckLabel(key, value));
+    }
+
     private void DemandPublicCaddy(LabelRoute site)
     {
         var proxies = AllServices.Where(service => TraefikProxy.ToolOf(service) == "caddy-docker-proxy").ToList();
@@ -191,6 +198,7 @@ internal sealed class RouteTranslator(ComposeProject project, IProjectFiles file
                 if (TraefikRules.FindGuard(key) is { } name && !Definitions.IsUsed(name))
                     first.Refuse(value, "Traefik label", $"{key} {TraefikRules.Unused}");
             }
+            CheckValues(first, new(LabelsOf(proxy.Service).Where(it => it.Key.Split('.') is [_, _, "middlewares", var name, ..] && Definitions.IsUsed(name))));
             if (proxy.Settings.UnreadFolder is { } folder)
                 first.Todo(
                     folder,

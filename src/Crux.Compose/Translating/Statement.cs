@@ -61,8 +61,22 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
     /// <summary>Its <c>file</c> lines.</summary>
     public FileLines Files => field ??= new(this);
 
+    /// <summary>By a <c>port</c> line: the same with its IPv6 address.</summary>
+    public Dictionary<string, string> WithIpv6 { get; } = [];
+
     /// <summary>The names of its TCP ports, by number.</summary>
     public OrderedDictionary<int, string> Ports { get; } = [];
+
+    /// <summary>By a line of <see cref="Lines"/>: what release 0.4 wrote in its place, and what the difference does.</summary>
+    public Dictionary<string, (string Earlier, string Effect)> Revisions { get; } = [];
+
+    /// <summary>Notes that a line was another in release 0.4, so that a service that runs with that one need not be replaced.</summary>
+    /// <param name="earlier">Empty if there was none.</param>
+    public void Revise(string earlier, string code, string effect)
+    {
+        if (earlier != code)
+            Revisions[code] = (earlier, effect);
+    }
 
     public void Add(Node from, string code, string comment = "")
     {

@@ -27,6 +27,8 @@ internal sealed class StorageTranslator(
     /// <summary>After <see cref="Decide"/>: the <c>volume</c> statements of the list, line by line.</summary>
     public IEnumerable<(string Code, Place Place)> Declarations => Lines.Declare(_uses, Copies);
 
+    public VolumeNames VolumeNames => field ??= new(project, _kept);
+
     private VolumeLines Lines => new(project, _kept);
 
     private VolumeCopies Copies => field ??= new(_uses, ofProject);
@@ -105,7 +107,7 @@ internal sealed class StorageTranslator(
                 first.Relative is null ? uses.Key
                 : first.Relative is ['~', '/', '.', .. var inHome] ? inHome
                 : Path.GetRelativePath(project.Folder, uses.Key);
-            var name = Names.OfVolume(written);
+            var name = first.HasExactName ? uses.Key : Names.OfVolume(written);
             name = names.Contains(name) ? $"{name}-{Names.HashOf(written)}" : name;
             if (uses.Key[0] == '/' && !IsVolume([.. uses], name, overlaps: nested.Contains(uses.Key)))
                 continue;
@@ -354,7 +356,8 @@ internal sealed class StorageTranslator(
                 "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path."
             );
         var isExternal = declared["external"] is { } external && (external.Text is null || external.AsFlag("external"));
-        return use with { IsExternal = isExternal };
+        var name = VolumeNames.Find(use.Source, declared);
+        return use with { IsExternal = isExternal, Source = name ?? use.Source, HasExactName = name is not null };
     }
 
     private void Borrow(Statement statement, Node item)

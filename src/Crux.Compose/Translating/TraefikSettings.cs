@@ -9,7 +9,7 @@ internal sealed class TraefikSettings
 {
     private static readonly string[] UsualFiles =
     [
-        .. from start in (string[])["/etc/traefik/traefik", "/root/.config/traefik", "/traefik"]
+        .. from start in (string[])["/etc/traefik/traefik", "/traefik"]
         from extension in (string[])["toml", "yaml", "yml"]
         select $"{start}.{extension}",
     ];
@@ -106,7 +106,10 @@ internal sealed class TraefikSettings
     // Null if it has none that can be read.
     private Dictionary<string, Node>? ReadFile(Node service, string? named, bool hasFlags)
     {
-        foreach (var target in named is null ? UsualFiles : [$"/{named.TrimStart('.', '/')}", .. UsualFiles])
+        string[] first = named is null ? [] : [$"/{named.TrimStart('.', '/')}"];
+        // It also looks in its home and its working directory, wherever those are.
+        var others = (service["volumes"]?.Items ?? []).Select(TargetOf).Where(path => UsualFiles.Contains($"/{Path.GetFileName(path)}"));
+        foreach (var target in first.Concat(UsualFiles).Concat(others))
         {
             if (FindConfig(service, target) is var (grant, config))
                 return Parse(grant, target, config["content"]?.Text ?? TryRead(config["file"]?.Text));

@@ -9,6 +9,9 @@ internal sealed record VolumeUse(Statement Service, Node At, string Source, stri
     /// <summary>How a path beside the file was written; null for other sources.</summary>
     public string? Relative { get; init; }
 
+    /// <summary>Whether <see cref="Source"/> is its name in the list as it is, because the volume has a <c>name</c>.</summary>
+    public bool HasExactName { get; init; }
+
     /// <summary>Whether each instance has its own, as Compose has it too.</summary>
     public bool IsAnonymous { get; init; }
 

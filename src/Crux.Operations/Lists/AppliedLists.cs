@@ -1,3 +1,4 @@
+using Crux.Compose;
 using Crux.Operations.Services;
 
 namespace Crux.Operations.Lists;
@@ -61,10 +62,16 @@ public static class AppliedLists
         PlacementClient client,
         ListOrProject source,
         CancellationToken cancellationToken
-    ) =>
-        source.NamesProject(client.Session.Caller, mustExist: true)
-            ? ProjectList.NameOf(client.Session, source.Read(client.Session.Caller))
-            : await NameOfAsync(client, source.Target!, cancellationToken);
+    )
+    {
+        if (!source.NamesProject(client.Session.Caller, mustExist: true))
+            return await NameOfAsync(client, source.Target!, cancellationToken);
+        var project = ProjectList.Identify(client.Session, source.Read(client.Session.Caller));
+        var name = Translation.ListNameOf(project);
+        if (await client.GetListsAsync(name, cancellationToken) is [var list])
+            ProjectIdentity.DemandOwner(project, ProjectRecord.Find(list.Source)?.Name);
+        return name;
+    }
 
     public static bool HasExtension(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 }

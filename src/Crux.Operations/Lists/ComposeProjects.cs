@@ -106,6 +106,7 @@ public static class ComposeProjects
             "volume",
             OfChosen(left, list, part).Select(it => (it.Line, $"{it.Text} {Advice}"))
         );
+        await ProjectIdentity.KeepAsync(session, list, cancellationToken);
         // The other services come from the applied list, so another apply in between would be undone.
         if (part is not null && terms.Conditions.Revision is null)
             terms = terms with { Conditions = new(part.ListRevision) };
@@ -137,6 +138,12 @@ public static class ComposeProjects
         var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
         list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
         body.Source = list.Translation.Text;
+        if (list.Translation.Revisions.Count > 0 && await StoredList.FindAsync(client, body.Name, cancellationToken) is { } stored)
+        {
+            list.HoldUnchanged(body, stored);
+            body.Source = list.Translation.Text;
+            list.File.Demand(client.Session, ConfinedServices.Mark(body, list.File.List, stored));
+        }
         return part is null
             ? new(body)
             : new(await part.MergeAsync(client, body, cancellationToken))
@@ -165,13 +172,14 @@ public static class ComposeProjects
     )
     {
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
-        var state = await ProjectState.ReadAsync(
-            client,
-            ProjectList.NameOf(client.Session, project),
-            overrides,
-            cancellationToken
-        );
+        var identified = ProjectList.Identify(client.Session, project);
+        var name = Translation.ListNameOf(identified);
+        var state = await ProjectState.ReadAsync(client, name, overrides, cancellationToken);
+        ProjectIdentity.DemandOwner(identified, state);
+        if (state.Stored.Applied is null && identified.IsChosenByVariable && ProjectList.FindPlainName(client.Session, project) is { } earlier)
+            await ProjectIdentity.DemandSameNameAsync(client, name, earlier, cancellationToken);
         var list = new ProjectList(client.Session, project with { Stored = state.Stored });
+        await ProjectIdentity.DemandOwnVolumesAsync(client, state, list, cancellationToken);
         ProjectReport.Tell(client.Session, list.Translation.Messages.Where(IsNews));
         return (state, list);
     }

@@ -1,3 +1,5 @@
+using Crux.Compose;
+
 namespace Crux.Operations.Lists;
 
 /// <summary>Lets the file of a list or of a Compose project stand for its name.</summary>
@@ -9,7 +11,7 @@ public static class ListFileNames
     {
         var source = new ListOrProject(typed, Files: [], ProjectName: null, Profiles: [], EnvFiles: [], Skipped: []);
         if (source.NamesProject(session.Caller, mustExist: true))
-            return ProjectList.NameOf(session, source.Read(session.Caller));
+            return Translation.ListNameOf(ProjectList.Identify(session, source.Read(session.Caller)));
 
         // A service may have the name of any file in this folder, such as that of its own program.
         var looksLikeFile = AppliedLists.HasExtension(typed) || !NameRules.Holds(typed);

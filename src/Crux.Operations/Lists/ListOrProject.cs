@@ -69,6 +69,7 @@ public sealed record ListOrProject(
             Skipped = Skipped,
             EnvFiles = [.. EnvFiles.Select(path => Path.GetFullPath(path))],
             Variable = caller.Variable,
+            VariableNames = caller.VariableNames,
         };
     }
 

@@ -1,3 +1,4 @@
+using Crux.Compose;
 using Crux.Intent;
 using Crux.Khan;
 using Crux.Khan.Model;
@@ -144,7 +145,13 @@ public sealed class PartialList
             else if (!services.Contains(key) && IsTaken(key, statement))
                 merged[key] = statement;
         }
-        return KhanFormatter.Format(string.Concat(merged.Values.Select(statement => statement.Text)));
+        var whole = string.Concat(merged.Values.Select(statement => statement.Text));
+        // The record is a comment before the first statement, which may have been replaced or kept.
+        var record = ProjectRecord.Find(text)?.Lines ?? [];
+        var outdated = (ProjectRecord.Find(_applied.Source)?.Lines ?? []).Concat(record).ToHashSet();
+        var lines = whole.Split('\n').Where(line => !outdated.Contains(line)).ToList();
+        lines.InsertRange(lines[0].StartsWith('#') ? 1 : 0, record);
+        return KhanFormatter.Format(string.Join('\n', lines));
 
         // Such as a volume or a set: it comes with the chosen services, unless that would change a kept one.
         bool IsTaken(string key, KhanStatement declaration) =>

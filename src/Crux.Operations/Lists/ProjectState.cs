@@ -39,7 +39,11 @@ internal sealed record ProjectState(
         {
             NamedVolumes = [.. all.Where(it => it.List == name).Select(it => it.Id.Name)],
             MaySwitch = overrides.SwitchVolumes,
+            Source = source ?? "",
+            Record = ProjectRecord.Find(source ?? ""),
         };
+        if (source is null && stored.NamedVolumes.Count > 0)
+            stored = stored with { Record = await ProjectIdentity.FindKeptAsync(client.Session, name, cancellationToken) };
         return new(stored, source ?? "", volumes.ConvertAll(id => id.ToString()), state.Unavailable);
     }
 }
