@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Crux.Compose.Translating;
 
@@ -13,16 +12,12 @@ internal sealed class SecretFiles(ComposeProject project, IProjectFiles files)
     private const int MaxSearchedBytes = 16 << 20;
 
     private static readonly string[] NameParts = ["env", "key", "htpasswd", "p12", "pfx", "jks", "keystore", "keytab"];
-    private static readonly Regex Words = new(
-        @"PRIVATE KEY-----|(passw(or)?d|secret|token|requirepass|api_?key)\w*[""']?[ \t]*[:=>'""][ \t""']*[^\s""'$<{]|requirepass \S|://[^/\s:@]*:[^\s@$]+@",
-        RegexOptions.IgnoreCase | RegexOptions.NonBacktracking
-    );
 
     private readonly Dictionary<string, (bool HasEvidence, bool HasWords)> _known = [];
 
     /// <summary>A guess.</summary>
     public bool HoldsSecret(string path, string text) =>
-        text.Length > 0 && (HasEvidence(path, text) || Words.IsMatch(text));
+        text.Length > 0 && (HasEvidence(path, text) || SecretText.HasWords(text));
 
     /// <summary>The same for a file. Words count only in a small one.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
@@ -49,7 +44,7 @@ internal sealed class SecretFiles(ComposeProject project, IProjectFiles files)
             return known;
         var bytes = files.Read(path, MaxSearchedBytes);
         var text = Encoding.UTF8.GetString(bytes);
-        var hasWords = bytes.Length <= Statement.MaxSecretBytes && Words.IsMatch(text);
+        var hasWords = bytes.Length <= Statement.MaxSecretBytes && SecretText.HasWords(text);
         return _known[path] = (text.Length > 0 && HasEvidence(path, text), hasWords);
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Crux.Compose;
 using Crux.Contracts.Instances;
 
 namespace Crux.Operations.Files;
@@ -7,6 +8,9 @@ namespace Crux.Operations.Files;
 /// <param name="hasModes">False for files that came in a request, whose modes say nothing.</param>
 internal sealed class ConfidentialFiles(bool hasModes)
 {
+    /// <summary>Whether the list itself is private, as every file is under some umasks. A mode then counts only for a text with a password.</summary>
+    public bool IsPrivacyUsual { get; init; }
+
     /// <summary>Whether only some users of this machine may read a file or a folder.</summary>
     public bool IsPrivate(string path) =>
         hasModes && Path.Exists(path) && !File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead);
@@ -16,13 +20,13 @@ internal sealed class ConfidentialFiles(bool hasModes)
     {
         if (HasPrivateKey(text))
             return $"{path} has a private key";
-        return IsPrivate(path) ? $"not all users may read {path}" : null;
+        return IsPrivate(path) && (!IsPrivacyUsual || SecretText.HasWords(text)) ? $"not all users may read {path}" : null;
     }
 
     /// <summary>The same for a folder.</summary>
     public string? WhyOfFolder(string path, FolderSpec folder)
     {
-        if (IsPrivate(path))
+        if (IsPrivate(path) && !IsPrivacyUsual)
             return $"not all users may read {path}";
         foreach (var entry in folder.Entries.Where(entry => !entry.HasLink))
         {

@@ -15,6 +15,7 @@ internal sealed class ListSurroundings
     private readonly List<KhanError> _errors = [];
     private readonly ListBody _applied;
     private readonly KhanList _list;
+    private readonly string _path;
     private readonly string _folder;
 
     /// <param name="roomBytes">What the list has left for its templates and folders.</param>
@@ -23,6 +24,7 @@ internal sealed class ListSurroundings
     {
         _applied = applied ?? new();
         _list = list;
+        _path = listPath;
         _folder = Path.GetDirectoryName(listPath) ?? "";
         foreach (var service in list.Services.OrderBy(service => service.Line))
         {
@@ -70,7 +72,8 @@ internal sealed class ListSurroundings
     /// <param name="stored">The applied list. What that has already stays, because hiding it would replace instances and undo nothing.</param>
     public List<KhanError> HideConfidential(Session session, ListBody? stored)
     {
-        var files = new ConfidentialFiles(hasModes: !session.Caller.IsRemote);
+        var hasModes = !session.Caller.IsRemote;
+        var files = new ConfidentialFiles(hasModes) { IsPrivacyUsual = new ConfidentialFiles(hasModes).IsPrivate(_path) };
         List<KhanError> errors = [];
         foreach (var (source, text) in Templates)
         {

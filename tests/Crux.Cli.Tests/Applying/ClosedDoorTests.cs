@@ -64,6 +64,17 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
     }
 
     [Theory]
+    [InlineData("listen 80", ExitCode.Ok)]
+    [InlineData($"password = {Password}", ExitCode.No)]
+    public async Task Where_every_file_is_private_only_one_with_a_password_is_refused(string text, int code)
+    {
+        WritePrivate("umask/conf", text);
+        var list = WritePrivate("umask/umask.khan", $"run umask7 where name == \"none\" {{\n {Program}\n file \"conf\" from \"conf\"\n}}");
+
+        await flock.Root.RunAsync($"apply {list}", code: code);
+    }
+
+    [Theory]
     [InlineData("box", "image \"./box-app.image.tar\"\n port redis = 6379", true)]
     [InlineData("shown", "image \"./shown-app.image.tar\"\n port redis = 6379 publish 6379", true)]
     [InlineData("host", "image \"./host-app.image.tar\"\n network host", false)]
