@@ -1,9 +1,11 @@
+using Crux.Contracts;
+
 namespace Crux.Compose;
 
 /// <summary>A secret that the list reads. It is no record, so that printing it shows no value.</summary>
 public sealed class ServiceSecret(string api, string key, string? value)
 {
-    internal const string ShippedPrefix = "shipped.";
+    internal const string ShippedPrefix = ShippedSecrets.Prefix;
 
     /// <summary>The name of its service in the list.</summary>
     public string Api => api;
@@ -15,5 +17,5 @@ public sealed class ServiceSecret(string api, string key, string? value)
     public string? Value => value;
 
     /// <summary>Whether a key holds a file that is a secret only as a precaution. It belongs to the list's revision, and is not kept apart from it.</summary>
-    public static bool IsShipped(string key) => key.StartsWith(ShippedPrefix, StringComparison.Ordinal);
+    public static bool IsShipped(string key) => ShippedSecrets.Has(key);
 }

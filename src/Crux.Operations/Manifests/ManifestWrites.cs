@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Documents;
 using Crux.Operations.Files;
 using Crux.Operations.Info;
@@ -70,8 +71,18 @@ public static class ManifestWrites
     )
     {
         var client = new ManifestClient(session, earlier.App, cancellationToken);
-        var source = await client.GetAsync(earlier.Version ?? (await client.GetAsync()).Version - 1);
-        return await client.ChangeAsync(_ => { }, source: source);
+        var present = await client.GetAsync();
+        var source = await client.GetAsync(earlier.Version ?? present.Version - 1);
+        return await client.ChangeAsync(KeepShippedFiles, source: source);
+
+        // They go back only with their list, and the earlier ones may be gone.
+        void KeepShippedFiles(ManifestBody body)
+        {
+            foreach (var key in body.Secrets.Keys.Where(ShippedSecrets.Has).ToList())
+                body.Secrets.Remove(key);
+            foreach (var (key, reference) in present.Secrets.Where(it => ShippedSecrets.Has(it.Key)))
+                body.Secrets[key] = reference;
+        }
     }
 
     public static async Task<Outcome<InfoOutcomeJson>> DeleteAsync(

@@ -13,9 +13,6 @@ namespace Crux.Store.Manifests;
 /// </remarks>
 public sealed class ManifestBatch
 {
-    /// <summary>After so many collisions with other writers, tidying is left to the next change of these manifests.</summary>
-    private const int MaxTidyAttempts = 4;
-
     private readonly ManifestStore _store;
     private readonly IGroupInfo _info;
     private readonly IReadOnlyList<ManifestChange> _changes;
@@ -74,21 +71,12 @@ public sealed class ManifestBatch
 
     /// <summary>Completes the histories of these applications, and deletes what nothing needs, such as the secrets of an interrupted apply.</summary>
     /// <remarks>It is safe at any time, and never throws for a fault of the store.</remarks>
-    public async Task TidyAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            for (var attempt = 0; attempt < MaxTidyAttempts && Manifests.Count > 0; attempt++)
-            {
-                if (await TryTidyAsync(cancellationToken))
-                    return;
-            }
-        }
-        catch (RpcException)
-        {
-            // The next change of these manifests catches up.
-        }
-    }
+    public Task TidyAsync(CancellationToken cancellationToken) =>
+        new ManifestSweep(_store, _info).RunAsync(
+            [.. Manifests.Select(it => it.App)],
+            findUnlisted: null,
+            cancellationToken
+        );
 
     private static void DemandNoneDeleted(Manifest manifest, HashSet<string> available, StoredManifests stored)
     {
@@ -102,26 +90,5 @@ public sealed class ManifestBatch
                     + "If it is a shipped file, apply that version of the project instead."
             );
         }
-    }
-
-    private async Task<bool> TryTidyAsync(CancellationToken cancellationToken)
-    {
-        var lockRevision = (await _info.GetAsync(ManifestKeys.Lock, cancellationToken))?.Revision ?? 0;
-        var all = await StoredManifests.ReadAsync(_info, Manifests.Select(it => it.App), cancellationToken);
-        // A manifest of a later release may need any of its secrets.
-        var readable = all.FindAll(it => it.Current is null || it.Manifest is not null);
-        var surplus = await _store.FindSurplusAsync(readable.Select(it => (it, it.Manifest)), cancellationToken);
-        foreach (var chunk in InfoChunks.Of(surplus).Concat(InfoChunks.Of(all.SelectMany(it => it.MissingHistory))))
-        {
-            // Writing the lock fails each commit that still counts on a deleted secret, also one that is on its way.
-            var outcome = await _info.CommitAsync(
-                new([new(ManifestKeys.Lock, lockRevision)], [.. chunk, new(ManifestKeys.Lock, [])]),
-                cancellationToken
-            );
-            if (!outcome.Succeeded)
-                return false;
-            lockRevision = outcome.Revision;
-        }
-        return true;
     }
 }

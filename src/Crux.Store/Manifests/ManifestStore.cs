@@ -24,7 +24,7 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         var stored = await StoredManifests.ReadAsync(info, manifest.App, cancellationToken);
         await DepositAsync(change.Secrets, cancellationToken);
         var raw = manifest.Raw.ToArray();
-        var surplus = await FindSurplusAsync([(stored, manifest)], cancellationToken);
+        var surplus = await FindSurplusAsync([(stored, manifest)], unlisted: null, cancellationToken);
         InfoWrite[] writes =
         [
             new(ManifestKeys.Current + manifest.App, raw),
@@ -85,8 +85,10 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
     }
 
     /// <summary>The deletes of old versions, and of the secrets that neither a kept version nor anything else needs.</summary>
+    /// <param name="unlisted">The applications that no list runs any more.</param>
     public async Task<List<InfoWrite>> FindSurplusAsync(
         IEnumerable<(StoredManifests Stored, Manifest? Newest)> apps,
+        IReadOnlySet<string>? unlisted,
         CancellationToken cancellationToken
     )
     {
@@ -94,7 +96,7 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         HashSet<string>? needed = null;
         foreach (var (stored, newest) in apps)
         {
-            var (versions, secrets) = stored.FindSurplus(newest);
+            var (versions, secrets) = stored.FindSurplus(newest, unlisted?.Contains(stored.App) == true);
             keys.AddRange(versions);
             if (secrets.Count == 0)
                 continue;

@@ -21,6 +21,7 @@ public sealed class ManifestSystem : INodeSystem
         Delivery = new SecretDelivery(context, info, peers, Holder);
         Comparison = new SecretComparison(context, info, peers, Holder);
         Store = new ManifestStore(context, info, Holder);
+        Sweep = new ManifestSweep(Store, info);
         Mirror = new ManifestMirror(info, context.Clock);
         Readers = new SettingsReaders(context, peers);
     }
@@ -81,6 +82,13 @@ public sealed class ManifestSystem : INodeSystem
     internal ManifestMirror Mirror { get; }
 
     internal SettingsReaders Readers { get; }
+
+    private ManifestSweep Sweep { get; }
+
+    /// <summary>Deletes the secrets of these applications that nothing needs any more. It never throws for a fault of the store.</summary>
+    /// <param name="findUnlisted">Those of them whose shipped files stay only for a revision of a list.</param>
+    public Task TidyAsync(IReadOnlyCollection<string> apps, Func<CancellationToken, Task<UnlistedApps>> findUnlisted) =>
+        Sweep.RunAsync(apps, findUnlisted, CancellationToken.None);
 
     /// <summary>Names secrets, by their references, that stay when their last version leaves the history. Call it in a system's constructor.</summary>
     /// <param name="references">Runs on any node. If it throws, the manifest is not changed.</param>

@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Contracts.Info;
 using Crux.Documents;
 
@@ -24,6 +25,15 @@ internal sealed record StoredManifests(
         Manifest is null || History.Any(entry => entry.Key == HistoryKeyOf(Manifest))
             ? []
             : [new(HistoryKeyOf(Manifest), Manifest.Raw.ToArray())];
+
+    /// <summary>Whether no version has anything but shipped files.</summary>
+    public bool HasOnlyShippedFiles =>
+        History
+            .Select(Parse)
+            .Append(Manifest)
+            .All(it =>
+                it is { Values.Count: 0, AllowedNodes.Count: 0, AllowedServices.Count: 0 } && !OwnSecretsOf(it).Any()
+            );
 
     public static string HistoryKeyOf(Manifest manifest) =>
         $"{ManifestKeys.HistoryOf(manifest.App)}{manifest.Version:D10}";
@@ -55,17 +65,25 @@ internal sealed record StoredManifests(
 
     /// <summary>The keys of the versions that drop out of the history, and the references of the secrets that no kept version names.</summary>
     /// <param name="newest">Null for an application without a manifest.</param>
-    public (List<string> Versions, List<string> Secrets) FindSurplus(Manifest? newest)
+    /// <param name="isUnlisted">Whether no list runs it, so that not even the present version keeps a shipped file.</param>
+    public (List<string> Versions, List<string> Secrets) FindSurplus(Manifest? newest, bool isUnlisted = false)
     {
         var newestKey = newest is null ? null : HistoryKeyOf(newest);
         var earlier = History
             .Where(entry => newestKey is null || string.CompareOrdinal(entry.Key, newestKey) < 0)
             .TakeLast(ManifestRules.KeptVersions - 1)
             .ToList();
-        var used = earlier.Select(Parse).Append(Manifest).Append(newest).SelectMany(it => it?.Secrets.Values ?? []);
+        // An earlier version of a shipped file is needed only by the revisions of its list, and those keep it.
+        var used = earlier
+            .Select(Parse)
+            .SelectMany(OwnSecretsOf)
+            .Concat(isUnlisted ? OwnSecretsOf(Manifest) : new[] { Manifest, newest }.SelectMany(it => it?.Secrets.Values ?? []));
         var versions = History.Except(earlier).Select(entry => entry.Key).Where(key => key != newestKey);
         return ([.. versions], [.. References.Except(used)]);
     }
+
+    private static IEnumerable<string> OwnSecretsOf(Manifest? manifest) =>
+        manifest?.Secrets.Where(it => !ShippedSecrets.Has(it.Key)).Select(it => it.Value) ?? [];
 
     private static Manifest? Parse(InfoEntry? entry) =>
         entry is not null && Manifest.TryRead(entry.Value, out var manifest) ? manifest : null;
