@@ -66,6 +66,8 @@ public static unsafe partial class DirectoryEntries
             ModeField = 7,
             InodeField = 4,
             BlocksField = 6,
+            ChangedField = 12,
+            WrittenField = 14,
             DeviceField = 17;
         const int TypeMask = 0xF000,
             DirectoryType = 0x4000,
@@ -80,7 +82,14 @@ public static unsafe partial class DirectoryEntries
             (fields[ModeField] & TypeMask) == DirectoryType,
             fields[LinksField],
             (long)status[BlocksField] * BlockBytes
-        );
+        )
+        {
+            WrittenUnixMs = UnixMsOf(status + WrittenField),
+            ChangedUnixMs = UnixMsOf(status + ChangedField),
+        };
+
+        // Seconds, and then nanoseconds.
+        static long UnixMsOf(ulong* time) => ((long)time[0] * 1_000) + ((uint)time[1] / 1_000_000);
     }
 
     /// <summary>Gives the owner all rights. It follows a link, so root must not call it.</summary>

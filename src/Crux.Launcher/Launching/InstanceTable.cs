@@ -387,6 +387,9 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 _ports.Save();
             announce(stored.User);
             volumes.Prepare();
+            // After its own changes to the volumes. What an instance has written before a reboot still counts.
+            if (call.Spec.WatchedStorage.Count > 0)
+                stored.WatchedSinceUnixMs = previous?.Stored.WatchedSinceUnixMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
             // Instances that follow each other on a volume share a uid, and need distinct registry ids.
             var runs = All.Where(it => it.Stored.User == stored.User)

@@ -86,6 +86,7 @@ public static class LauncherHost
         Background(() => supervisor.ReplicaWatch.Observe(supervisor.Replicas, stopping));
         Background(() => supervisor.ReplicaWatch.Tend(supervisor.Replicas, stopping));
         Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
+        Background(() => supervisor.Storage.Run(stopping));
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
         Background(() => new RouterDrain(site.Networks, supervisor, () => server.HasClients, log).Run(ending.Token));

@@ -25,6 +25,7 @@ internal sealed class Supervisor : IDisposable
         ReplicaWatch = new ReplicaWatch(site.Log);
         Replicas = new ReplicaTable(site, Table, ReplicaWatch.Wake, Changed);
         Leftovers = new LeftoverDriver(site, Table);
+        Storage = new StorageWatch(site, Table, Changed);
     }
 
     public InstanceTable Table { get; }
@@ -32,6 +33,8 @@ internal sealed class Supervisor : IDisposable
     public LeaseGuard Leases { get; }
 
     public LeftoverDriver Leftovers { get; }
+
+    public StorageWatch Storage { get; }
 
     public ReplicaTable Replicas { get; }
 
@@ -90,7 +93,7 @@ internal sealed class Supervisor : IDisposable
             Revision = Revision,
             Instances =
             {
-                Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal),
+                Table.All.Select(Storage.Describe).OrderBy(view => view.Spec.Id, StringComparer.Ordinal),
             },
             Warnings =
             {

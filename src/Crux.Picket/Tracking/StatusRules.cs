@@ -67,6 +67,7 @@ internal static class StatusRules
             HasOwnFiles = state.HasOwnFiles,
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",
+            StorageChange = view.StorageChange,
             WrittenPaths = { spec.WrittenPaths() },
             WrittenVolumes = { spec.WrittenVolumes.Select(id => id.ToString()) },
         };
