@@ -27,6 +27,35 @@ public static class KhanEditor
         return string.Join('\n', lines);
     }
 
+    /// <summary>The same for a statement apart from its list.</summary>
+    public static Service WithCount(Service service, int count)
+    {
+        // Its own line and name are those of its list and its horde.
+        var words = service.Lines[0].Split(' ');
+        var alone = service with { Name = words[1], Instance = null, Line = 1, Column = words[0].Length + 2 };
+        var lines = SetCount(string.Join('\n', service.Lines), alone, count).Split('\n');
+        return service with
+        {
+            Count = new Count.Number(count),
+            Min = 0,
+            Max = KhanList.MaxCount,
+            Lines = [.. lines.Where(line => line.Length > 0)],
+            Program = service.Program with { Load = service.Program.Load with { CpuPercent = 0, Requests = 0 } },
+        };
+    }
+
+    /// <summary>Puts another statement in the place of a service's, with its block.</summary>
+    /// <param name="service">From <paramref name="text"/>.</param>
+    public static string Replace(string text, Service service, Service other)
+    {
+        var normal = KhanText.Normalize(text);
+        var tokens = Lexer.Split(normal).SkipWhile(token => token.Line < service.Line).ToList();
+        var open = tokens.FindIndex(token => token.Line == service.Line && token.Is("{"));
+        var lastLine = open < 0 ? service.Line : tokens[ClosingOf(tokens, open, "{", "}")].Line;
+        var lines = normal.Split('\n');
+        return string.Join('\n', [.. lines[..(service.Line - 1)], .. other.Lines, .. lines[lastLine..]]);
+    }
+
     /// <summary>Replaces the version that a statement names.</summary>
     /// <param name="service">From <paramref name="text"/>, with an instance.</param>
     public static string SetInstance(string text, Service service, InstanceName instance)

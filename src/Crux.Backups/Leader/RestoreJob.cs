@@ -8,6 +8,7 @@ using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Node.Systems;
 using Crux.Placement.Operations;
+using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
 using Google.Protobuf;
@@ -127,6 +128,9 @@ internal sealed class RestoreJob(
             NodeId = order.NodeId,
             Node = to.Name,
             Created = true,
+            // The bindings are written after this revision, and so after each run that it knows of.
+            RestoredAt = catalog.Intent.Revision + 1,
+            SnapshotUnixMs = snapshot.UnixMs,
         };
         var mounts = MountRules.Match(catalog, owner, snapshot.Volumes);
         var volumes = snapshot.Volumes.Except(mounts.Keys).ToList();
@@ -149,7 +153,7 @@ internal sealed class RestoreJob(
             // Proctor binds nothing during the hold that follows the restore of a site, so the instance would not start.
             .. stranded.Select(it => new InfoWrite(
                 IntentKeys.Mounts + it.Id,
-                new VolumeBinding(binding) { Path = it.Binding.Path, Created = false }.ToByteArray()
+                new VolumeBinding(binding) { Path = it.Binding.Path, Created = false, RestoredAt = 0, SnapshotUnixMs = 0 }.ToByteArray()
             )),
             new(IntentKeys.Moves + owner, null),
         ];
@@ -163,7 +167,19 @@ internal sealed class RestoreJob(
                 .Where(MountLine.IsName)
                 .Select(name => $"{owner} has no such mount, so {name} is now a volume of that name."),
         ];
-        return (writes, warnings);
+        return (writes, [.. warnings, .. DescribeUndoneJobs(catalog, writes)]);
+    }
+
+    private static IEnumerable<string> DescribeUndoneJobs(Catalog catalog, List<InfoWrite> writes)
+    {
+        var after = catalog.Intent.After(new InfoBatch(catalog.Intent.Revision + 1, writes));
+        return catalog
+            .Effective.Where(it => it.IsJob && RestoredData.Of(it, after).IsUndone)
+            .Where(job => !RestoredData.Of(job, catalog.Intent).IsUndone)
+            .Select(job =>
+                $"The job {job.Name} has finished after this snapshot, and runs again when the data is in use. "
+                + $"To stay with an earlier version, first run 'crux rollback {job.List}'."
+            );
     }
 
     // Only now that the data is in place: an instance starts as soon as its binding names a node that has the volumes.

@@ -18,6 +18,8 @@ internal static class OperatorCommand
         CreateList(terminal, options),
     };
 
+    public static Option<bool> TakeOver => new("--take-over") { Description = "Sign that operator's lists again with this key, as they are. Review them first if its key was stolen" };
+
     private static TaughtCommand CreateAdd(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("NAME") { Description = "What the operator is called in 'crux audit'" };
@@ -51,11 +53,13 @@ internal static class OperatorCommand
         var name = new Argument<string>("NAME") { Description = "As 'crux operator list' shows it" };
         var command = new TaughtCommand("remove", "Removes an operator: nodes reject its key and close its connections. Needs the root key.")
         {
-            Examples = [("crux operator remove night --operator-key prod.operator", "its earlier orders stay in effect")],
+            Examples = [("crux operator remove night --operator-key prod.operator", "its earlier orders stay in effect, and its lists are named"), ("crux operator remove night --take-over", "its lists keep failing over")],
         };
+        var takeOver = TakeOver;
         command.Add(name);
+        command.Add(takeOver);
         command.NeedKey(options);
-        command.Reads(terminal, options, values => values.Get(name)!)
+        command.Reads(terminal, options, values => new OperatorRemoval(values.Get(name)!, values.Get(takeOver)))
             .Answers(OperatorChange.RemoveAsync, changed => changed.Change, WriteRemoved);
         return command;
     }
@@ -89,8 +93,9 @@ internal static class OperatorCommand
                     Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over securely, and keep no copy.");
     }
 
-    private static void WriteRemoved(Terminal terminal, string name, ChangedRoster changed)
+    private static void WriteRemoved(Terminal terminal, OperatorRemoval request, ChangedRoster changed)
     {
+        var name = request.Name;
         var (_, after, spread) = changed;
                 terminal.Out.WriteLine($"Operator '{name}' may give no more orders; {spread}.");
                 terminal.Out.WriteLine($"Operators now: {after}.");

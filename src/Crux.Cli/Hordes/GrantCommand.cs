@@ -35,10 +35,11 @@ internal static class GrantCommand
             Options = { role, key, all },
             Examples = [("crux horde operator add ci --role publish --horde shop", "makes ci.operator")],
         };
+        var takeOver = Commands.OperatorCommand.TakeOver;
         var remove = new TaughtCommand("remove", "Takes an operator's role away.")
         {
             Arguments = { name },
-            Options = { all },
+            Options = { all, takeOver },
             Examples = [("crux horde operator remove ci --horde shop", "closes its connections")],
         };
         var list = new TaughtCommand("list", "Lists the operators of one horde, or of all.", Traits.OnlyReads)
@@ -55,8 +56,8 @@ internal static class GrantCommand
             .Answers(HordeOperators.AddAsync, HordeCommand.WriteNothing);
         remove.NeedKey(options);
         remove
-            .Reads(terminal, options, ReadHolder)
-            .InHorde(HordeOf)
+            .Reads(terminal, options, values => new GrantRemoval(ReadHolder(values), values.Get(takeOver)))
+            .InHorde(removal => HordeOf(removal.Holder))
             .Answers(HordeOperators.RemoveAsync, HordeCommand.WriteNothing);
         list.Reads(terminal, options, _ => default(NoRequest)).Answers(HordeOperators.ListAsync, WriteList);
         return new TaughtCommand("operator", "Manages the operators of hordes.", Traits.InHorde) { add, remove, list };

@@ -10,7 +10,8 @@ internal sealed class ChangeFlags
 {
     private readonly Option<bool> _switchVolumes = SwitchVolumes,
         _removeOrphans = RemoveOrphans,
-        _pull = Pull;
+        _pull = Pull,
+        _olderImage = OlderImage;
 
     /// <summary>Adds all of them to the command.</summary>
     public ChangeFlags(Command command)
@@ -18,10 +19,14 @@ internal sealed class ChangeFlags
         command.Add(_switchVolumes);
         command.Add(_removeOrphans);
         command.Add(_pull);
+        command.Add(_olderImage);
     }
 
     public static Option<bool> SwitchVolumes =>
         new(Objection.SwitchVolumes) { Description = "Go on although a service would start on other data than it has" };
+
+    public static Option<bool> OlderImage =>
+        new(Objection.OlderImage) { Description = "Start an older image on storage that a newer one has had" };
 
     private static Option<bool> RemoveOrphans =>
         new(Objection.RemoveOrphans)
@@ -33,5 +38,5 @@ internal sealed class ChangeFlags
         new(Objection.Pull) { Description = "Give services with storage the images that their tags name now" };
 
     public ListOverrides Read(Values values) =>
-        new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull));
+        new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull)) { OlderImage = values.Get(_olderImage) };
 }

@@ -47,10 +47,19 @@ internal static class HistoryCommands
         var to = new Option<long?>("--to")
         {
             Description =
-                "A revision of 'crux history'. Default: the last good one before the last change, not counting 'crux scale'",
+                "A revision of 'crux history' that is no scale. Default: the last good one before the last change",
             HelpName = "REVISION",
         };
         var keepSecrets = new Option<bool>("--keep-secrets") { Description = "Keep the present secrets" };
+        var oldSecrets = new Option<bool>(Objection.OldSecrets)
+        {
+            Description = "Bring back secrets that were replaced since",
+        };
+        var reopen = new Option<bool>(Objection.Reopen)
+        {
+            Description = "Open routes and ports that were guarded or closed since",
+        };
+        var olderImage = ChangeFlags.OlderImage;
         var dryRun = new Option<bool>("--dry-run") { Description = "Show the plan, and change nothing" };
         var removeOrphans = new Option<bool>(Objection.RemoveOrphans)
         {
@@ -66,12 +75,13 @@ internal static class HistoryCommands
         )
         {
             Arguments = { list },
-            Options = { to, keepSecrets, dryRun, options.AllowStop, switchVolumes, removeOrphans, revision },
+            Options = { to, keepSecrets, oldSecrets, olderImage, reopen, dryRun, options.AllowStop, switchVolumes, removeOrphans, revision },
             Examples =
             [
                 ("crux rollback shop --wait", "undo the last deploy"),
                 ("crux rollback shop --to 7 --dry-run", "see what would change"),
                 ("crux rollback shop --keep-secrets", "a password has changed since"),
+                ("crux rollback shop --older-image", "the earlier database can read the present files"),
             ],
         };
         waiting.AddTo(command);
@@ -83,7 +93,12 @@ internal static class HistoryCommands
                 values.Get(keepSecrets),
                 values.Get(dryRun),
                 new(
-                    new(values.Get(switchVolumes), values.Get(removeOrphans)),
+                    new(values.Get(switchVolumes), values.Get(removeOrphans))
+                    {
+                        OlderImage = values.Get(olderImage),
+                        OldSecrets = values.Get(oldSecrets),
+                        Reopen = values.Get(reopen),
+                    },
                     new(values.Get(revision)),
                     waiting.Read(values)
                 )

@@ -62,7 +62,8 @@ internal static class PreviewCommands
                     step.Action == "move"
                         ? $"from {step.From} to {(step.To.Length > 0 ? step.To : "another node, with its volume")}"
                         : $"on {(step.To.Length > 0 ? step.To : step.From)}";
-                terminal.Out.WriteLine($"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}").Text);
+                var when = step.After.Length > 0 ? $", after {step.After}" : "";
+                terminal.Out.WriteLine($"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}{when}").Text);
             }
             if (service.Totals.Values.Sum() - service.Steps.Count is > 0 and var more)
                 terminal.Out.WriteLine($"  and {more} more");
@@ -76,6 +77,8 @@ internal static class PreviewCommands
                 ? "Nothing would change."
                 : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}."
         );
+        if (reply.Services.Sum(service => service.Waiting) is > 0 and var waiting)
+            terminal.Out.WriteLine($"{waiting} of these will wait.");
         if (VerdictJson.Of(reply.Admission) is not { } verdict)
             return;
         verdict.Write(terminal, isChange: true);

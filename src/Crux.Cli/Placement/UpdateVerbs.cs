@@ -20,7 +20,7 @@ internal static class UpdateVerbs
                 "Starts no further wave of an update.",
                 "a failure still reverts it"
             ),
-            CreateControl(terminal, options, "resume", "Continues a paused update.", "with --wait, until it is done"),
+            CreateControl(terminal, options, "resume", "Continues a paused or halted update.", "with --wait, until it is done"),
             CreateControl(
                 terminal,
                 options,
@@ -95,6 +95,9 @@ internal static class UpdateVerbs
             Options = { ifState },
             Examples = [($"crux update {action} web1", purpose)],
         };
+        var olderImage = ChangeFlags.OlderImage;
+        if (action == "revert")
+            command.Add(olderImage);
         if (action != "pause")
             waiting.AddTo(command);
         var binding = command.Reads(terminal, options, values =>
@@ -106,6 +109,9 @@ internal static class UpdateVerbs
                     action == "pause" ? WaitChoice.None : waiting.Read(values),
                     values.GetNonEmpty(ifState) ?? ""
                 )
+                {
+                    OlderImage = action == "revert" && values.Get(olderImage),
+                }
         );
         AddFulcrumForm(binding, action);
         binding.AnswersChange(Rollouts.ControlAsync);

@@ -45,7 +45,7 @@ public sealed class HistoryBook
         IsPresentStored = _revisions.LastOrDefault()?.Contents == Present.Contents.Hash;
         if (!IsPresentStored)
             _revisions.Add(DescribePresent(nameOf));
-        _revisions[^1].Failed = _services.Exists(HasFailed);
+        MarkFailure();
     }
 
     /// <summary>The oldest first. The last is <see cref="Present"/>.</summary>
@@ -88,15 +88,21 @@ public sealed class HistoryBook
     public List<ListRevision> Close(Func<ListedService, bool> isDone)
     {
         var revisions = _revisions.ConvertAll(revision => revision.Clone());
-        foreach (var open in revisions.Where(revision => revision.ReplacedAt == 0))
+        var finished = OnceJobsOf(_services.Select(it => it.Requested)).Select(isDone).ToList();
+        foreach (var open in revisions.FindAll(revision => revision.ReplacedAt == 0))
         {
-            open.ReplacedAt = _intent.Revision;
-            open.FinishedJobs.AddRange(OnceJobsOf(_services.Select(it => it.Requested)).Select(isDone));
+            var deploy = DeployOf(revisions, open);
+            foreach (var revision in (ListRevision[])[open, deploy])
+            {
+                revision.ReplacedAt = _intent.Revision;
+                revision.FinishedJobs.Clear();
+                revision.FinishedJobs.AddRange(finished);
+            }
             // If a later manifest or update has failed, the apply before it was good.
-            open.Failed =
-                open == revisions[^1]
-                    ? open.Failed
-                    : _services.Exists(it => it.Record is { Overruled: true, Current.Cause: "apply" });
+            if (open != revisions[^1])
+                deploy.Failed = _services.Exists(it =>
+                    it.Record is { Current.Cause: "apply" } and ({ Overruled: true } or { IsHalted: true })
+                );
         }
         return revisions;
     }
@@ -106,9 +112,12 @@ public sealed class HistoryBook
     public ListHistory Append(List<ListRevision> closed, ListChange change, ListRevision next)
     {
         // To try the same again is no new revision.
-        var isRepeated =
-            change.Manifests.Count == 0 && Present?.Artifacts.Count == 0 && _list!.Body.Equals(change.List!.Body);
         var last = closed.LastOrDefault();
+        var isRepeated =
+            change is { Manifests.Count: 0, Scaled: "", TakesOver: false }
+            && last?.Cause != RevisionCauses.Scale
+            && Present?.Artifacts.Count == 0
+            && _list!.Body.Equals(change.List!.Body);
         var added = isRepeated
             ? new ListRevision(last)
             {
@@ -118,6 +127,8 @@ public sealed class HistoryBook
             }
             : new ListRevision(next) { Number = (last?.Number ?? 0) + 1 };
         added.FinishedJobs.Clear();
+        added.Scaled.Clear();
+        added.Scaled.AddRange(ListScaled(last, change, next.Cause));
 
         List<ListRevision> all = [.. closed.SkipLast(isRepeated ? 1 : 0), added];
         var count = IsFull ? KeptWhenFull : KeptRevisions;
@@ -125,10 +136,37 @@ public sealed class HistoryBook
         return new() { Version = Version, Revisions = { kept.OrderBy(revision => revision.Number) } };
     }
 
+    // A scale changes only a count, so what fails or finishes after it belongs to the revision before.
+    private static ListRevision DeployOf(List<ListRevision> revisions, ListRevision revision) =>
+        revisions.FindLast(it => it.Number <= revision.Number && it.Cause != RevisionCauses.Scale) ?? revision;
+
+    // Only an apply of a service gives it the count of its file again.
+    private static IEnumerable<string> ListScaled(ListRevision? last, ListChange change, string cause) =>
+        from service in change.List!.Services
+        let name = HordeNames.LocalOf(service.Name)
+        let keepsCount = cause == RevisionCauses.Rollback || !change.IsMeant(service.Name)
+        where service.Name == change.Scaled || (keepsCount && last?.Scaled.Contains(name) == true)
+        select name;
+
+    private void MarkFailure()
+    {
+        var last = _revisions[^1];
+        var deploy = DeployOf(_revisions, last);
+        var isOfScale = _services.Where(HasFailed).ToLookup(IsRefusedCount);
+        foreach (var scale in _revisions.Where(it => it.Number > deploy.Number))
+            scale.Failed = scale == last && isOfScale.Contains(true);
+        deploy.Failed = isOfScale.Contains(false);
+
+        bool IsRefusedCount(ServiceVersions service) =>
+            last != deploy
+            && service.Record is { Overruled: false, Refusal.Length: > 0 }
+            && last.Scaled.Contains(HordeNames.LocalOf(service.Name));
+    }
+
     private bool HasFailed(ServiceVersions service) =>
         service.Listed.IsJob
             ? _intent.Jobs.GetValueOrDefault(service.Name) is { HasFailed: true }
-            : service is { HasRequest: false, Record: { Overruled: true } or { Refusal.Length: > 0 } };
+            : service is { HasRequest: false, Record: { Overruled: true } or { IsHalted: true } or { Refusal.Length: > 0 } };
 
     // The document that was written last says who has made it.
     private ListRevision DescribePresent(Func<Id128, string> nameOf)
@@ -154,6 +192,7 @@ public sealed class HistoryBook
             Signer = isUnknown || document.Signed is null ? "" : nameOf(document.Signed.Signer),
             Cause = isUnknown ? RevisionCauses.Settings : cause,
             Contents = Present!.Contents.Hash,
+            Scaled = { cause == RevisionCauses.Apply && !isUnknown ? [] : _revisions.LastOrDefault()?.Scaled ?? [] },
         };
     }
 

@@ -6,6 +6,7 @@ public static class RevisionCauses
     public const string Apply = "apply",
         Scale = "scale",
         Rollback = "rollback",
+        TakeOver = "take-over",
         Update = "update",
         Settings = "settings";
 }

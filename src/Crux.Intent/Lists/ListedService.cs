@@ -313,6 +313,18 @@ public sealed record ListedService
         };
     }
 
+    /// <summary>Whether this version may run with a count that was checked only for another.</summary>
+    public bool TakesCount(int count)
+    {
+        var hasOneWriter = _written.IsSingle && Statement is { IsSingle: true, Program.HasStorage: true };
+        return Statement is { On: null, Program.Beside: null }
+            && (count <= 1 || !(hasOneWriter || Statement.Program.IsExclusive));
+    }
+
+    /// <summary>This version with a fixed count, if it takes that.</summary>
+    public ListedService WithCount(int count) =>
+        TakesCount(count) ? this with { Statement = KhanEditor.WithCount(Statement, count) } : this;
+
     /// <summary>The reference of a secret, by what follows <c>secret.</c> in its name; empty if it is not set.</summary>
     public string ReferenceOf(string secret)
     {

@@ -51,6 +51,10 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
             _ => Unsigned,
         };
 
+    /// <param name="service">The full name of the service that it must be for.</param>
+    public string? CheckManifest(Document document, string service) =>
+        document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;
+
     /// <summary>For all documents of one version, with what to do.</summary>
     public string? CheckService(ListedService service)
     {
@@ -82,9 +86,6 @@ public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf,
         document.Manifest!.App is var owner && CheckManifest(document, owner) is { } problem
             ? RefusalOfManifest(owner, problem)
             : null;
-
-    private string? CheckManifest(Document document, string service) =>
-        document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;
 
     private Func<Id128, OperatorRole> DeployersOf(string fullName) =>
         Hordes.RolesIn(HordeNames.HordeOf(fullName), HordeRights.Deploy);

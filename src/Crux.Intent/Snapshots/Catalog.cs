@@ -112,6 +112,9 @@ public sealed record Catalog
             .Writes.Select(write => IntentKeys.Split(write.Key))
             .Where(it => it.Folder == IntentKeys.ListVolumes);
         names.UnionWith(recorded.SelectMany(it => next.StorageOf(it.Name).Groups).SelectMany(group => group.Names));
+        // A job's data may be restored, or come into use again, without a change of the job or of what it comes directly after.
+        if (batch.Writes.Any(write => intent.FindBinding(write.Key)?.RestoredAt > 0) || lists.Any())
+            names.UnionWith(OnceJobsOnRestoredData(intent));
         // The size of a folder changes without a new version of any service, and the folder may be named after none.
         var resized = lists
             .Select(key => key.Name)
@@ -129,6 +132,10 @@ public sealed record Catalog
             Storage = [],
         };
 
+    /// <summary>The same for a list that comes with changes to its jobs.</summary>
+    public Catalog WithJobs(IReadOnlyList<InfoWrite> writes) =>
+        writes.Count == 0 ? this : this with { Intent = Intent.After(new InfoBatch(Intent.Revision + 1, writes)) };
+
     /// <summary>A document that a service's request or any rollout has.</summary>
     public Document? Find(ServiceVersions service, string hash) =>
         new VersionResolver(Intent, Signatures).Find(service.Requested, hash);
@@ -136,6 +143,12 @@ public sealed record Catalog
     /// <summary>Another version of a service; null if a document is missing or can't be read.</summary>
     public ListedService? Resolve(ServiceVersions service, Release? release) =>
         new VersionResolver(Intent, Signatures).Resolve(service.Requested, release);
+
+    private static IEnumerable<string> OnceJobsOnRestoredData(IntentSnapshot intent)
+    {
+        var newest = intent.Volumes.Values.Concat(intent.Mounts.Values).Select(it => it.RestoredAt).Append(0).Max();
+        return intent.Jobs.Where(it => it.Value.Schedule == "" && it.Value.RestoredAt < newest).Select(it => it.Key);
+    }
 
     private static bool HasReplicas(IntentSnapshot intent, string list) =>
         intent.Lists.GetValueOrDefault(list) is { WithReplicas.Count: > 0 };

@@ -25,10 +25,17 @@ public static class ChangeRules
             var present = findPresent(service.Name);
             if (present is null || !present.Lines.SequenceEqual(service.Lines))
                 objections.AddRange(CheckChanged(service, storage));
+            if (ReturnsToOlderImage(intent, service))
+                objections.Add(Objection.OfOlderImage(service.Name));
         }
         objections.AddRange(ReplicaRules.Check(intent, list));
         return objections;
     }
+
+    // To apply the last good file again is the usual answer to a failed deploy, and does the same as a revert.
+    private static bool ReturnsToOlderImage(IntentSnapshot intent, ListedService service) =>
+        intent.Rollouts.GetValueOrDefault(service.Name)?.Record is { IsGuarded: true, Writers.Count: > 0 } record
+        && record.WritersReplace == service.Artifact.Checksum;
 
     private static IEnumerable<Objection> CheckChanged(ListedService service, StorageRules storage)
     {

@@ -134,6 +134,15 @@ public sealed record IntentSnapshot
     /// <summary>0 if the key does not exist.</summary>
     public long RevisionOf(string key) => Entries.GetValueOrDefault(key)?.Revision ?? 0;
 
+    /// <summary>The binding of a volume or a mount, by its whole key; null for any other key.</summary>
+    public VolumeBinding? FindBinding(string key) =>
+        IntentKeys.Split(key) switch
+        {
+            (IntentKeys.Volumes, var id) => Volumes.GetValueOrDefault(id),
+            (IntentKeys.Mounts, var id) => Mounts.GetValueOrDefault(id),
+            _ => null,
+        };
+
     /// <summary>Whether a key came from a backup, and has not been written since.</summary>
     public bool IsRestored(string key) =>
         RevisionOf(key) is > 0 and var revision && revision < Generations.FirstRevisionOf(Generation);

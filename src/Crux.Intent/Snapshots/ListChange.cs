@@ -34,6 +34,9 @@ public sealed class ListChange
     /// <summary>The full names of the services that are applied; empty for all. Nothing that has failed in the others is tried again.</summary>
     public IReadOnlyCollection<string> Only { get; set; } = [];
 
+    /// <summary>Whether it only gives the list and its manifests another signer. Nothing that has failed is tried again.</summary>
+    public bool TakesOver { get; set; }
+
     /// <summary>The intent with the change.</summary>
     public IntentSnapshot After { get; }
 
@@ -85,14 +88,16 @@ public sealed class ListChange
     public bool ChangesNothing(Signatures signatures) =>
         _old is not null
         && Manifests.Count == 0
+        && !TakesOver
         && _old.Body.Equals(List?.Body)
         && signatures.CheckList(_old) is null
         && Applied.All(service => RunsAsListed(_before, _old, service.Name))
-        && !Retries.OfJobs(_before, Applied).Any();
+        && !Retries.OfJobs(_before, Applied).Any()
+        && !List!.Services.Any(service => service.Name == Scaled && Retries.NeedsCount(_before, service));
 
     /// <summary>Whether the operator's command is about this service, by its full name.</summary>
     public bool IsMeant(string service) =>
-        Scaled.Length > 0 ? service == Scaled : Only.Count == 0 || Only.Contains(service);
+        !TakesOver && (Scaled.Length > 0 ? service == Scaled : Only.Count == 0 || Only.Contains(service));
 
     /// <param name="allowsStop">Whether instances of the covered services may stop without a replacement.</param>
     public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)

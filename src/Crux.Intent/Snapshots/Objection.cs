@@ -15,7 +15,26 @@ public sealed record Objection(string Service, string Text, string Flag = "")
     /// <summary>Lets a service with storage take the image that its tag names now.</summary>
     public const string Pull = "--pull";
 
+    /// <summary>Lets an earlier image open storage that a later one has written.</summary>
+    public const string OlderImage = "--older-image";
+
+    /// <summary>Lets a rollback bring back a secret that was replaced since.</summary>
+    public const string OldSecrets = "--old-secrets";
+
+    /// <summary>Lets a rollback open a route or a port that was guarded or closed since.</summary>
+    public const string Reopen = "--reopen";
+
     private const int MaxNamed = 10;
+
+    /// <summary>For a service that would go back to an image which may not read its data any more.</summary>
+    public static Objection OfOlderImage(string service)
+    {
+        var name = HordeNames.LocalOf(service);
+        var text =
+            $"{name} would start an older image on storage that a newer one has had, and may have converted. "
+            + $"If the older one can read it, or you have restored a snapshot, add {OlderImage}.";
+        return new(name, text, OlderImage);
+    }
 
     /// <summary>The refusal for the objections that these flags leave; null if they leave none.</summary>
     public static string? FindRefusal(IEnumerable<Objection> objections, ICollection<string> flags)

@@ -1,5 +1,6 @@
 using Crux.Contracts.Info;
 using Crux.Intent.Lists;
+using Crux.Khan.Model;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
@@ -19,7 +20,7 @@ public static class Retries
 
     /// <summary>Keeps the services that a command is not about at the version to which they were reverted.</summary>
     /// <remarks>A new signature is a request. So each such record says that proctor has already looked at the new document.</remarks>
-    /// <param name="scaled">The service whose count changes; empty if none. It stays reverted too, and gets that count.</param>
+    /// <param name="scaled">The service whose count changes; empty if none. It stays reverted too, and its way back gets that count.</param>
     public static InfoTransaction KeepReverts(
         IntentSnapshot intent,
         AppliedList list,
@@ -33,53 +34,67 @@ public static class Retries
         List<InfoWrite> writes = [];
         foreach (var service in list.Services.Where(it => earlier.ContainsKey(it.Name)))
         {
-            if (intent.Rollouts.GetValueOrDefault(service.Name) is not { Record.Overruled: true } stored)
+            if (intent.Rollouts.GetValueOrDefault(service.Name) is not { Record: { } stored } rollout)
                 continue;
-            var isScaled = service.Name == scaled && IsStatementReverted(stored.Record);
-            if (isMeant(service.Name) && !isScaled)
-                continue;
+            var isScaled = service.Name == scaled;
+            var staysReverted = isScaled ? IsStatementReverted(stored) : stored.Overruled && !isMeant(service.Name);
             // An apply that proctor has yet to take stays a request.
-            var seen = stored.Record.Requested.List;
-            if (seen != earlier[service.Name].Sources.List?.Hash && seen != old!.Document?.Hash)
+            var seen = stored.Requested.List;
+            staysReverted &= seen == earlier[service.Name].Sources.List?.Hash || seen == old!.Document?.Hash;
+            if (!staysReverted && !(isScaled && stored.IsGuarded))
                 continue;
-            var record = stored.Record.Clone();
-            record.Requested.List = service.Sources.List!.Hash;
-            record.Requested.Networks = service.Sources.Networks?.Hash ?? "";
-            record.Requested.Artifact = "";
-            if (isScaled)
-                writes.AddRange(PlaceAsListed(record, service));
-            conditions.Add(new(IntentKeys.Rollouts + service.Name, stored.Revision));
+
+            var record = stored.Clone();
+            if (staysReverted)
+            {
+                record.Requested.List = service.Sources.List!.Hash;
+                record.Requested.Networks = service.Sources.Networks?.Hash ?? "";
+                record.Requested.Artifact = "";
+            }
+            if (isScaled && service.Statement.Count is Count.Number { Value: var count })
+            {
+                record.Previous?.Count = count;
+                // Otherwise proctor takes the new list, with its count, as the target.
+                if (staysReverted)
+                    record.Target.Count = count;
+            }
+            conditions.Add(new(IntentKeys.Rollouts + service.Name, rollout.Revision));
             writes.Add(new(IntentKeys.Rollouts + service.Name, record.ToByteArray()));
         }
         return new(conditions, writes);
     }
 
-    /// <summary>Why a reverted service can't get the count of <paramref name="next"/>; null if it can, or is not reverted.</summary>
-    public static string? FindScaleRefusal(ServiceVersions present, ListedService next)
+    /// <summary>Whether a scale changes the version that a service has gone back to, or may go back to, even if its list has that count.</summary>
+    public static bool NeedsCount(IntentSnapshot intent, ListedService scaled)
     {
-        if (
-            present is not { Record: { } record, Effective.Statement.Program: var running }
-            || !IsStatementReverted(record)
-        )
-            return null;
-        // The checks for a second writer see the list's statement, whose storage may differ from what runs.
-        var mayAddWriter = running.HasStorage && !next.Statement.IsSingle;
-        return mayAddWriter || running.IsExclusive
-            ? $"The last update of {HordeNames.LocalOf(next.Name)} was reverted, so it does not run as its list says; nothing was changed. "
+        if (intent.Rollouts.GetValueOrDefault(scaled.Name)?.Record is not { } record)
+            return false;
+        var back =
+            IsStatementReverted(record) ? record.Effective
+            : record.IsGuarded ? record.Previous
+            : null;
+        return back is not null && !(back.HasCount && scaled.Statement.Count == new Count.Number(back.Count));
+    }
+
+    /// <summary>The version that a scale leaves running; null if that is the one of the list.</summary>
+    public static ListedService? FindScaledRevert(ServiceVersions present, ListedService next) =>
+        present is { Record: { } record, Effective: { } running }
+        && IsStatementReverted(record)
+        && next.Statement.Count is Count.Number count
+            ? running.WithCount(count.Value)
+            : null;
+
+    /// <summary>Why a reverted service can't get the count of <paramref name="next"/>; null if it can, or is not reverted.</summary>
+    /// <remarks>The checks for a second writer see the list's statement, whose storage may differ from what runs.</remarks>
+    public static string? FindScaleRefusal(ServiceVersions present, ListedService next) =>
+        present is { Record: { } record, Effective: { } running }
+        && IsStatementReverted(record)
+        && !(next.Statement.Count is Count.Number count && running.TakesCount(count.Value))
+            ? $"The last update of {HordeNames.LocalOf(next.Name)} was reverted, and the version that runs can't have this count; nothing was changed. "
                 + $"First apply a corrected list, or run 'crux rollback {HordeNames.LocalOf(next.List)}'."
             : null;
-    }
 
     // After a reverted build, 'crux scale' names the build that runs, so its list asks for nothing new.
     private static bool IsStatementReverted(RolloutRecord record) =>
         record is { Overruled: true, Refusal: "", Requested.Artifact: "" };
-
-    // Returns the writes of the documents that the record now needs, and that a later list would take along.
-    private static IEnumerable<InfoWrite> PlaceAsListed(RolloutRecord record, ListedService service)
-    {
-        record.Effective?.Placement = record.Requested.Clone();
-        record.Previous?.Placement = record.Requested.Clone();
-        Document?[] documents = [service.Sources.List, service.Sources.Networks];
-        return documents.OfType<Document>().Select(it => new InfoWrite(IntentKeys.Documents + it.Hash, it.Bytes));
-    }
 }

@@ -21,6 +21,9 @@ public static class RolloutRecords
         /// <summary>Whether new instances go on trial wave by wave, and a failure reverts.</summary>
         public bool IsGuarded => record is { Current.Phase: RolloutPhase.Rolling, Previous: not null };
 
+        /// <summary>Whether it has failed and is not reverted, because the new image has written to its storage.</summary>
+        public bool IsHalted => record is { IsGuarded: true, Paused: true, Current.Reason.Length: > 0 };
+
         /// <summary>Whether the target reads other manifest values or secrets than the way back.</summary>
         public bool ChangesManifests =>
             record is { Target: { } target, Previous: { } previous } && HasOtherManifests(previous, target);
@@ -81,6 +84,27 @@ public static class RolloutRecords
             );
         }
 
+        /// <summary>Keeps the new version where it runs, and gives it no further instance. It also ends a revert that has begun.</summary>
+        public void Halt(RolloutFailure failure)
+        {
+            // What the revert has taken back already stays so.
+            if (record.IsBackwards)
+                record.Wave = 0;
+            record.Overruled = false;
+            record.Paused = true;
+            record.Current.Phase = RolloutPhase.Rolling;
+            record.Current.Reason = failure.Reason;
+            record.Current.FailedId = failure.Id;
+            record.Current.FailedNode = failure.Node;
+        }
+
+        /// <summary>Lets the older image start on whatever the new one has left.</summary>
+        public void ForgetWriters()
+        {
+            record.Writers.Clear();
+            record.WritersReplace = "";
+        }
+
         /// <summary>Carries out a <see cref="ControlRequest"/>, or returns why it can't be.</summary>
         public string? Control(ControlRequest request)
         {
@@ -91,10 +115,14 @@ public static class RolloutRecords
                 case "revert" when record.Previous is null:
                     return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to VERSION'.";
                 case "revert":
+                    if (request.OlderImage)
+                        record.ForgetWriters();
                     if (!record.IsBackwards)
                         record.Revert(new RolloutFailure(OperatorsReason));
                     return null;
                 case "pause" or "resume" or "promote" when record.IsGuarded:
+                    if (request.Action != "pause")
+                        ForgetFailure(record.Current);
                     (record.Paused, record.Wave) = (
                         request.Action == "pause",
                         record.Wave + (request.Action == "promote" ? 1 : 0)
@@ -104,6 +132,13 @@ public static class RolloutRecords
                     return $"{request.Service} has no update to {request.Action}. See 'crux update status {request.Service}'.";
             }
         }
+    }
+
+    private static void ForgetFailure(RolloutSummary rollout)
+    {
+        rollout.Reason = "";
+        rollout.FailedId = "";
+        rollout.FailedNode = "";
     }
 
     // Only a promotion concerns one wave. A pause or a revert must not fail because the rollout has moved on.

@@ -24,6 +24,11 @@ public sealed record ServiceVersions(
     /// <summary>The versions that may be started.</summary>
     public IEnumerable<ListedService> Runnable => new[] { Effective, Previous }.OfType<ListedService>();
 
+    /// <summary>Whether a revert would start an older image on storage that a newer one has had to itself.</summary>
+    public bool RevertsToOlderImage =>
+        this is { Record: { IsBackwards: false } record, Effective: { } effective, Previous: { } previous }
+        && (record.IsUnderWay ? record.Writers.Count > 0 : UnsharedStorage.PassesToOtherImage(effective, previous));
+
     /// <summary>Whether proctor has yet to take the request into the record.</summary>
     public bool HasRequest =>
         Record is null ? Effective is { IsJob: false } : !Record.Requested.Equals(Requested.Sources.ToRelease());

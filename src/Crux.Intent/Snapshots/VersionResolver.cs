@@ -59,9 +59,9 @@ public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures
             Find(requested, release.Manifest),
             release.Shared.Select(hash => Find(requested, hash))
         );
-        return Resolve(requested, release.Placement) is { Problem: null } placement
-            ? service?.PlacedAs(placement)
-            : service;
+        if (Resolve(requested, release.Placement) is { Problem: null } placement)
+            service = service?.PlacedAs(placement);
+        return release.HasCount ? service?.WithCount(release.Count) : service;
     }
 
     private static ListedService? Usable(ListedService? service) => service is { Problem: null } ? service : null;

@@ -1,4 +1,3 @@
-using Crux.Intent.History;
 using Crux.Operations.Lists;
 using Crux.Operations.Services;
 using Crux.Placement;
@@ -48,19 +47,6 @@ public static class ListHistories
             ExitCode.No,
             $"The list '{list}' has no revision {number}. It keeps {string.Join(", ", revisions.Select(it => it.Entry.Number))}; see 'crux history {list}'."
         );
-
-    /// <summary>The last revision that has not failed, before the last change other than scaling; null if there is none.</summary>
-    internal static Revision? FindWayBack(List<Revision> revisions)
-    {
-        var changed = Enumerable
-            .Range(1, Math.Max(0, revisions.Count - 1))
-            .LastOrDefault(index => IsChange(revisions[index - 1], revisions[index]));
-        return revisions.Take(changed).LastOrDefault(revision => !revision.Entry.Failed);
-
-        static bool IsChange(Revision earlier, Revision later) =>
-            later.Entry.Cause != RevisionCauses.Scale
-            && later.ListChangesSince(earlier).Count + later.ListSettingsSince(earlier).Count > 0;
-    }
 
     private static RevisionJson Describe(List<Revision> revisions, Revision revision)
     {

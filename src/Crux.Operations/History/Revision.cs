@@ -37,7 +37,20 @@ internal sealed class Revision
     public ListBody Body => field ??= ReadBody();
 
     /// <summary>By service, its statement as <c>crux plan</c> compares it.</summary>
-    private Dictionary<string, List<string>> Lines => field ??= ReadLines();
+    private Dictionary<string, List<string>> Lines => field ??= LinesOf(Body);
+
+    /// <inheritdoc cref="Lines"/>
+    public static Dictionary<string, List<string>> LinesOf(ListBody body)
+    {
+        var list = AppliedList.Of(body);
+        var lines = list.Services.ToDictionary(
+            service => HordeNames.LocalOf(service.Name),
+            service => service.Lines.ToList()
+        );
+        if (list.Ingress is { } ingress)
+            lines.TryAdd("ingress", [.. ingress.Lines]);
+        return lines;
+    }
 
     public List<RevisionImageJson> ListImages()
     {
@@ -53,15 +66,6 @@ internal sealed class Revision
             group service.Name by (Image: wanted?.Name ?? artifact.Instance, Digest: digest, artifact.Checksum);
         return [.. uses.Select(it => new RevisionImageJson(it.Key.Image, it.Key.Digest, it.Key.Checksum, [.. it]))];
     }
-
-    /// <summary>The <c>once</c> jobs that had succeeded when it was replaced, without the horde.</summary>
-    public List<string> ListFinishedJobs() =>
-        [
-            .. HistoryBook
-                .OnceJobsOf(AppliedList.Of(Body).Services)
-                .Where((_, index) => Entry.FinishedJobs.ElementAtOrDefault(index))
-                .Select(job => HordeNames.LocalOf(job.Name)),
-        ];
 
     /// <param name="earlier">Null before the first.</param>
     public List<RevisionChangeJson> ListChangesSince(Revision? earlier)
@@ -102,17 +106,5 @@ internal sealed class Revision
         foreach (var artifact in Artifacts.Select(RevisionDocuments.ArtifactOf).OfType<ListArtifact>())
             AppliedBody.SetArtifact(body, artifact);
         return body;
-    }
-
-    private Dictionary<string, List<string>> ReadLines()
-    {
-        var list = AppliedList.Of(Body);
-        var lines = list.Services.ToDictionary(
-            service => HordeNames.LocalOf(service.Name),
-            service => service.Lines.ToList()
-        );
-        if (list.Ingress is { } ingress)
-            lines.TryAdd("ingress", [.. ingress.Lines]);
-        return lines;
     }
 }

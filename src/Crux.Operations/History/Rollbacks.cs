@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Crux.Compose;
+using Crux.Intent.History;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Operations.Lists;
@@ -72,8 +72,11 @@ public static class Rollbacks
     {
         var (list, revisions) = await ListHistories.ReadAsync(client, request.List, cancellationToken);
         var listRevision = request.Terms.Conditions.Demand(list.Name, body: null, list);
-        var target = Choose(list.Name, revisions, request.To);
-        var body = target.Body.Clone();
+        var wayBack = new WayBack(revisions);
+        var target = request.To is { } number
+            ? DemandDeploy(list.Name, ListHistories.Find(list.Name, revisions, number), wayBack)
+            : wayBack.FindDefault() ?? throw NoWayBack(list.Name, revisions);
+        var (body, sources) = wayBack.Unscale(target);
         if (body.Name != list.Name || body.Horde != client.Node.Horde)
             throw new Failure(
                 ExitCode.Refused,
@@ -82,7 +85,13 @@ public static class Rollbacks
 
         using var signer = await ManifestSigner.OpenAsync(client.Node, keyPath, cancellationToken);
         if (keyPath is not null)
-            await DemandVerifiedAsync(client.Node, target, signer, keyPath, cancellationToken);
+        {
+            var proof = await RevisionProof.OpenAsync(client.Node, keyPath, former: null, cancellationToken);
+            var review = $"crux rollback {list.Name} --to {target.Entry.Number} --dry-run";
+            proof.Demand(target, target.Manifests, review);
+            sources.ForEach(source => proof.Demand(source, manifests: [], review));
+        }
+        var notes = wayBack.KeepCounts(body);
 
         // A service that is replaced gets today's network defaults, as in any apply.
         var khan = KhanList.Read(body.Source);
@@ -114,21 +123,31 @@ public static class Rollbacks
         {
             Manifests = updates,
             RollbackTo = target.Entry.Number,
-            FinishedJobs = target.ListFinishedJobs(),
+            Notes = notes,
         };
         return (draft, listRevision);
     }
 
-    private static Revision Choose(string list, List<Revision> revisions, long? number) =>
-        number is not null
-            ? ListHistories.Find(list, revisions, number.Value)
-            : ListHistories.FindWayBack(revisions)
-                ?? throw new Failure(
-                    ExitCode.No,
-                    revisions.Count == 1
-                        ? $"The list '{list}' has no earlier revision; nothing was changed. See 'crux history {list}'."
-                        : $"The earlier revisions of '{list}' have failed, or differ only in a count; nothing was changed. Name one of 'crux history {list}' with --to."
-                );
+    private static Revision DemandDeploy(string list, Revision named, WayBack wayBack)
+    {
+        if (named.Entry.Cause != RevisionCauses.Scale)
+            return named;
+        var advice = wayBack.FindDeployBefore(named) is { } deploy
+            ? $"Use --to {deploy.Entry.Number}, which has the rest of it, and 'crux scale' for the count."
+            : $"See 'crux history {list}'.";
+        throw new Failure(
+            ExitCode.No,
+            $"Revision {named.Entry.Number} is a scale, which is no revision to go back to; nothing was changed. {advice}"
+        );
+    }
+
+    private static Failure NoWayBack(string list, List<Revision> revisions) =>
+        new(
+            ExitCode.No,
+            revisions.Count == 1
+                ? $"The list '{list}' has no earlier revision; nothing was changed. See 'crux history {list}'."
+                : $"The earlier revisions of '{list}' have failed, or differ only in a count; nothing was changed. Name one of 'crux history {list}' with --to."
+        );
 
     private static ManifestUpdate Restore(
         PresentManifest present,
@@ -148,43 +167,13 @@ public static class Rollbacks
             : unchanged;
     }
 
-    // Otherwise a node could make up a revision, and have this key sign it.
-    private static async Task DemandVerifiedAsync(
-        NodeConnection node,
-        Revision target,
-        ManifestSigner signer,
-        string keyPath,
-        CancellationToken cancellationToken
-    )
-    {
-        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
-        var signatures = new Signatures(
-            $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}",
-            key => SignerRoles.Prove(scrutiny, keyPath, node.Believed, key, "applied this revision"),
-            node.Hordes
-        );
-        var problems = target
-            .Artifacts.Select(signatures.CheckArtifact)
-            .Concat(target.Manifests.Select(it => signer.FindProblem(it.Key, it.Value)))
-            .Prepend(signatures.CheckList(target.List!.List));
-        if (problems.FirstOrDefault(it => it is not null) is not { } problem)
-            return;
-        var documents = target
-            .Artifacts.Prepend(target.List)
-            .Select(it => it.Raw)
-            .Concat(target.Manifests.Values.Select(it => it.Raw));
-        var number = target.Entry.Number;
-        new Doubt(
-            $"revision {number} can't be verified, because {problem}. Review it with 'crux rollback {target.Body.Name} --to {number} --dry-run' on a node that you trust.",
-            Id128.Read(SHA256.HashData([.. documents.SelectMany(raw => raw.ToArray())]))
-        ).Raise(node.Believed);
-    }
-
     private static void WarnOfLimits(Session session, ListDraft draft)
     {
         session.Warn(
             "Data does not go back: volumes stay as they are, and so does what finished jobs such as migrations have done."
         );
+        foreach (var note in draft.Notes)
+            session.Warn(note);
         var secrets = draft
             .ListSettings()
             .Where(it => it.Kind == "secret" && !ServiceSecret.IsShipped(it.Key))
@@ -195,7 +184,7 @@ public static class Rollbacks
             var more = secrets.Count > MaxSecretsNamed ? $" and {secrets.Count - MaxSecretsNamed} more" : "";
             session.Warn(
                 $"These secrets go back: {string.Join(", ", secrets.Take(MaxSecretsNamed))}{more}. "
-                    + "A password that a database has stored does not. --keep-secrets keeps the present ones."
+                    + "A password that a database has stored does not."
             );
         }
         var followers = KhanList

@@ -58,26 +58,40 @@ public static class HordeOperators
 
     public static async Task<Outcome<HordeChangeJson>> RemoveAsync(
         Session session,
-        GrantHolder holder,
+        GrantRemoval request,
         CancellationToken cancellationToken
     )
     {
         var client = await HordeClient.OpenAsync(session, cancellationToken);
-        var record = RecordOf(client, holder);
-        var stored = client.Book.Find(record)
-            ?? throw new Failure(
+        var record = RecordOf(client, request.Holder);
+        var name = record.Grant.Name;
+        var stored = client.Book.Find(record);
+        // The lists of an operator who was removed earlier can still be taken over.
+        if (stored is null && !request.TakesOver)
+            throw new Failure(
                 ExitCode.No,
-                $"'{record.Grant.Name}' was given no role in {PlaceOf(record)}. See 'crux horde operator list'."
+                $"'{name}' was given no role in {PlaceOf(record)}. See 'crux horde operator list'."
             );
-        var answer = client.Answer(
-            record.Horde,
-            $"'{record.Grant.Name}' has no role in {PlaceOf(record)} any more.",
-            await client.ChangeAsync(new(stored.Record) { Delete = true })
-        );
-        if (stored.Record.Grant.Role != "view")
-            session.Warn(
-                "What this operator signed no longer counts, though running instances continue. See 'crux lists', 'crux muster' and 'crux horde peer list'."
+        // Only a verified grant says whose documents may be signed again.
+        var grant = stored is not null && request.TakesOver ? await TryVerifyAsync(client, stored) : stored?.Record.Grant;
+        var answer = stored is null
+            ? new HordeChangeJson(record.Horde, File: null)
+            : client.Answer(
+                record.Horde,
+                $"'{name}' has no role in {PlaceOf(record)} any more.",
+                await client.ChangeAsync(new(stored.Record) { Delete = true })
             );
+        var lists = new OrphanedLists(session, name, grant?.Key);
+        if (request.TakesOver)
+        {
+            var problem = await lists.TakeOverAsync(cancellationToken);
+            return new(answer, problem is null ? ExitCode.Ok : ExitCode.No, problem);
+        }
+        if (grant!.Role == "view")
+            return answer;
+        session.Warn("What this operator signed no longer counts. See 'crux muster' and 'crux horde peer list'.");
+        var place = request.Holder.IsOfAllHordes ? "--all-hordes" : $"--horde {record.Horde}";
+        await lists.NameAsync($"crux horde operator remove {name} {place} --take-over", cancellationToken);
         return answer;
     }
 
@@ -96,6 +110,19 @@ public static class HordeOperators
         var answer = new GrantsJson(grants);
         client.Listing.Warnings.ToList().ForEach(session.Warn);
         return answer;
+    }
+
+    // The removal takes effect even if it can't be.
+    private static async Task<Grant?> TryVerifyAsync(HordeClient client, HordeDocument stored)
+    {
+        try
+        {
+            return (await client.EditAsync(stored)).Grant;
+        }
+        catch (Failure)
+        {
+            return null;
+        }
     }
 
     private static HordeRecord RecordOf(HordeClient client, GrantHolder holder) =>

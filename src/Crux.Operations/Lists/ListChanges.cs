@@ -157,6 +157,7 @@ public static class ListChanges
             Scaled = draft.Scaled,
             RollbackTo = draft.RollbackTo,
             Only = { draft.Only },
+            TakesOver = draft.TakesOver,
         };
         foreach (var update in draft.Manifests)
         {

@@ -22,8 +22,11 @@ public sealed record ListDraft(ListBody Body)
     /// <summary>The service whose count is all that it changes; empty for none.</summary>
     internal string Scaled { get; init; } = "";
 
-    /// <summary>The <c>once</c> jobs that a rollback does not run again.</summary>
-    internal IReadOnlyCollection<string> FinishedJobs { get; init; } = [];
+    /// <summary>Whether it only gives the list and its manifests another signer.</summary>
+    internal bool TakesOver { get; init; }
+
+    /// <summary>What the operator should know of how it was made, in sentences.</summary>
+    internal IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>What proctor would do with it.</summary>
     internal async Task<PreviewReply> PreviewAsync(PlacementClient client, CancellationToken cancellationToken)
@@ -32,25 +35,11 @@ public sealed record ListDraft(ListBody Body)
         {
             List = Body,
             ListManifests = { Manifests.Where(it => it.Next is not null).Select(it => it.Document) },
+            Scaled = Scaled,
+            Only = { Only },
+            RollbackTo = RollbackTo,
         };
-        var preview = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
-
-        // Proctor previews a whole apply, which would also retry what has failed in the other services, and run changed jobs.
-        foreach (
-            var other in preview.Services.Where(it => IsLeftAlone(it.Name) && !it.Before.Equals(it.After)).ToList()
-        )
-            preview.Services.Remove(other);
-        foreach (var other in preview.Objections.Where(it => it.Service.Length > 0 && IsLeftAlone(it.Service)).ToList())
-            preview.Objections.Remove(other);
-        foreach (var job in preview.Services.Where(it => FinishedJobs.Contains(it.Name)))
-        {
-            job.Steps.Clear();
-            job.Totals.Clear();
-            job.Unplaced = 0;
-        }
-        return preview;
-
-        bool IsLeftAlone(string service) => Only.Count > 0 && !Only.Contains(service);
+        return await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
     }
 
     /// <summary>The settings and secrets that it changes.</summary>

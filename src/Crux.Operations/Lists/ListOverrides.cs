@@ -6,6 +6,12 @@ namespace Crux.Operations.Lists;
 /// <summary>Which kinds of <see cref="Objection"/> to a list the operator overrides.</summary>
 public sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphans = false, bool Pull = false)
 {
+    public bool OlderImage { get; init; }
+
+    public bool OldSecrets { get; init; }
+
+    public bool Reopen { get; init; }
+
     /// <summary>As the node and its objections name them.</summary>
     public IEnumerable<string> Flags
     {
@@ -17,6 +23,12 @@ public sealed record ListOverrides(bool SwitchVolumes = false, bool RemoveOrphan
                 yield return Objection.RemoveOrphans;
             if (Pull)
                 yield return Objection.Pull;
+            if (OlderImage)
+                yield return Objection.OlderImage;
+            if (OldSecrets)
+                yield return Objection.OldSecrets;
+            if (Reopen)
+                yield return Objection.Reopen;
         }
     }
 

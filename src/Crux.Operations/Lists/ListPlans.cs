@@ -45,7 +45,7 @@ public static class ListPlans
     {
         await SharedAddressCheck.DemandFreeAsync(client.Session, KhanList.Read(draft.Body.Source), cancellationToken);
         var preview = await draft.PreviewAsync(client, cancellationToken);
-        var judged = Judge(client.Session, preview, overrides, planId);
+        var judged = Judge(client.Session, preview, overrides, planId, draft.RollbackTo > 0 ? "rollback" : "apply");
         return judged with { Value = judged.Value with { Settings = draft.ListSettings() } };
     }
 
@@ -95,7 +95,7 @@ public static class ListPlans
     }
 
     /// <summary>Warns of what would keep the previewed change from succeeding. If there is any such thing, the answer is no.</summary>
-    public static Outcome<ListPlan> Judge(Session session, PreviewReply reply, ListOverrides overrides, string? planId)
+    public static Outcome<ListPlan> Judge(Session session, PreviewReply reply, ListOverrides overrides, string? planId, string command = "apply")
     {
         var objections = overrides.FindStanding(reply);
         foreach (var warning in reply.Warnings.Concat(reply.CopyWarnings))
@@ -105,7 +105,7 @@ public static class ListPlans
         if (reply.Stops.Count > 0)
             session.Warn($"'crux apply' needs --allow-stop, because this stops {StopText.Describe(reply.Stops)}");
         foreach (var objection in objections)
-            session.Warn($"'crux apply' would refuse this. {objection.Text}");
+            session.Warn($"'crux {command}' would refuse this. {objection.Text}");
         var isDenied = VerdictJson.Of(reply.Admission) is { Admitted: false };
         var isRefused = reply.Stops.Count > 0 || objections.Count > 0 || isDenied;
         var code = isRefused || reply.Services.Any(service => service.Unplaced > 0) ? ExitCode.No : ExitCode.Ok;

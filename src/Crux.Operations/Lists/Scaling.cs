@@ -21,7 +21,7 @@ public static class Scaling
     {
         var client = new PlacementClient(session);
         var (list, body, preview) = await PrepareAsync(client, request, cancellationToken);
-        return ListPlans.Judge(session, preview, request.Terms.Overrides, ListConditions.PlanIdOf(body, list));
+        return ListPlans.Judge(session, preview, request.Terms.Overrides, ListConditions.PlanIdOf(body, list), "scale");
     }
 
     public static async Task<Outcome<ChangeResult>> ScaleAsync(
@@ -64,27 +64,36 @@ public static class Scaling
     }
 
     /// <exception cref="Failure">The statement takes no fixed count.</exception>
-    public static string Rewrite(string text, string name, int count)
+    public static string Rewrite(string text, string name, int count) =>
+        TryRewrite(text, name, count)
+        ?? throw new Failure(
+            ExitCode.No,
+            $"{name} can't be scaled: {FindObstacle(Find(text, name)) ?? "its list is not valid with this count. Edit it, and see 'crux plan'"}."
+        );
+
+    /// <summary>Null if the statement does not take this count.</summary>
+    internal static string? TryRewrite(string text, string name, int count)
     {
         var service = Find(text, name);
-        var obstacle = service switch
+        if (FindObstacle(service) is not null)
+            return null;
+        var edited = KhanEditor.SetCount(text, service!, count);
+        var hasCount =
+            Find(edited, name) is { Count: Count.Number number, Min: 0, Max: KhanList.MaxCount }
+            && number.Value == count;
+        return hasCount ? edited : null;
+    }
+
+    private static string? FindObstacle(Service? service) =>
+        service switch
         {
             null => "the list can't be read",
             { On: not null } => "it runs on each node of a set. Change the set in its list",
             { Program.Beside: { } main } => $"it runs beside {main}. Scale that",
-            _ when ReadsManifest(service.Count) => $"its count comes from its manifest. Use 'crux manifest set {name}'",
+            _ when ReadsManifest(service.Count) =>
+                $"its count comes from its manifest. Use 'crux manifest set {service.Name}'",
             _ => null,
         };
-        var edited = obstacle is null ? KhanEditor.SetCount(text, service!, count) : "";
-        return
-            Find(edited, name) is { Count: Count.Number number, Min: 0, Max: KhanList.MaxCount }
-            && number.Value == count
-            ? edited
-            : throw new Failure(
-                ExitCode.No,
-                $"{name} can't be scaled: {obstacle ?? "its list is not valid with this count. Edit it, and see 'crux plan'"}."
-            );
-    }
 
     private static async Task<(ListState List, ListBody Body, PreviewReply Preview)> PrepareAsync(
         PlacementClient client,
@@ -102,14 +111,14 @@ public static class Scaling
         WarnOfLoad(client.Session, before!, wanted);
         await KeepVersionsAsync(client, body, list, keyPath, cancellationToken);
         terms.Conditions.Demand(list.Name, body, list);
-        var preview = await client.Calls.PreviewAsync(new() { List = body }, client.Options(cancellationToken));
-        // The preview is that of an apply, which would also finish or retry the rollouts of the other services.
-        foreach (var other in preview.Services.Where(it => it.Name != service && IsReplaced(it)).ToList())
-            preview.Services.Remove(other);
-        foreach (var other in preview.Objections.Where(it => it.Service != service).ToList())
-            preview.Objections.Remove(other);
-        if (preview.Services.FirstOrDefault(IsReplaced) is { } own)
-            await ExplainReplacementAsync(client, own, list.Name, cancellationToken);
+        var preview = await new ListDraft(body) { Scaled = service }.PreviewAsync(client, cancellationToken);
+        // A rollout that is under way goes on with the new count, and one that was reverted stays so. A refused one would begin again.
+        if (preview.Services.Any(it => it.Name == service && it.Totals.ContainsKey(Replace)))
+            throw new Failure(
+                ExitCode.No,
+                $"Scaling would also replace the instances of {service}, which differ from the list '{list.Name}'; "
+                    + $"nothing was changed. Apply a corrected list, or run 'crux rollback {list.Name}'. See 'crux update status {service}'."
+            );
         return (list, body, preview);
     }
 
@@ -177,38 +186,5 @@ public static class Scaling
                 );
             AppliedBody.SetArtifact(body, ListFormat.ArtifactOf(record));
         }
-    }
-
-    private static bool IsReplaced(ServiceChange change) => change.Totals.GetValueOrDefault(Replace) > 0;
-
-    // A rollout that is under way goes on with the new count, and one that was reverted stays so. A refused one would begin again.
-    private static async Task ExplainReplacementAsync(
-        PlacementClient client,
-        ServiceChange change,
-        string list,
-        CancellationToken cancellationToken
-    )
-    {
-        var service = change.Name;
-        var state = await client.GetStateAsync(new() { Service = service, OmitInstances = true }, cancellationToken);
-        var phase = state.Services is [{ RefusedChange: "" } found] ? found.Rollout?.Summary.Phase : null;
-        if (phase == RolloutPhase.Rolling)
-            return;
-        if (phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
-        {
-            // Only the statement's first line, which has the count, takes effect.
-            string[] lines = [.. change.After.Take(1), .. change.Before.Skip(1)];
-            change.After.Clear();
-            change.After.AddRange(lines);
-            change.Totals.Remove(Replace);
-            foreach (var step in change.Steps.Where(step => step.Action == Replace).ToList())
-                change.Steps.Remove(step);
-            return;
-        }
-        throw new Failure(
-            ExitCode.No,
-            $"Scaling would also replace the instances of {service}, which differ from the list '{list}'; "
-                + $"nothing was changed. Apply a corrected list, or run 'crux rollback {list}'. See 'crux update status {service}'."
-        );
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Crux.Intent;
 using Crux.Placement;
 using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 using Grpc.Core;
 
 namespace Crux.Operations.Services;
@@ -68,6 +69,8 @@ public static class RolloutText
             yield return $"  {"reason", -12}{summary.Reason}";
         if (rollout.WaitsFor.Length > 0)
             yield return $"  {"now", -12}{rollout.WaitsFor}";
+        if (rollout.KeepsImage)
+            yield return $"  {"next", -12}{RolloutStates.WaysOn(service.Name, rollout.State)}";
     }
 
     /// <summary>The end of the log of the instance that has failed a rollout.</summary>

@@ -98,9 +98,14 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
     private static bool WaitsForCount(ServiceState service) => service.Rollout.WaitsFor == RolloutStates.WaitsForCount;
 
     private static string? FindStall(ServiceState service) =>
-        service.Rollout is { State: RolloutStates.Stalled } rollout
-            ? $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'."
-            : null;
+        service.Rollout switch
+        {
+            { KeepsImage: true } kept =>
+                $"{RolloutStates.DescribeHalt(service.Name, kept)} {RolloutStates.WaysOn(service.Name, kept.State)}",
+            { State: RolloutStates.Stalled } rollout =>
+                $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
+            _ => null,
+        };
 
     // The operator may have removed its cause since, so only the next start tells.
     private WaitVerdict ForgiveEarlierCrash(WaitVerdict verdict, PlacementState state)

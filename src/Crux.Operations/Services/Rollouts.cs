@@ -73,6 +73,7 @@ public static class Rollouts
                 Service = name,
                 Action = action,
                 IfState = ifState,
+                OlderImage = request.OlderImage,
             },
             client.Options(cancellationToken)
         );

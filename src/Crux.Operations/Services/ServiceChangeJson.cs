@@ -23,6 +23,6 @@ public sealed record ServiceChangeJson(
             change.Unplaced,
             RuleEffectJson.Of(change.Rules),
             new(change.Totals, StringComparer.Ordinal),
-            [.. change.Steps.Select(step => new PlanStepJson(step.Action, step.Index, step.From, step.To))]
+            [.. change.Steps.Select(step => new PlanStepJson(step.Action, step.Index, step.From, step.To, step.After))]
         );
 }

@@ -48,21 +48,39 @@ public static class OperatorChange
         var (sequence, upheld) = await GiveAsync(node, session.KeyPath, claimed, after, cancellationToken, file);
         var answer = new ChangedRoster(new OperatorChangeJson(sequence, name, role.ToString().ToLowerInvariant(), made, upheld), after, node.Spread);
         file.IsTold();
-        return answer;
+        // A lower role or a new key leaves the same lists behind as a removal.
+        if (roster.Operators.FirstOrDefault(it => it.Name == name) is not { Role: >= OperatorRole.Operate } before
+            || after.Find(before.Key)?.Role >= OperatorRole.Operate)
+            return answer;
+        var lists = new OrphanedLists(session, name, before.Key.ToString());
+        await lists.NameAsync(takeOver: null, cancellationToken);
+        return answer with { Change = answer.Change with { UnsignedLists = lists.Left } };
     }
 
-    public static async Task<Outcome<ChangedRoster>> RemoveAsync(Session session, string name, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangedRoster>> RemoveAsync(Session session, OperatorRemoval request, CancellationToken cancellationToken)
     {
         var node = session.Node;
+        var (name, takesOver) = request;
         var claimed = await node.GetAuthorityAsync(cancellationToken);
         var roster = claimed.ProveRoster();
-        if (roster.Operators.All(it => it.Name != name))
+        var removed = roster.Operators.FirstOrDefault(it => it.Name == name);
+        if (removed is null && !takesOver)
             throw new Failure(ExitCode.Refused, $"There is no operator '{name}'. See 'crux operator list'.");
-        var after = roster.Without(name);
-        var (sequence, upheld) = await GiveAsync(node, session.KeyPath, claimed, after, cancellationToken);
-        var answer = new ChangedRoster(new OperatorChangeJson(sequence, name, null, null, upheld), after, node.Spread);
-        session.Warn($"The earlier orders of {name} stay in effect: see 'crux audit'. Undo unwanted ones with 'crux trust' and 'crux node'.");
-        return answer;
+        // The lists of an operator who was removed earlier can still be taken over.
+        var answer = new ChangedRoster(new OperatorChangeJson(0, name, null, null, 0), roster, "no operator had that name");
+        if (removed is not null)
+        {
+            var after = roster.Without(name);
+            var (sequence, upheld) = await GiveAsync(node, session.KeyPath, claimed, after, cancellationToken);
+            answer = new ChangedRoster(new OperatorChangeJson(sequence, name, null, null, upheld), after, node.Spread);
+            session.Warn($"The earlier orders of {name} stay in effect: see 'crux audit'. Undo unwanted ones with 'crux trust' and 'crux node'.");
+        }
+        var lists = new OrphanedLists(session, name, removed?.Key.ToString());
+        var problem = takesOver ? await lists.TakeOverAsync(cancellationToken) : null;
+        if (!takesOver && removed!.Role >= OperatorRole.Operate)
+            await lists.NameAsync($"crux operator remove {name} --take-over", cancellationToken);
+        var change = answer.Change with { UnsignedLists = lists.Left, TakenOver = lists.TakenOver };
+        return new(answer with { Change = change }, problem is null ? ExitCode.Ok : ExitCode.No, problem);
     }
 
     // First what is to stand, then whose word counts: in between nobody lacks either.

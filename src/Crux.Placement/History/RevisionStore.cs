@@ -104,16 +104,26 @@ public sealed class RevisionStore(IGroupInfo info)
 
     /// <summary>Deletes the documents that a list's history does not name, and releases their files.</summary>
     /// <remarks>It is safe at any time, and never throws for a fault of the store: the list's next change catches up.</remarks>
-    public async Task SweepAsync(string list, DateTimeOffset now)
+    /// <returns>The services whose manifests were among those documents.</returns>
+    public async Task<HashSet<string>> SweepAsync(string list, DateTimeOffset now)
     {
+        HashSet<string> services = [];
         try
         {
             var history = await info.GetAsync(IntentKeys.Histories + list, CancellationToken.None);
             var revisions = HistoryBook.Parse(history?.Value ?? default);
             // What a later release has written may need anything.
             if (history is not null && revisions.Count == 0)
-                return;
-            var writes = FindSurplus(list, revisions, await ListAsync(list, CancellationToken.None), now);
+                return services;
+            var entries = await ListAsync(list, CancellationToken.None);
+            var writes = FindSurplus(list, revisions, entries, now).ToList();
+            services.UnionWith(
+                entries
+                    .IntersectBy(writes.Select(write => write.Key), entry => entry.Key)
+                    .Where(entry => entry.Key.StartsWith(HistoryKeys.Manifests, StringComparison.Ordinal))
+                    .Select(entry => new Document(entry.Value).Manifest?.App)
+                    .OfType<string>()
+            );
             // The lock fails an apply that has staged one of these.
             foreach (var chunk in InfoChunks.Of(writes))
             {
@@ -128,23 +138,26 @@ public sealed class RevisionStore(IGroupInfo info)
         {
             // They stay until then.
         }
+        return services;
     }
 
     /// <summary>The same for each list that has documents and no history, because it was deleted or never committed.</summary>
-    public async Task SweepDeletedAsync(DateTimeOffset now)
+    public async Task<HashSet<string>> SweepDeletedAsync(DateTimeOffset now)
     {
+        HashSet<string> services = [];
         try
         {
             var histories = (await info.ListAsync(IntentKeys.Histories, CancellationToken.None)).Entries;
             var contents = (await info.ListAsync(HistoryKeys.Contents, CancellationToken.None)).Entries;
             var lists = contents.Select(entry => entry.Key[HistoryKeys.Contents.Length..].Split('/')[0]);
             foreach (var list in lists.Except(histories.Select(entry => entry.Key[IntentKeys.Histories.Length..])))
-                await SweepAsync(list, now);
+                services.UnionWith(await SweepAsync(list, now));
         }
         catch (RpcException)
         {
             // The next deletion of any list catches up.
         }
+        return services;
     }
 
     // The contents go last, so that an interrupted sweep still knows which files to release.

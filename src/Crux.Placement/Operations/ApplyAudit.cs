@@ -11,7 +11,10 @@ public static class ApplyAudit
     /// <param name="list">Without the horde.</param>
     public static string Describe(ApplyRequest request, string list)
     {
-        var command = request.RollbackTo > 0 ? $"rollback {list} --to {request.RollbackTo}" : $"apply {list}";
+        var command =
+            request.RollbackTo > 0 ? $"rollback {list} --to {request.RollbackTo}"
+            : request.TakesOver ? $"take over {list}"
+            : $"apply {list}";
         var only = string.Concat(request.Only.Select(service => $" --only {service}"));
         return $"{command}{only}{(request.AllowStop ? " --allow-stop" : "")}";
     }

@@ -87,6 +87,7 @@ internal sealed class HistoryHandler(NodeContext node, RevisionStore store, Proc
 
     private static string CauseOf(ApplyRequest request) =>
         request.RollbackTo > 0 ? RevisionCauses.Rollback
+        : request.TakesOver ? RevisionCauses.TakeOver
         : request.Scaled.Length > 0 ? RevisionCauses.Scale
         : RevisionCauses.Apply;
 
@@ -105,7 +106,7 @@ internal sealed class HistoryHandler(NodeContext node, RevisionStore store, Proc
             ?? throw CallFault.Refused(
                 $"The list '{change.Name}' has no revision {request.RollbackTo}, so nothing was changed. See 'crux history {change.Name}'."
             );
-        var finished = new FinishedJobs(change, target);
+        var finished = new FinishedJobs(change.After, change.List!, target);
         foreach (var job in request.AllowStop ? [] : finished.WithRun)
             await DemandIdleAsync(job.Name, cancellationToken);
         if (finished.Jobs.Select(job => job.Name).ToList() is [var first, ..] names)

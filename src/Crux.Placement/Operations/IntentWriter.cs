@@ -88,6 +88,8 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
                 request.IfState = record.StateId;
             if (record.Control(request) is { } problem)
                 throw CallFault.Refused(problem);
+            if (request is { Action: "revert", OlderImage: false })
+                DemandNoOlderImage(intent, name);
             var previous = record.IsBackwards ? new Catalog(intent, Signatures.Of(node)).Services[name].Previous : null;
             if (previous is not null && Signatures.Of(node).With(intent.Hordes).CheckService(previous) is { } unsigned)
                 throw CallFault.Refused(
@@ -307,6 +309,13 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
                     + VolumeAdvice.ForLost(volumes[0])
             );
         return reply;
+    }
+
+    private void DemandNoOlderImage(IntentSnapshot intent, string service)
+    {
+        var resolver = new VersionResolver(intent, Signatures.Of(node).With(intent.Hordes));
+        if (resolver.VersionsOf(Find(intent, service)).RevertsToOlderImage)
+            throw PlacementFault.WouldStop(Objection.FindRefusal([Objection.OfOlderImage(service)], flags: [])!);
     }
 
     private static string HordeOf(string volume) =>

@@ -1,5 +1,7 @@
 using Crux.Contracts.Info;
 using Crux.Documents;
+using Crux.Intent;
+using Crux.Intent.History;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
@@ -50,6 +52,7 @@ internal sealed class ListWriter(
 
     public async Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken)
     {
+        List<string> dropped = [];
         var reply = await RepeatAsync(
             (intent, _) =>
             {
@@ -59,11 +62,12 @@ internal sealed class ListWriter(
                     DemandRevision(intent, request.Name, request.IfRevision);
                 var change = ListChange.Delete(intent, request.Name);
                 GuardRoutes(intent, change, request.AllowStop);
+                dropped = [.. change.Dropped.Where(intent.Manifests.ContainsKey)];
                 return TryCommitAsync(change, change.ToTransaction(allowsStop: false, Now), [], cancellationToken);
             },
             cancellationToken
         );
-        await _revisions.SweepDeletedAsync(Now);
+        await ReleaseFilesAsync([.. dropped.Union(await _revisions.SweepDeletedAsync(Now))]);
         return reply;
     }
 
@@ -101,7 +105,7 @@ internal sealed class ListWriter(
         IntentSnapshot intent,
         ListChange change,
         Signatures signatures,
-        ICollection<string> flags
+        ApplyRequest request
     )
     {
         var listed = (intent.Lists.GetValueOrDefault(change.Name)?.Services ?? []).ToDictionary(service =>
@@ -119,11 +123,16 @@ internal sealed class ListWriter(
             .Where(it =>
                 it.Service.Length == 0 || change.IsMeant(HordeNames.Qualify(change.List!.Body.Horde, it.Service))
             );
-        if (Objection.FindRefusal(objections, flags) is { } refusal)
+        if (request.RollbackTo > 0)
+            objections = objections.Concat(RollbackRules.Check(intent, change.List!, change.Manifests, FindVersions));
+        if (Objection.FindRefusal(objections, request.Flags) is { } refusal)
             throw PlacementFault.WouldStop(refusal);
 
+        ServiceVersions? FindVersions(string name) =>
+            listed.TryGetValue(name, out var service) ? resolver.VersionsOf(service) : null;
+
         ListedService? FindPresent(string name) =>
-            listed.TryGetValue(name, out var service) ? resolver.VersionsOf(service).Effective ?? service : null;
+            FindVersions(name) is { } versions ? versions.Effective ?? versions.Listed : null;
     }
 
     private static void GuardRoutes(IntentSnapshot intent, ListChange change, bool allowsStop)
@@ -168,6 +177,7 @@ internal sealed class ListWriter(
         var list = change.List!;
         change.Scaled = request.Scaled.Length > 0 ? HordeNames.Qualify(list.Body.Horde, request.Scaled) : "";
         change.Only = [.. request.Only.Select(service => HordeNames.Qualify(list.Body.Horde, service))];
+        change.TakesOver = request.TakesOver;
         var signed = change.ChangedDocuments.Select(it => it.List).Prepend(list);
         var ofNetworks = list.Networks is { } networks ? signatures.CheckNetworks(networks, list.Name) : null;
         if ((signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) ?? ofNetworks) is { } problem)
@@ -199,7 +209,7 @@ internal sealed class ListWriter(
                 Warnings = { warnings, dangling },
             };
         }
-        DemandNoObjection(intent, change, signatures, request.Flags);
+        DemandNoObjection(intent, change, signatures, request);
         warnings.AddRange(await new ReplicaAdmission(queries).AdmitAsync(intent, change, cancellationToken));
         if (intent.Lists.ContainsKey(list.Name))
             warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
@@ -215,9 +225,21 @@ internal sealed class ListWriter(
         whole = whole with { Conditions = [.. whole.Conditions, manifestsUnchanged] };
         var reply = await TryCommitAsync(change, whole, warnings, cancellationToken);
         if (reply is not null)
-            await _revisions.SweepAsync(list.Name, Now);
+            await ReleaseFilesAsync(await _revisions.SweepAsync(list.Name, Now));
         return reply;
     }
+
+    // The shipped files of these services that no kept revision needs any more.
+    private Task ReleaseFilesAsync(IReadOnlyCollection<string> services) =>
+        manifests.TidyAsync(services, async token =>
+        {
+            var intent = await reader.ReadAsync(token);
+            // A list that can't be read may run any of them.
+            var unlisted = intent.Lists.Values.Any(list => list.Problem is not null)
+                ? []
+                : services.Except(intent.Services.Select(service => service.Name));
+            return new(unlisted.ToHashSet(), new(IntentKeys.ListsLock, intent.ListsLock));
+        });
 
     // Proctor checks again when it takes the change, so a list that passes here unchecked still stops nothing.
     private async Task<IEnumerable<string>> CheckStopsAsync(

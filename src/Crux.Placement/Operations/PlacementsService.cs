@@ -149,6 +149,8 @@ internal sealed class PlacementsService(
                 {
                     list.Table is null ? [] : list.Services.Select(service => service.Sources.List!.Hash),
                 },
+                Signers = { ListSigners.Of(list, catalog).Select(key => $"{key}") },
+                LacksSignature = list.Services.Any(service => ListSigners.IsLacking(service.Name, catalog)),
                 Hash = list.Document?.Hash ?? "",
                 Document = Document.BytesOf(request.Name.Length > 0 ? list.Document : null),
                 Problem = catalog.Signatures.CheckList(list) ?? "",

@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 
@@ -140,6 +141,8 @@ internal sealed class LossSurvey
             if (alone.Contains(name) && plan.Slots.Count == 0)
                 down[name] = LossEffects.ReasonOf(plan);
         }
+        foreach (var name in alone.Where(name => ListSigners.IsLacking(name, _situation.Catalog)))
+            down.TryAdd(name, ListSigners.Lack);
         if (majority.Count > 0)
         {
             foreach (var name in alone)

@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 
 namespace Crux.Scheduling.Changes;
@@ -50,9 +51,11 @@ internal sealed class NodeTrial
         }
         var down =
             from it in plans.OrderBy(it => it.Key, StringComparer.Ordinal)
-            where it.Value.Slots.Count == 0 && !it.Value.Service.Program.IsJob
-            where _situation.Book.InstancesOf(it.Key).Any(instance => _gone.Contains(instance.Node))
-            select (it.Key, LossEffects.ReasonOf(it.Value));
+            let isLost = _situation.Book.InstancesOf(it.Key).ToLookup(instance => _gone.Contains(instance.Node))
+            where isLost.Contains(true) && !it.Value.Service.Program.IsJob
+            let isUnsigned = !isLost.Contains(false) && ListSigners.IsLacking(it.Key, _situation.Catalog)
+            where it.Value.Slots.Count == 0 || isUnsigned
+            select (it.Key, isUnsigned ? ListSigners.Lack : LossEffects.ReasonOf(it.Value));
         var connected = _situation.PlanNodes().FindAll(node => !_situation.Book.Away.Contains(node.Id));
         var effects = new LossEffects(_situation, connected);
         reply.Down.AddRange([.. _majority, .. effects.Spread(down, _request.Horde), .. effects.OfIngress(_gone)]);

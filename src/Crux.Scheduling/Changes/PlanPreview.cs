@@ -3,8 +3,6 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Holds;
-using Crux.Scheduling.Jobs;
-using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Changes;
 
@@ -17,42 +15,40 @@ public sealed class PlanPreview
     private readonly Situation _situation;
     private readonly PreviewRequest _request;
     private readonly IntentSnapshot _intent;
+    private readonly TriedChange? _change;
     private readonly AppliedList? _list;
+    private readonly Situation _present;
+    private readonly PlanSteps _steps,
+        _unchanged;
     private readonly Dictionary<string, ListedService> _before,
         _after;
 
     /// <exception cref="RefusalException">The list could not be applied.</exception>
     public PlanPreview(Situation situation, PreviewRequest request)
     {
-        // A horde's operator must not try manifests on the services of others.
-        var manifests = request
-            .ListManifests.Select(raw => new Document(raw.Memory))
-            .Where(it => it.Manifest is { } manifest && HordeNames.HordeOf(manifest.App) == request.List?.Horde);
-        situation = situation with { Catalog = situation.Catalog.WithManifests(manifests) };
         // Nodes that have yet to report would seem to run nothing.
         if ((request.EachNode || request.LostKey.Length > 0) && situation.Restraint == Restraint.Starting)
             throw new RefusalException(
                 "The scheduler has just started, and waits for the nodes to report. Try again in a moment."
             );
+        _present = situation;
         _situation = situation with { Restraint = Restraint.None };
+        _unchanged = new(_situation, isRelease: false);
         _request = request;
         _intent = situation.Intent;
         _before = _after = situation.Catalog.Effective.ToDictionary(service => service.Name);
-        if (request.List is null)
-            return;
-
-        var list = _list = AppliedList.Of(request.List);
-        if (
-            (list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is
-            { } refusal
-        )
-            throw new RefusalException(refusal);
-        var others = _before.Values.Where(service => service.List != list.Name);
-        _after = _intent.Bound(list).UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
-        if (list.Ingress is not null || _intent.IngressList?.Name == list.Name)
-            _situation = _situation with { TriedIngress = list };
-        _intent = _intent.With(list);
-        _situation = _situation with { TriedList = list };
+        if (request.List is not null)
+        {
+            _change = new TriedChange(situation, request);
+            var list = _list = _change.List;
+            var others = _before.Values.Where(service => service.List != list.Name);
+            _after = _change.Services.UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
+            if (list.Ingress is not null || _intent.IngressList?.Name == list.Name)
+                _situation = _situation with { TriedIngress = list };
+            _situation = _situation with { Catalog = _change.Catalog, TriedList = list };
+            _intent = _situation.Intent.With(list);
+        }
+        _steps = new(_situation, request.Release);
     }
 
     private string Horde => _request.List?.Horde ?? _request.Horde;
@@ -111,15 +107,7 @@ public sealed class PlanPreview
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name), drain);
         AddIngress(reply, table.Nodes);
         withoutNodes?.AddTo(reply, plans);
-        var objections = _list is null ? [] : ChangeRules.Check(_situation.Intent, _list, _before.GetValueOrDefault);
-        reply.Objections.AddRange(
-            objections.Select(it => new ListObjection
-            {
-                Service = it.Service,
-                Text = it.Text,
-                Flag = it.Flag,
-            })
-        );
+        _change?.AddTo(reply);
         if (_list is not null)
             new CopyPreview(_situation, _list, table, _request.Store).AddTo(reply);
         foreach (var list in _intent.Lists.Values.Where(it => _request.Release && it.WithReplicas.Count > 0))
@@ -162,7 +150,7 @@ public sealed class PlanPreview
     }
 
     private IEnumerable<Slot> ListStops(Dictionary<string, ServicePlan> plans) =>
-        plans.SelectMany(plan => plan.Value.Misplaced.Where(it => !Stays(it, _after[plan.Key])).Select(it => it.Slot));
+        plans.SelectMany(plan => plan.Value.Misplaced.Where(it => !_steps.Stays(it, _after[plan.Key])).Select(it => it.Slot));
 
     private IEnumerable<string> WarningsOf(ChangeVerdict verdict, PlanningTable table)
     {
@@ -179,6 +167,19 @@ public sealed class PlanPreview
         return misfit is null ? [] : [$"The change of {service.Name} would be refused: {misfit}."];
     }
 
+    // A plan is the difference that its command makes. What a rollout, a drain or a hold has yet to do is no part of that.
+    private List<PlanStep> KeepCaused(List<PlanStep> steps, ListedService? present, ListedService? next)
+    {
+        var supposesChange = _list is not null || _request.LostKey.Length > 0;
+        if (steps.Count == 0 || !supposesChange || present is null || present.Digest != next?.Digest)
+            return steps;
+        var pending = _unchanged.ListPending(present).Select(KeyOf).ToHashSet();
+        return steps.FindAll(step => !pending.Contains(KeyOf(step)));
+
+        // The node that a step leads to is a forecast.
+        static (string, int, string) KeyOf(PlanStep step) => (step.Action, step.Index, step.From);
+    }
+
     private void AddChange(
         PreviewReply reply,
         string name,
@@ -189,10 +190,12 @@ public sealed class PlanPreview
     )
     {
         var service = _after.GetValueOrDefault(name);
-        var planned = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks);
+        var present = _before.GetValueOrDefault(name);
+        var planned = KeepCaused(_steps.List(service, plan, name, shrinks).ToList(), present, service);
         var steps = (drain is null || plan is null ? planned : drain.Select(plan, planned))
             .OrderBy(step => step.Index)
             .ToList();
+        new StepWaits(_present, _after, _request).AddTo(steps, name, plan);
         // A drain names what stays, in place of what has no node.
         var isAsked = _list is null ? drain is null : service?.List == _list.Name;
         // The list's scheduled jobs start nothing now, but must have a node when their time comes.
@@ -200,7 +203,6 @@ public sealed class PlanPreview
             plan = table
                 .Copy()
                 .Plan(_situation.InputFor(service) with { Service = _situation.Confine(service.Statement) });
-        var present = _before.GetValueOrDefault(name);
         var change = new ServiceChange
         {
             Name = name,
@@ -212,6 +214,7 @@ public sealed class PlanPreview
             Rules = { plan?.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed }) ?? [] },
             Totals = { steps.CountBy(step => step.Action).ToDictionary() },
             Steps = { steps.Take(MaxSteps) },
+            Waiting = steps.Count(step => step.After.Length > 0),
         };
         if (isAsked && plan is { Wanted: 0, Service.Max: > 0 })
         {
@@ -224,74 +227,4 @@ public sealed class PlanPreview
         if (steps.Count > 0 || isChanged || (change.Unplaced > 0 && isAsked))
             reply.Services.Add(change);
     }
-
-    private IEnumerable<PlanStep> Steps(
-        ListedService? service,
-        ServicePlan? plan,
-        IReadOnlyList<PlacedInstance> instances,
-        bool shrinks
-    )
-    {
-        // When a 'run' statement becomes a job, its instances stop.
-        var isRetired = instances.ToLookup(instance => service is { IsJob: true } && instance.Assignment.Run == 0);
-        foreach (var instance in isRetired[true])
-            yield return new PlanStep
-            {
-                Action = "stop",
-                Index = instance.Assignment.Index,
-                From = NameOf(instance.Node),
-            };
-
-        var byIndex = isRetired[false].ToLookup(instance => instance.Assignment.Index);
-        var run = JobCalendar.CurrentOf(_intent.Jobs.GetValueOrDefault(service?.Name ?? ""));
-        foreach (var slot in plan?.Slots ?? [])
-        {
-            var there = byIndex[slot.Index].Where(instance => instance.Node == slot.Node).ToList();
-            var isJob = service!.IsJob;
-            if (there.Exists(it => isJob ? it.Assignment.Run == run?.StartedUnixMs : IsCurrent(it, service)))
-                continue;
-            var old = isJob ? null : there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
-            var action =
-                isJob && _request.Release ? "run"
-                : old is null ? "start"
-                : there.Count > 0 ? "replace"
-                : "move";
-            yield return new PlanStep
-            {
-                Action = action,
-                Index = slot.Index,
-                From = old is null ? "" : NameOf(old.Node),
-                To = NameOf(slot.Node),
-            };
-        }
-
-        var staying = shrinks ? [] : plan?.Misplaced.Where(it => Stays(it, service!)).Select(it => it.Slot.Index) ?? [];
-        foreach (
-            var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group =>
-                group.Key
-            )
-        )
-            yield return new PlanStep
-            {
-                Action = "stop",
-                Index = surplus.Key,
-                From = NameOf(surplus.First().Node),
-            };
-    }
-
-    // What only the nodes have put out of place stays, unless its own node is lost or an order that waits covers it.
-    private bool Stays(Misplacement misplacement, ListedService service) =>
-        misplacement.Kind != MisplacementKind.LeftBehind
-        && !_intent.StopOrders.Values.Any(order =>
-            order.Covers(service)
-            && order.Covers(misplacement.Slot.Node)
-            && (!order.SurplusOnly || misplacement.Kind == MisplacementKind.BeyondCount)
-        );
-
-    // Only a release counts a restart that waits: it is no effect of a changed list or of lost nodes.
-    private bool IsCurrent(PlacedInstance instance, ListedService service) =>
-        instance.Assignment.Digest == service.Digest
-        && !(_request.Release && _intent.HasRestarted(service.Name, instance.Assignment.Restart));
-
-    private string NameOf(NodeId node) => _situation.Book.Nodes[node].Inventory.Name;
 }

@@ -205,7 +205,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
     {
         if (!service.IsJob)
             return false;
-        var state = JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
+        var intent = TriedList is null ? Intent : Intent.With(TriedList);
+        var state = JobCalendar.Advance(service, intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
         return JobCalendar.CurrentOf(state.Record) is null;
     }
 

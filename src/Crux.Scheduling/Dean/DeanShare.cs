@@ -97,6 +97,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         spec.WasUp = assignment.WasUp;
         spec.NewPaths.AddRange(assignment.NewPaths);
         spec.ReplicatedOwners.AddRange(assignment.ReplicatedOwners);
+        spec.WatchedStorage.AddRange(assignment.WatchedStorage);
         // The launcher refuses a volume without an owner, and one outside the instance's horde.
         foreach (var volume in spec.NamedVolumes.Where(volume => volume.Owner.Length == 0))
             volume.Owner = assignment

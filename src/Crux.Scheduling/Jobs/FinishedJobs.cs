@@ -14,15 +14,16 @@ public sealed class FinishedJobs
     private readonly IntentSnapshot _intent;
     private readonly ListRevision _target;
 
-    /// <param name="change">It has the list of <paramref name="target"/>.</param>
-    public FinishedJobs(ListChange change, ListRevision target)
+    /// <param name="intent">With the list and its manifests.</param>
+    /// <param name="list">That of <paramref name="target"/>.</param>
+    public FinishedJobs(IntentSnapshot intent, AppliedList list, ListRevision target)
     {
-        _intent = change.After;
+        _intent = intent;
         _target = target;
         Jobs =
         [
             .. HistoryBook
-                .OnceJobsOf(_intent.Bound(change.List!))
+                .OnceJobsOf(_intent.Bound(list))
                 .Where((job, index) => target.FinishedJobs.ElementAtOrDefault(index) || HasEverSucceeded(job))
                 .Where(job => !JobCalendar.HasSucceeded(job, RecordOf(job))),
         ];
@@ -50,10 +51,10 @@ public sealed class FinishedJobs
 
     private JobRecord? RecordOf(ListedService job) => _intent.Jobs.GetValueOrDefault(job.Name);
 
-    private bool HasEverSucceeded(ListedService job) =>
-        RecordOf(job)
-            ?.Runs.Any(run => run is { EndedUnixMs: > 0, Failure: "" } && run.Digest == job.Digest + job.FilesDigest)
-        == true;
+    private bool HasEverSucceeded(ListedService job) => LastSuccessOf(job) > 0;
+
+    private long LastSuccessOf(ListedService job) =>
+        RestoredData.LastSuccessOf(RecordOf(job), job.Digest + job.FilesDigest);
 
     private JobRecord AsFinished(ListedService job, long nowUnixMs)
     {
@@ -61,6 +62,10 @@ public sealed class FinishedJobs
         var record = JobCalendar.AsSucceeded(job.Name, _intent, nowUnixMs);
         record.Runs[0].Cause = RevisionCauses.Rollback;
         record.Runs[0].Digest = job.Digest + job.FilesDigest;
+        // Its record may have forgotten that run, which has then followed the apply.
+        record.Runs[0].OriginalUnixMs = HasEverSucceeded(job) ? LastSuccessOf(job) : _target.UnixMs;
+        // A snapshot from before that run still has it run again.
+        record.RestoredAt = before is { Succeeded: true } ? before.RestoredAt : 0;
         if (JobCalendar.CurrentOf(before) is not null)
             record.Runs[1].Failure = "a rollback has ended it";
         while (record.Runs.Count > JobCalendar.MaxRuns)

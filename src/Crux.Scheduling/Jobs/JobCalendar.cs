@@ -35,7 +35,8 @@ public static class JobCalendar
         intent.Jobs.GetValueOrDefault(job.Name) is { } record
         && HasSucceeded(job, record)
         && JobData.Of(job, intent) is { IsMissing: false } data
-        && data.EmptiedAt <= record.EmptiedAt;
+        && data.EmptiedAt <= record.EmptiedAt
+        && !RestoredData.Of(job, intent).IsDue;
 
     /// <summary>Whether a run may begin now. One that counts nodes would leave out those that are missing.</summary>
     public static bool MayBegin(ListedService job, Restraint restraint) =>
@@ -67,16 +68,18 @@ public static class JobCalendar
         var (last, request) = (record.Runs.FirstOrDefault() ?? new(), intent.JobRequests.GetValueOrDefault(job.Name));
         var data = JobData.Of(job, intent);
         var hasNewData = data.EmptiedAt > record.EmptiedAt && record.Runs.Count > 0;
+        var hasOlderData = RestoredData.Of(job, intent).IsDue;
         var cause =
             FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
             : request > last.Request
                 ? (request == intent.RevisionOf(IntentKeys.Lists + job.List) ? "apply" : "operator")
             : hasNewData ? "new data"
+            : hasOlderData ? "restored data"
             : schedule is null && !HasSucceeded(job, record) && last.Digest != job.Digest + job.FilesDigest ? "apply"
             : null;
         if (cause is null || !mayBegin || CurrentOf(record) is not null)
             return state;
-        record.Succeeded = HasSucceeded(job, record) && !hasNewData;
+        record.Succeeded = HasSucceeded(job, record) && !hasNewData && !hasOlderData;
         record.Runs.Insert(
             0,
             new JobRun
@@ -130,6 +133,7 @@ public static class JobCalendar
         record.Runs.Insert(0, run);
         record.Succeeded = true;
         record.EmptiedAt = intent.Revision;
+        record.RestoredAt = intent.Revision;
         return record;
     }
 

@@ -20,18 +20,11 @@ internal readonly record struct JobData(long EmptiedAt, bool IsMissing)
             it => it.Name,
             it => it.Statement
         );
-        var seen = new HashSet<string>();
-        var open = new Stack<string>(job.Statement.After.Select(it => it.Service));
         // The job's first run gives its own volumes their node, so it does not wait for them.
         var data = new JobData(AgeFor(job, ListNamedAges(job.Statement, job.List, intent)), IsMissing: false);
-        while (open.TryPop(out var name))
+        foreach (var name in ListPrerequisites(job, intent))
         {
-            if (!seen.Add(name))
-                continue;
             var statement = listed.GetValueOrDefault(name);
-            foreach (var prerequisite in statement?.After ?? [])
-                open.Push(prerequisite.Service);
-
             List<long> ages = [.. ListAges(name, statement, intent), .. ListNamedAges(statement, job.List, intent)];
             var isMissing =
                 ages.Count == 0
@@ -43,6 +36,22 @@ internal readonly record struct JobData(long EmptiedAt, bool IsMissing)
             data = new(Math.Max(data.EmptiedAt, AgeFor(job, ages)), data.IsMissing || isMissing);
         }
         return data;
+    }
+
+    /// <summary>The services that a job runs after: directly, or through others of its list.</summary>
+    public static IEnumerable<string> ListPrerequisites(ListedService job, IntentSnapshot intent)
+    {
+        var listed = (intent.Lists.GetValueOrDefault(job.List)?.Services ?? []).ToLookup(it => it.Name);
+        var seen = new HashSet<string>();
+        var open = new Stack<string>(job.Statement.After.Select(it => it.Service));
+        while (open.TryPop(out var name))
+        {
+            if (!seen.Add(name))
+                continue;
+            yield return name;
+            foreach (var prerequisite in listed[name].SelectMany(it => it.Statement.After))
+                open.Push(prerequisite.Service);
+        }
     }
 
     // A job that may run again does so for any new volume. Another does only when none of the old data is left.

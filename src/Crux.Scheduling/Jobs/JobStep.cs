@@ -86,6 +86,13 @@ internal sealed class JobStep : ServiceStep
     private static bool HasEnded(PlacedInstance instance) =>
         instance.State is InstanceStates.Exited or InstanceStates.Failed;
 
+    // A run that fails leaves the restored data without what an earlier run has done.
+    private static void NoteRestores(JobRecord next, RestoredData data, bool hasSucceeded)
+    {
+        next.Succeeded &= hasSucceeded || !data.IsUndone;
+        next.RestoredAt = Math.Max(next.RestoredAt, data.RestoredAt);
+    }
+
     // The time that a run waits for the changes of other services is not its own.
     private bool IsQueueable => Service.Statement is { Schedule: null, After.Count: > 0 };
 
@@ -158,6 +165,7 @@ internal sealed class JobStep : ServiceStep
             }
             next.Succeeded |= failure.Length == 0;
             next.EmptiedAt = Math.Max(next.EmptiedAt, JobData.Of(Service, Facts.Intent).EmptiedAt);
+            NoteRestores(next, RestoredData.Of(Service, Facts.Intent), hasSucceeded: failure.Length == 0);
             return;
         }
         if (

@@ -50,11 +50,15 @@ internal sealed class MoveDecisions(Situation situation, PlanningTable table, Fu
             MoveId = move.Id,
         };
         var switched = (move.Phase, next.Phase) is (MovePhase.Cutover, MovePhase.Starting) ? move.Volumes : [];
-        var writes = switched.Select(volume => new InfoWrite(
-            $"{IntentKeys.Volumes}{owner}.{volume}",
-            binding.ToByteArray()
-        ));
-        return MoveRecords.Store(situation.Intent, owner, next, writes);
+        return MoveRecords.Store(situation.Intent, owner, next, switched.Select(Rebind));
+
+        // A job may have yet to run again for a restore.
+        InfoWrite Rebind(string volume)
+        {
+            var before = situation.Intent.Volumes.GetValueOrDefault($"{owner}.{volume}") ?? new();
+            var moved = new VolumeBinding(binding) { RestoredAt = before.RestoredAt, SnapshotUnixMs = before.SnapshotUnixMs };
+            return new($"{IntentKeys.Volumes}{owner}.{volume}", moved.ToByteArray());
+        }
     }
 
     private MovePhases PhasesOf(string owner, MoveBook? moves, NodeId? target)

@@ -65,6 +65,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             .Where(main =>
                 facts.FindUnmet(main.Slot) is null
                 && facts.Replicas.FindWait(facts.Service, main.Assignment.Index) is null
+                && facts.Writers.Admit(facts.Service, main.Assignment.Index)
                 && !facts.Refusals.ContainsKey(main.Node)
                 && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program)
             );
@@ -97,6 +98,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             NamedVolumes = { facts.Named.IdsOf(service).Select(id => $"{id}") },
             ReplicatedOwners = { facts.Replicas.ListOnCopies(service, index) },
             NewPaths = { facts.Mounts.ListNew(program, index, facts.Versions.Record) },
+            WatchedStorage = { facts.Writers.ListWatched(service, index) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,

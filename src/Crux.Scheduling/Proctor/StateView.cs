@@ -12,6 +12,9 @@ namespace Crux.Scheduling.Proctor;
 /// <summary>Describes a snapshot for <c>crux ps</c>, <c>crux why</c> and the commands that wait.</summary>
 public static class StateView
 {
+    /// <summary>Further halted rollouts and unsigned lists are named when these are mended.</summary>
+    private const int MaxOfAKind = 200;
+
     /// <summary>The whole answer in one message.</summary>
     public static PlacementState Of(ProctorSnapshot snapshot, StateRequest request) => Read(snapshot, request).Merge();
 
@@ -47,7 +50,12 @@ public static class StateView
             IsOrdered = request.SummarizeAbove <= 0,
         };
         if (request.IncludeTroubles)
+        {
             Troubles.AddTo(head, snapshot, request);
+            // These last until an operator acts, whatever the nodes report.
+            head.Troubles.AddRange(HaltedRollouts.Find(snapshot, request.Horde).Take(MaxOfAKind));
+            head.Troubles.AddRange(UnsignedLists.Find(snapshot, request.Horde).Take(MaxOfAKind));
+        }
         if (request is { CheckHordes: true, Horde: "" } && SharedNetworks.Find(situation) is { } shared)
             head.Troubles.Insert(0, shared);
         var planned = outcomes.Where(outcome => outcome.Plan is not null);

@@ -67,6 +67,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         Stops.AddRange(facts.Instances.Where(facts.IsOnOrphan).Except(Stops).ToList());
         FollowMoves();
         FollowCopies();
+        if (Starts.RemoveAll(start => !facts.Writers.Admit(start.Version, start.Slot.Index)) > 0)
+            WaitsFor = "its storage, which the older image gets only if the newer one has stopped without changing it";
         if (wave?.AwaitsOthers == true)
             WaitsFor = facts.Order.Unmet!;
         if (facts.Envoy is { IsAwaited: true } envoy)

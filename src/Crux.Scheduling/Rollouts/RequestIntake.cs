@@ -42,38 +42,41 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         if (next.Digest != versions.Effective?.Digest || (before.IsBackwards && cause != "manifest"))
             Begin(record, versions, instances, release, next, cause);
         else
-            Replace(record, release);
+            Replace(record, release, next);
         return record;
     }
 
-    private static void Replace(RolloutRecord record, Release release)
+    private static void Replace(RolloutRecord record, Release release, ListedService next)
     {
         if (record.IsBackwards)
             record.Previous = release;
         else
             record.Target = release;
-        if (record is { Current.Phase: RolloutPhase.Done, Previous: not null })
-            record.Previous.Placement = release.Placement ?? release;
+        if (record is not { Current.Phase: RolloutPhase.Done, Previous: { } previous })
+            return;
+        previous.Placement = release.Placement ?? release;
+        previous.ClearCount();
+        // An exclusive service takes no placement.
+        if (next.Statement is { Program.IsExclusive: true, On: null, Count: Count.Number count })
+            previous.Count = count.Value;
     }
 
     // The manifest of an owner whose secrets only the stayed version reads remains as it was.
-    private Release? WithManifests(Release? stayed, Release requested, ServiceVersions versions) =>
-        stayed is null
-            ? null
-            : new()
-            {
-                List = stayed.List,
-                Networks = stayed.Networks,
-                Artifact = stayed.Artifact,
-                Manifest = requested.Manifest,
-                Shared =
-                {
-                    requested
-                        .Shared.Concat(stayed.Shared)
-                        .DistinctBy(hash => catalog.Find(versions, hash)?.Manifest?.App),
-                },
-                Placement = WithManifests(stayed.Placement, requested, versions),
-            };
+    private Release? WithManifests(Release? stayed, Release requested, ServiceVersions versions)
+    {
+        if (stayed is null)
+            return null;
+        var release = new Release(stayed)
+        {
+            Manifest = requested.Manifest,
+            Placement = WithManifests(stayed.Placement, requested, versions),
+        };
+        release.Shared.Clear();
+        release.Shared.AddRange(
+            requested.Shared.Concat(stayed.Shared).DistinctBy(hash => catalog.Find(versions, hash)?.Manifest?.App)
+        );
+        return release;
+    }
 
     private RolloutRecord First(ListedService next, Release release) =>
         new()
@@ -103,6 +106,9 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             : record.IsGuarded ? (record.Previous, versions.Previous)
             : (record.Effective, versions.Effective);
         var isReturn = stable?.Digest == next.Digest;
+        // What a superseded image has written still stands in the way back, unless the operator has asked for that one's image.
+        if (stable?.Artifact.Checksum != record.WritersReplace || next.Artifact.Checksum == record.WritersReplace)
+            record.ForgetWriters();
         record.CarryRevertedOver(next.Instance);
         if (!record.IsUnderWay)
             record.Hosts.Clear();

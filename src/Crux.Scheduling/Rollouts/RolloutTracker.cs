@@ -58,8 +58,11 @@ internal sealed class RolloutTracker
                     $"{host.Name} refused it: {facts.Refusals[RolloutHosts.IdOf(host)].TrimEnd('.')}"
                 ))
                 .FirstOrDefault();
+        // The record has that failure now. After a resume only a new one counts.
+        if (record.IsHalted)
+            _failure = null;
         _isFallbackRefused |= facts.IsPreviousRefused;
-        return Wave.Guarded(facts, record, _failure is not null, _reeves) with
+        return Wave.Guarded(facts, record, _failure is not null && facts.Writers.AllowRevert, _reeves) with
         {
             Fallback = _isFallbackRefused ? null : facts.Versions.Previous,
         };
@@ -121,48 +124,63 @@ internal sealed class RolloutTracker
         var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
         // The new version is not to blame for a dependency, nor for a node that can't start anything.
         var awaitsSickNode = fault is { Id: "" } && facts.Refusals.Keys.Any(node => !RefusesVersion(facts, node));
-        if (isOverdue && fault is not null && record.IsGuarded && unmet is null && !awaitsSickNode)
-            _failure ??= fault with
+        var isTooSlow = isOverdue && fault is not null && record.IsGuarded && unmet is null && !awaitsSickNode;
+        // A program that has begun to convert its files must not be stopped halfway.
+        if (isTooSlow && facts.Writers.AllowRevert)
+            _failure ??= fault! with
             {
                 Reason = $"no progress for {DeadlineOf(facts).TotalSeconds:0} s: {fault.Reason}",
             };
+        var isSpared = isTooSlow && !facts.Writers.AllowRevert;
         MeasureGaps(facts, step, now);
         if (record.IsGuarded)
             step.Stops.AddRange(_judge.Victims);
 
-        if (_failure is not null)
-            next.Revert(_failure);
         // A revert does not wait for the old version to recover from troubles of its own.
-        else if (
-            doneAt <= now
-            || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing))
-        )
+        var isBack =
+            record.IsBackwards
+            && ladder.IsClean
+            && facts.Writers.AreGone
+            && step.Starts.Count == 0
+            && !facts.Instances.Any(IsComing);
+        if (_failure is not null)
+            Fail(next, _failure, facts.Writers);
+        // It has written while it was being stopped.
+        else if (record.IsBackwards && facts.Writers.HasWritten)
+            next.Halt(new(record.Current.Reason, record.Current.FailedId, record.Current.FailedNode));
+        else if (isBack || (doneAt <= now && (!record.IsBackwards || facts.Writers.AreGone)))
             (next.Current.Phase, next.Current.EndedUnixMs, next.Current.Instances) = (
                 record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Done,
                 nowUnixMs,
                 ladder.Rungs[^1]
             );
         else if (doneAt != Instant.Never)
-            Due = doneAt;
+            Due = doneAt > now ? doneAt : Due;
         else if (!needsPromotion && passesAt <= now)
             next.Wave++;
         else if (!needsPromotion)
             Due = Instant.Min(Due, passesAt);
+        facts.Writers.WriteTo(next);
         next.Current.GapMs = Math.Max(next.Current.GapMs, (long)_longestGap.TotalMilliseconds);
 
         State.State =
-            record.Paused ? RolloutStates.Paused
-            : (isOverdue || isBlocked) && _failure is null ? RolloutStates.Stalled
+            record.IsHalted ? RolloutStates.Halted
+            : record.Paused ? RolloutStates.Paused
+            : isSpared || ((isOverdue || isBlocked) && _failure is null) ? RolloutStates.Stalled
             : State.State;
+        State.KeepsImage = record.IsHalted || isSpared;
         if (State.State == RolloutStates.Stalled && fault is { Id.Length: > 0 })
             State.Summary = new RolloutSummary(record.Current) { FailedId = fault.Id, FailedNode = fault.Node };
-        State.DelaysRestart = record.IsGuarded && wave is { AwaitsOthers: false } && !isComplete;
+        var hasOnlyNew = State.KeepsImage && ladder.IsClean;
+        State.DelaysRestart = record.IsGuarded && wave is { AwaitsOthers: false } && !isComplete && !hasOnlyNew;
         State.NeedsOperator = record.Paused || needsPromotion;
         State.Instances = facts.Plan.Slots.Count;
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));
         State.WaitsFor =
-            record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
+            record.IsHalted ? $"it is not reverted, because {WhyKept(facts.Writers)}"
+            : isSpared ? $"{fault!.Reason}; it is not reverted, because {WhyKept(facts.Writers)}"
+            : record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
             : isStopped ? RolloutStates.WaitsForCount
             : unmet is not null && _failure is null ? $"it waits for {unmet}"
             : isSuspended ? "a service that it comes after is interrupted, and errors meanwhile do not count"
@@ -173,6 +191,18 @@ internal sealed class RolloutTracker
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
         return next;
     }
+
+    // While a node has yet to look at the storage, the record stays as it is.
+    private static void Fail(RolloutRecord next, RolloutFailure failure, StorageWriters writers)
+    {
+        if (writers.HasWritten)
+            next.Halt(failure);
+        else if (writers.AllowRevert)
+            next.Revert(failure);
+    }
+
+    private static string WhyKept(StorageWriters writers) =>
+        $"the new image {(writers.HasWritten ? "has" : "may have")} written to its storage";
 
     // A node whose disk is full or broken refuses every version.
     private static bool RefusesVersion(ServiceFacts facts, NodeId node) =>

@@ -33,7 +33,7 @@ internal sealed class TrialJudge(Acknowledgements reeves)
     private CallCounts? _calls;
     private bool _mustStayUp;
 
-    /// <summary>Whether a dependency is interrupted. Until that ends no instance fails, and none passes.</summary>
+    /// <summary>Whether a dependency is interrupted, or the rollout is halted. Until that ends no instance fails, and none passes.</summary>
     public bool IsSuspended { get; private set; }
 
     /// <summary>The instances that have failed for good while that was excused. Each gets another start.</summary>
@@ -43,7 +43,7 @@ internal sealed class TrialJudge(Acknowledgements reeves)
     {
         _calls = new CallCounts(facts);
         _old.Observe(facts, _calls.Of);
-        IsSuspended = _outage.Observe(facts, now);
+        IsSuspended = _outage.Observe(facts, now) || facts.Versions.Record is { IsHalted: true };
         _mustStayUp |=
             facts.Instances.Any(it => !facts.IsNew(it) && it.IsServing)
             && (

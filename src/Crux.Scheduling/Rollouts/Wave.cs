@@ -70,9 +70,13 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
             .Take(hasFailed ? 0 : limit)
             .Skip(approved.Count)
             .Where(it => isFull || needsNew || it.Rank == Rank.Started);
+        // No fallback can take the place of an instance whose storage the new image has changed.
+        var converted = ranked
+            .Skip(approved.Count)
+            .Where(it => facts.Writers.HasWrittenAt(it.Index) && facts.At(it.Index).All(facts.IsNew));
         return new(
             [.. approved.Select(it => it.Index)],
-            [.. onTrial.Select(it => it.Index)],
+            [.. onTrial.Concat(converted).Select(it => it.Index)],
             Math.Max(1, limit - passed),
             reeves
         )

@@ -77,6 +77,8 @@ public sealed record ServiceFacts(
     /// <summary>The version that should run.</summary>
     public ListedService Service => Versions.Effective!;
 
+    public StorageWriters Writers => field ??= new(this);
+
     public UpdatePolicy Policy => Plan.Service.Program.Update;
 
     public IReadOnlyList<PlacedInstance> At(int index) => _byIndex.GetValueOrDefault(index, []);

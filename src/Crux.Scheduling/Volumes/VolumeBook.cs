@@ -210,6 +210,8 @@ public sealed class VolumeBook
             };
             binding.MoveId = stored is not null && NodeOf(stored) == node ? stored.MoveId : 0;
             binding.EmptiedAt = stored?.EmptiedAt ?? (isCreated ? 0 : _intent.Revision);
+            binding.RestoredAt = stored?.RestoredAt ?? 0;
+            binding.SnapshotUnixMs = stored?.SnapshotUnixMs ?? 0;
             yield return new(IntentKeys.Volumes + id, binding.ToByteArray());
         }
         // Its node refused the instance, or the list has changed, before there was any data.

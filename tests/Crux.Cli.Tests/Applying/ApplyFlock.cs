@@ -14,6 +14,7 @@ using Crux.Store;
 using Crux.Store.Manifests;
 using Crux.System.Tests.Lab;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace Crux.Cli.Tests.Applying;
 
@@ -43,6 +44,8 @@ public sealed class ApplyFlock : IAsyncLifetime
     internal SystemsFlock Flock { get; }
 
     internal OperatorShell Root => field ??= new(Flock);
+
+    private Crux.Placement.Placements.PlacementsClient Scheduler => field ??= new(Flock.Connect(Flock[1]));
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -108,6 +111,15 @@ public sealed class ApplyFlock : IAsyncLifetime
     internal Task<InfoListing> ListAsync(string prefix) => Info.Store.ListAsync(prefix, Cancel);
 
     internal async Task<IntentSnapshot> ReadIntentAsync() => IntentSnapshot.Of(await ListAsync(IntentKeys.All));
+
+    internal async Task<Scheduling.PlacementState> ReadStateAsync(Scheduling.StateRequest request)
+    {
+        using var call = Scheduler.GetState(request, cancellationToken: Cancel);
+        var state = new Scheduling.PlacementState();
+        await foreach (var part in call.ResponseStream.ReadAllAsync(Cancel))
+            state.MergeFrom(part);
+        return state;
+    }
 
     /// <summary>By service, what decides whether its instances are replaced.</summary>
     internal async Task<Dictionary<string, string>> ReadDigestsAsync(string list)

@@ -34,7 +34,8 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
         await flock.RefuseAsync("shop", "rollback shop --dry-run", "~ secret PASSWORD changed");
         await flock.RefuseAsync("shop", "rollback shop --to 9", "It keeps 1, 2, 3");
-        var rollback = await flock.Root.RunAsync("rollback shop", "These secrets go back: PASSWORD of shop-app.");
+        await flock.RefuseAsync("shop", "rollback shop", "shop-app would get its earlier PASSWORD back");
+        var rollback = await flock.Root.RunAsync("rollback shop --old-secrets", "These secrets go back: PASSWORD of shop-app.");
         Assert.Contains("Data does not go back", rollback.Out);
         Assert.Equal(digests, await flock.ReadDigestsAsync("shop"));
         Assert.Equal("pear1", (await flock.ReadSecretsAsync("shop-app"))["PASSWORD"]);
@@ -42,7 +43,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         await flock.Root.RunAsync("history shop 4", "rollback to 2");
         await flock.Root.RunAsync("audit", "rollback shop --to 2");
 
-        await flock.Root.RunAsync("rollback shop --to 3");
+        await flock.Root.RunAsync("rollback shop --to 3 --old-secrets");
         await flock.Root.RunAsync("rollback shop --to 1 --keep-secrets", "~ setting COLOR removed");
         Assert.Equal("pear2", (await flock.ReadSecretsAsync("shop-app"))["PASSWORD"]);
         Assert.Equal(first.Id, (await flock.ReadIntentAsync()).Lists["shop"].Body.Artifacts[0].Checksum);
@@ -63,7 +64,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
             await flock.Root.RunAsync($"manifest set keep-app N={version}");
 
         await flock.Root.RunAsync($"files rm {first.Id}", "revision 1 of the list 'keep'", ExitCode.Refused);
-        await flock.Root.RunAsync("rollback keep --to 1");
+        await flock.Root.RunAsync("rollback keep --to 1 --old-secrets");
         Assert.Equal("pear1", (await flock.ReadSecretsAsync("keep-app"))["PASSWORD"]);
         Assert.Equal(3, (long)(await ReadAsync("keep"))[0]!["number"]!);
         Assert.Equal(
@@ -99,7 +100,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
         await DeployAsync("old", "2");
         await flock.Root.RunAsync("scale old-app 3");
-        await flock.Root.RunAsync($"rollback {flock.At("old/compose.yaml")}", "back to revision 1");
+        await flock.Root.RunAsync($"rollback {flock.At("old/compose.yaml")} --old-secrets", "back to revision 1");
         Assert.Equal(digests, await flock.ReadDigestsAsync("old"));
     }
 
@@ -123,7 +124,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         await DeployAsync("guard", "3", "--remove-orphans");
         await flock.Root.RunAsync("manifest delete guard-app --force");
         await flock.Root.RunAsync("secret set guard-app PASSWORD", input: "plum");
-        await flock.RefuseAsync("guard", "rollback guard --to 2", "add --keep-secrets", ExitCode.Refused);
+        await flock.RefuseAsync("guard", "rollback guard --to 2 --old-secrets", "add --keep-secrets", ExitCode.Refused);
         await flock.Root.RunAsync("rollback guard --to 2 --keep-secrets");
     }
 
@@ -144,7 +145,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         await flock.Root.RunAsync("secret set page1 KEY", input: "plum");
         await flock.Root.RunAsync("secret allow page1 --all --remove");
 
-        await flock.Root.RunAsync("rollback pages --to 2");
+        await flock.Root.RunAsync("rollback pages --to 2 --old-secrets");
         var intent = await flock.ReadIntentAsync();
         Assert.Equal("page1_2", intent.Lists["pages"].Services[0].Instance);
         Assert.Empty(intent.Manifests["page1"].Manifest!.AllowedNodes);
@@ -170,7 +171,7 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
         await flock.Root.RunAsync($"history blog {remote}", "changed blog-app: image, files, secret PASSWORD");
         await flock.Root.RunAsync("history blog", "There is no list", ExitCode.No);
-        await flock.Root.RunAsync($"rollback blog {remote}");
+        await flock.Root.RunAsync($"rollback blog --old-secrets {remote}");
         Assert.Equal(first.Id, (await flock.ReadIntentAsync()).Lists["team--blog"].Body.Artifacts[0].Checksum);
         Assert.Equal("pear1", (await flock.ReadSecretsAsync("team--blog-app"))["PASSWORD"]);
         await flock.Root.RunAsync($"audit {remote}", "rollback blog --to 1");

@@ -29,7 +29,8 @@ internal sealed class OperatorShell(SystemsFlock flock)
     public StringBuilder Printed { get; } = new();
 
     /// <summary>Runs a line, checks its exit code and that it prints <paramref name="part"/>.</summary>
-    public async Task<Transcript> RunAsync(string line, string part = "", int code = ExitCode.Ok, string input = "")
+    /// <param name="code">Null for any.</param>
+    public async Task<Transcript> RunAsync(string line, string part = "", int? code = ExitCode.Ok, string input = "")
     {
         using StringWriter output = new(),
             error = new();
@@ -50,7 +51,7 @@ internal sealed class OperatorShell(SystemsFlock flock)
         lock (Printed)
             Printed.Append(all);
         Assert.True(
-            ended == code && all.Contains(part, StringComparison.Ordinal),
+            ended == (code ?? ended) && all.Contains(part, StringComparison.Ordinal),
             $"crux {line}: exit code {ended}\n{all}"
         );
         return new Transcript(ended, output.ToString(), error.ToString());

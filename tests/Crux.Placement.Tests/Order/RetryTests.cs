@@ -11,8 +11,63 @@ public sealed class RetryTests
     {
         var change = SimulatedFlock.ChangeOf(flock.Proctor.Intent, SimulatedFlock.Body(shop.Text), withTable);
         change.Scaled = "web1";
-        flock.Commit(change.ToTransaction(allowsStop: false, default).Writes);
+        if (!change.ChangesNothing(SimulatedFlock.Signatures))
+            flock.Commit(change.ToTransaction(allowsStop: false, default).Writes);
         flock.Run(30);
+    }
+
+    [Fact]
+    public void A_reverted_service_gets_the_count_that_its_failed_list_has_too()
+    {
+        var flock = new Shop().Start();
+        var broken = new Shop { Web = "/crash", WebCount = 4 };
+        flock.Apply(broken.Text);
+        flock.Run(30);
+        Assert.Equal(2, flock.Serving("web1"));
+
+        var plan = flock.Preview(new() { List = SimulatedFlock.Body(broken.Text), Scaled = "web1" });
+        Assert.Equal(["start", "start"], Assert.Single(plan.Services).Steps.Select(step => step.Action));
+        Scale(flock, broken);
+        Assert.Equal((4, "2 reverted"), (flock.Serving("web1"), StateOf(flock, "web1")));
+    }
+
+    [Theory]
+    [InlineData(6, true, 6)]
+    [InlineData(0, true, 0)]
+    [InlineData(6, false, 2)]
+    public void A_revert_keeps_the_count_of_a_scale_at_its_canary_but_not_that_of_a_file(int count, bool scales, int left)
+    {
+        var shop = new Shop { WebLines = "update canary 1" };
+        var flock = shop.Start();
+        shop = shop with { Web = "/web new" };
+        flock.Apply(shop.Text);
+        flock.Run(20);
+        shop = shop with { WebCount = count };
+        if (scales)
+            Scale(flock, shop);
+        else
+            flock.Apply(shop.Text);
+        flock.Run(20);
+
+        Assert.Null(flock.Control("revert"));
+        flock.Run(30);
+        Assert.Equal((left, "2 reverted"), (flock.Serving("web1"), StateOf(flock, "web1")));
+    }
+
+    [Fact]
+    public void A_reverted_exclusive_service_is_stopped_and_started()
+    {
+        var shop = new Shop { WebCount = 1, WebLines = "exclusive" };
+        var flock = shop.Start();
+        shop = shop with { Web = "/crash" };
+        flock.Apply(shop.Text);
+        flock.RunUntil(() => StateOf(flock, "web1") == "2 reverted");
+
+        foreach (var count in new[] { 0, 1 })
+        {
+            Scale(flock, shop with { WebCount = count });
+            Assert.Equal((count, "2 reverted"), (flock.Serving("web1"), StateOf(flock, "web1")));
+        }
     }
 
     [Fact]
@@ -85,7 +140,7 @@ public sealed class RetryTests
     [Theory]
     [InlineData("volume data", 0, false)]
     [InlineData("volume data", 2, true)]
-    [InlineData("exclusive", 0, true)]
+    [InlineData("exclusive", 2, true)]
     public void A_reverted_service_gets_no_count_that_only_its_new_statement_allows(
         string line,
         int count,

@@ -75,6 +75,10 @@ internal sealed class SimulatedNode(int number)
     /// <summary>The services whose containers write files outside their volumes.</summary>
     public HashSet<string> WritesFiles { get; } = [];
 
+    /// <summary>What the launcher finds in the watched storage of an instance.</summary>
+    public Func<InstanceSpec, InstanceStatus, StorageChange> FindStorageChange { get; set; } =
+        (_, _) => StorageChange.None;
+
     public HashSet<string> FailsChecks { get; } = [];
 
     /// <summary>The services whose checks are late, but never fail.</summary>
@@ -227,6 +231,7 @@ internal sealed class SimulatedNode(int number)
                     it.Staging.Id == spec.Id && it.Staging.Stage is TrafficStage.Active or TrafficStage.Trial
                 )
             );
+            var wasStopped = status.Phase == InstancePhase.Stopped;
             status.Restarts += status.Phase == InstancePhase.Backoff ? 1 : 0;
             if (isCalled && program is "fail" or "freeze")
                 _calls[spec.Id] =
@@ -263,6 +268,8 @@ internal sealed class SimulatedNode(int number)
                 ),
                 _ => (InstancePhase.Serving, status.Pid),
             };
+            if (spec.WatchedStorage.Count > 0 && status.StorageChange != StorageChange.Made && !wasStopped)
+                status.StorageChange = FindStorageChange(spec, status);
             var isSuspect =
                 Suspects.Contains(service)
                 || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));

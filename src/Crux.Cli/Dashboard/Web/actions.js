@@ -181,7 +181,7 @@ export const rollBack = (name, to) => ({
     const [list] = await get('lists', { list: name });
     return { ...await call('POST', '/lists/*/rollback', name, { to, keepSecrets, believe, dryRun: true }), ifRevision: list?.revision };
   },
-  show: plan => planView({ ...plan, warnings: plan.warnings.map(it => it.replace(' --keep-secrets keeps the present ones.', '')) }),
+  show: planView,
   fields: (values, set) => h('label.check',
     h('input', { type: 'checkbox', checked: values.keepSecrets, onchange: event => set({ keepSecrets: event.target.checked }) }), 'Keep the present secrets'),
   basis: ({ services, settings }) => [services.map(it => [it.name, it.before, it.after]), settings],
@@ -199,7 +199,7 @@ export const deleteList = name => ({
 });
 
 const steering = {
-  Pause: () => 'Starts no further wave. A failure still reverts the rollout.',
+  Pause: () => 'Starts no further wave. A failure still reverts or halts the rollout.',
   Resume: () => 'Goes on with the next wave.',
   Promote: () => 'Ends the trial of this wave now, and starts the next.',
   Revert: ({ from, to, number }) => from === to ? `Puts back what ran before rollout ${number}.` : `Replaces the instances of ${to} with ${from}.`,
@@ -216,6 +216,6 @@ export const steer = ({ name, rollout }, verb) => ({
   plan: async () => ({ now: (await get('overview', { service: name })).state.services[0]?.rollout }),
   show: ({ now }) => !changeSince(rollout, now, verb) && [text(steering[verb](rollout.summary)), now.waitsFor && text(sentence(`Now: ${now.waitsFor}`))],
   obstacle: ({ now }) => changeSince(rollout, now, verb),
-  run: () => call('POST', `/rollouts/*/${verb.toLowerCase()}`, name, { ifState: rollout.stateId || undefined }),
+  run: ({ olderImage }) => call('POST', `/rollouts/*/${verb.toLowerCase()}`, name, { olderImage, ifState: rollout.stateId || undefined }),
   done: () => `Asked to ${verb.toLowerCase()} the rollout of ${name}.`,
 });

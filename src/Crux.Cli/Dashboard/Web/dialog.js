@@ -11,6 +11,9 @@ const overrides = {
   switchVolumes: { flag: '--switch-volumes', label: 'Start on other data' },
   removeOrphans: { flag: '--remove-orphans', label: 'Stop the services that the list no longer has' },
   pull: { flag: '--pull', label: 'Take the newer image' },
+  olderImage: { flag: '--older-image', label: 'Start the older image on storage that the newer one has had' },
+  oldSecrets: { flag: '--old-secrets', label: 'Bring back the secrets that were replaced' },
+  reopen: { flag: '--reopen', label: 'Open what was guarded or closed since' },
   overwrite: { label: 'Undo that change' },
 };
 

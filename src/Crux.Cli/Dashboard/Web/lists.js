@@ -70,7 +70,7 @@ function historyCard(visit, list, access) {
     By: it => it.signer,
     Cause: it => it.rollbackTo ? `rollback to ${it.rollbackTo}` : it.cause,
     Changes: changesOf,
-    Action: it => it.current ? '–' : button(visit, access, 'Rollback', rollBack(list.name, it.number)),
+    Action: it => it.current || it.cause === 'scale' ? '–' : button(visit, access, 'Rollback', rollBack(list.name, it.number)),
   }, 'No revision is kept.')));
 }
 

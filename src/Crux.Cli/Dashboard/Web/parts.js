@@ -5,7 +5,7 @@ const maxRows = 500;
 
 const tones = new Map(Object.entries({
   good: ['serving', 'healthy', 'done', 'allowed', 'up', 'ok'],
-  bad: ['backoff', 'crashing', 'late', 'failed', 'unhealthy', 'down', 'reverted', 'reverting', 'stalled', 'denied', 'refused', 'lost'],
+  bad: ['backoff', 'crashing', 'late', 'failed', 'unhealthy', 'down', 'reverted', 'reverting', 'stalled', 'halted', 'denied', 'refused', 'lost'],
   busy: ['starting', 'pending', 'rolling', 'running', 'trial'],
   quiet: ['scheduled', 'stopped', 'exited', 'superseded', 'idle', 'asleep', 'left', 'never'],
 }).flatMap(([tone, words]) => words.map(word => [word, tone])));

@@ -31,6 +31,6 @@ function change({ name, before, after, totals, steps }) {
   return h('div.change',
     h('h3.tools', name, Object.entries(totals).map(([action, total]) => badge(`${number(total)} to ${action}`, actionTones[action]))),
     diff(before, after),
-    h('ul', steps.map(it => h('li', `${it.action} ${name}.${it.index} ${it.action === 'move' ? `from ${it.from} to ${it.to || 'another node, with its volume'}` : `on ${it.to || it.from}`}`)),
+    h('ul', steps.map(it => h('li', `${it.action} ${name}.${it.index} ${it.action === 'move' ? `from ${it.from} to ${it.to || 'another node, with its volume'}` : `on ${it.to || it.from}`}${it.after ? `, after ${it.after}` : ''}`)),
       more > 0 && h('li', `and ${count(more, 'more step')}`)));
 }

@@ -32,7 +32,7 @@ export function rolloutCard(visit, service) {
   const { summary, state, instances, waitsFor, unknownNodes } = service.rollout;
   const isSteerable = summary.phase === 'rolling' && summary.from;
   return h('div', { key: service.name }, card([link('services', service.name), h('span.faint', versions(summary)), badge(state)],
-    isSteerable && [state === 'paused' ? 'Resume' : 'Pause', 'Promote', 'Revert'].map(title => control(visit, service, title)),
+    isSteerable && [['paused', 'halted'].includes(state) ? 'Resume' : 'Pause', 'Promote', 'Revert'].map(title => control(visit, service, title)),
     h('ol.ladder', service.rollout.rungs.map((reached, index) =>
       h('li', h('h3', rungs[index][0]), h('strong', number(reached), h('small', ` of ${number(instances)}`)),
         bar(reached, instances, reached >= instances ? 'good' : 'busy'), h('small', rungs[index][1])))),

@@ -15,7 +15,7 @@ export function servicesOf(overview) {
   return overview.state.services.map(it => ({ ...it, ready: it.hasServing ? it.serving : Math.max(it.ready, Math.min(it.wanted, serving.get(it.name) ?? 0)) }));
 }
 
-export const isTroubled = service => ['down', 'crashing', 'degraded', 'stalled', 'failed'].includes(conditionOf(service));
+export const isTroubled = service => ['down', 'crashing', 'degraded', 'stalled', 'halted', 'failed'].includes(conditionOf(service));
 
 /** The one word for a service's state, on every page. */
 export function conditionOf(service) {
