@@ -83,6 +83,21 @@ public sealed class LoadTests
     }
 
     [Fact]
+    public void A_statement_gets_a_fixed_count_apart_from_its_list_and_its_own_back_in_it()
+    {
+        var listed = KhanList.Read(List).Services;
+        var scaled = KhanEditor.SetCount(List, listed[1], 5);
+        var expected = KhanList.Read(scaled).Services[1];
+
+        var alone = KhanEditor.WithCount(KhanList.Read(List, "team").Services[1], 5);
+        Assert.Equal(expected.Lines, alone.Lines);
+        Assert.Equal((expected.Count, expected.Min, expected.Max, expected.Program.Load), (alone.Count, alone.Min, alone.Max, alone.Program.Load));
+
+        var restored = KhanList.Read(KhanEditor.Replace(scaled, expected, listed[1])).Services;
+        Assert.Equal(listed.SelectMany(it => it.Lines), restored.SelectMany(it => it.Lines));
+    }
+
+    [Fact]
     public void Any_order_of_their_words_gives_errors_or_a_rule_that_a_count_can_replace()
     {
         string[] words =

@@ -28,6 +28,9 @@ internal sealed class ChangeFlags
     public static Option<bool> OlderImage =>
         new(Objection.OlderImage) { Description = "Start an older image on storage that a newer one has had" };
 
+    public static Option<bool> OldSecrets =>
+        new(Objection.OldSecrets) { Description = "Bring back secrets that were replaced since" };
+
     private static Option<bool> RemoveOrphans =>
         new(Objection.RemoveOrphans)
         {

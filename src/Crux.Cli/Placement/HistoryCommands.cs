@@ -51,10 +51,7 @@ internal static class HistoryCommands
             HelpName = "REVISION",
         };
         var keepSecrets = new Option<bool>("--keep-secrets") { Description = "Keep the present secrets" };
-        var oldSecrets = new Option<bool>(Objection.OldSecrets)
-        {
-            Description = "Bring back secrets that were replaced since",
-        };
+        var oldSecrets = ChangeFlags.OldSecrets;
         var reopen = new Option<bool>(Objection.Reopen)
         {
             Description = "Open routes and ports that were guarded or closed since",

@@ -96,8 +96,12 @@ internal static class UpdateVerbs
             Examples = [($"crux update {action} web1", purpose)],
         };
         var olderImage = ChangeFlags.OlderImage;
+        var oldSecrets = ChangeFlags.OldSecrets;
         if (action == "revert")
+        {
             command.Add(olderImage);
+            command.Add(oldSecrets);
+        }
         if (action != "pause")
             waiting.AddTo(command);
         var binding = command.Reads(terminal, options, values =>
@@ -111,6 +115,7 @@ internal static class UpdateVerbs
                 )
                 {
                     OlderImage = action == "revert" && values.Get(olderImage),
+                    OldSecrets = action == "revert" && values.Get(oldSecrets),
                 }
         );
         AddFulcrumForm(binding, action);

@@ -7,4 +7,7 @@ public sealed record RolloutControlRequest(string Service, string Action, WaitCh
 {
     /// <summary>Whether a revert may start the earlier image on storage that the later one has written.</summary>
     public bool OlderImage { get; init; }
+
+    /// <summary>Whether the revert of a finished rollout may bring back the secrets that it has replaced.</summary>
+    public bool OldSecrets { get; init; }
 }

@@ -74,6 +74,7 @@ public static class Rollouts
                 Action = action,
                 IfState = ifState,
                 OlderImage = request.OlderImage,
+                OldSecrets = request.OldSecrets,
             },
             client.Options(cancellationToken)
         );

@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Intent;
 using Crux.Intent.History;
 using Crux.Intent.Lists;
@@ -13,6 +14,8 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
 {
     /// <summary>Older rollouts are forgotten.</summary>
     private const int MaxHistory = 20;
+
+    private const int MaxSecretsNamed = 10;
 
     public RolloutRecord Take(ServiceVersions versions, IReadOnlyList<PlacedInstance> instances)
     {
@@ -109,6 +112,8 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         // What a superseded image has written still stands in the way back, unless the operator has asked for that one's image.
         if (stable?.Artifact.Checksum != record.WritersReplace || next.Artifact.Checksum == record.WritersReplace)
             record.ForgetWriters();
+        record.ReplacedSecrets.Clear();
+        record.ReplacedSecrets.AddRange(ListReplacedSecrets(stable, next).Take(MaxSecretsNamed));
         record.CarryRevertedOver(next.Instance);
         if (!record.IsUnderWay)
             record.Hosts.Clear();
@@ -133,6 +138,12 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             next
         );
     }
+
+    private static IEnumerable<string> ListReplacedSecrets(ListedService? earlier, ListedService next) =>
+        from secret in earlier?.SpecFor("", 0).Secrets ?? []
+        let reference = next.ReferenceOf(secret.Name)
+        where reference.Length > 0 && reference != secret.Reference && !ShippedSecrets.Has(secret.Name)
+        select secret.Name;
 
     private static bool HasWayBack(
         RolloutRecord record,

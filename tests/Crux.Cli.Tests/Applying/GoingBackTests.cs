@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using Crux.Intent;
+using Crux.Intent.History;
 using Crux.Khan;
 using Crux.Operations;
 using Crux.System.Tests.Lab;
+using Google.Protobuf;
 
 namespace Crux.Cli.Tests.Applying;
 
@@ -65,6 +68,45 @@ public sealed class GoingBackTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
                 },
                 TestContext.Current.CancellationToken
             );
+    }
+
+    [Fact]
+    public async Task The_revert_of_a_finished_rollout_needs_the_flag_for_a_replaced_secret()
+    {
+        await flock.Root.RunAsync("secret set leak1 KEY", input: "pear");
+        await ApplyAsync("leak", "x0", version: 1, "env KEY = \"${secret.KEY}\"\nupdate canary 1");
+        await flock.Root.RunAsync("update status leak1 --wait");
+        await flock.Root.RunAsync("secret set leak1 KEY", input: "plum");
+        await Eventually.HoldsAsync(
+            TimeSpan.FromSeconds(30),
+            async () => (await ReadRecordAsync()).Current.Number == 2 ? null : "no second rollout",
+            TestContext.Current.CancellationToken
+        );
+
+        // No instance can finish the rollout here.
+        var record = (await ReadRecordAsync()).Clone();
+        record.Current.Phase = RolloutPhase.Done;
+        await flock.Info.CommitAsync(new([], [new(IntentKeys.Rollouts + "leak1", record.ToByteArray())]), TestContext.Current.CancellationToken);
+
+        await flock.Root.RunAsync("update revert leak1", "its earlier KEY back", ExitCode.Refused);
+        await flock.Root.RunAsync("update revert leak1 --old-secrets", "is being reverted");
+
+        async Task<RolloutRecord> ReadRecordAsync() => (await flock.ReadIntentAsync()).Rollouts["leak1"].Record!;
+    }
+
+    [Fact]
+    public async Task A_scale_that_release_0_4_has_stored_stays_too()
+    {
+        await ApplyAsync("former", "x2", version: 1);
+        await ApplyAsync("former", "x2", version: 2);
+        await flock.Root.RunAsync("scale former1 5");
+        var history = new ListHistory { Version = 1, Revisions = { HistoryBook.Read(await flock.ReadIntentAsync(), "former") } };
+        history.Revisions[^1].Scaled.Clear();
+        await flock.Info.CommitAsync(new([], [new(IntentKeys.Histories + "former", history.ToByteArray())]), TestContext.Current.CancellationToken);
+
+        await flock.Root.RunAsync("rollback former");
+
+        Assert.Equal("x5 1", await ReadAsync("former"));
     }
 
     [Fact]

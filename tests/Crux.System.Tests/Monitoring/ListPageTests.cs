@@ -102,6 +102,14 @@ public sealed class ListPageTests
         await flock.WhenRunningAsync("/bin/sleep 7221", 0);
         await dashboard.ShowsAsync("4 current .* root rollback to 1 nap1 removed");
         Assert.Matches(@"rollback shop.*\(dashboard\)", await flock.CruxAsync("audit"));
+
+        var guarded = Shop.Replace("to http", "to http {\nallow \"10.0.0.0/8\"\n}", StringComparison.Ordinal);
+        await flock.CruxAsync("apply", flock.Write("shop.khan", guarded));
+        await dashboard.ShowsAsync("5 current");
+        await dashboard.ChooseAsync("Rollback");
+        await dashboard.ShowsAsync("would lose its present .?allow.*Open what was guarded or closed since");
+        await dashboard.Page.ClickAsync("[name=reopen]");
+        await dashboard.ConfirmAsync("Roll back", "Rolling shop back to revision");
         Assert.Empty(dashboard.Errors);
     }
 }

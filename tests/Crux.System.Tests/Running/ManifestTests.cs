@@ -73,7 +73,7 @@ public sealed class ManifestTests
         await flock.PowerOffAsync(flock.Nodes);
         RunningFlock.Start(flock.Nodes[0]);
         await flock.WhenServingAsync(1);
-        await flock.CruxAsync("update", "revert", "shop1", "--wait");
+        await flock.CruxAsync("update", "revert", "shop1", "--old-secrets", "--wait");
         Assert.Contains(
             "PASSWORD=first\0",
             File.ReadAllText($"/proc/{flock.Pids("/bin/sleep 7020").Single()}/environ")

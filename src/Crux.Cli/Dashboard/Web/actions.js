@@ -216,6 +216,6 @@ export const steer = ({ name, rollout }, verb) => ({
   plan: async () => ({ now: (await get('overview', { service: name })).state.services[0]?.rollout }),
   show: ({ now }) => !changeSince(rollout, now, verb) && [text(steering[verb](rollout.summary)), now.waitsFor && text(sentence(`Now: ${now.waitsFor}`))],
   obstacle: ({ now }) => changeSince(rollout, now, verb),
-  run: ({ olderImage }) => call('POST', `/rollouts/*/${verb.toLowerCase()}`, name, { olderImage, ifState: rollout.stateId || undefined }),
+  run: ({ olderImage, oldSecrets }) => call('POST', `/rollouts/*/${verb.toLowerCase()}`, name, { olderImage, oldSecrets, ifState: rollout.stateId || undefined }),
   done: () => `Asked to ${verb.toLowerCase()} the rollout of ${name}.`,
 });
