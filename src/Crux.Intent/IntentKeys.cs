@@ -27,6 +27,7 @@ public static class IntentKeys
     public const string Drains = Prefix + "drains/";
 
     /// <summary>Followed by a service's name. Instances assigned before the key's revision are replaced.</summary>
+    /// <remarks>A value that is not empty asks for the node in <see cref="PlaceRecord.Home"/>.</remarks>
     public const string Restarts = Prefix + "restarts/";
 
     /// <summary>Followed by a service's name; the value is a signed <see cref="UpdateBody"/>.</summary>
@@ -40,6 +41,9 @@ public static class IntentKeys
 
     /// <summary>Followed by a service's name; the value is a <see cref="CountRecord"/>.</summary>
     public const string Counts = Prefix + "counts/";
+
+    /// <summary>Followed by a service's name; the value is a <see cref="PlaceRecord"/>.</summary>
+    public const string Places = Prefix + "places/";
 
     /// <summary>Followed by a job's name; the value is a <see cref="JobRecord"/>.</summary>
     public const string Jobs = Prefix + "jobs/";

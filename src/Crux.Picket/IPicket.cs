@@ -61,6 +61,10 @@ public interface IPicket
     /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
     Task StopAsync(string id, CancellationToken cancellationToken);
 
+    /// <summary>Deletes the files that a stopped container keeps for a successor. Any other id is ignored.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
+    Task DiscardFilesAsync(string id, CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Lets an exclusive instance run until an instant of the node's clock. Its processes are dead by then, even if the daemon is not there to see to it.</summary>
     /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
     Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken);

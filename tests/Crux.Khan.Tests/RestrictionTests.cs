@@ -64,6 +64,9 @@ public sealed class RestrictionTests
     [InlineData("file-links off", "file-links on", "would hide the file /run/secrets/key")]
     [InlineData("processes 100", "on change signal HUP", "would not see")]
     [InlineData("attempts 1", "attempts 0", "a number of attempts")]
+    [InlineData("attempts 1", "attempts 1 in total", "'all'")]
+    [InlineData("attempts 1", "by chance", "'default'")]
+    [InlineData("processes 100", "stop-first\nstart-first", "both 'stop-first' and 'start-first'")]
     [InlineData("on-failure attempts", "always attempts", "the end of the line")]
     public void A_mistake_is_named(string right, string wrong, string message) =>
         Assert.Contains(KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors, error =>

@@ -135,6 +135,35 @@ public sealed class ContainerFilesTests
         Assert.Equal("ran\nran\n", await lab.LogAsync("script"));
     }
 
+    [Fact]
+    public async Task Like_Docker_they_outlast_the_stop_and_go_to_the_instance_that_continues_it()
+    {
+        await using var launcher = await LauncherLab.StartAsync();
+        var lab = launcher.Node;
+        var image = new TestImage($"{lab.Flock.Folder}/image", "{}", [["app/"]]);
+        var spec = Script("first", Database).In(image).With(it => it.StopWithinMs = 1);
+        spec.Container = new() { LikeDocker = true };
+        await lab.Picket.StartAsync(spec, image.Files, Cancel);
+        await lab.WhenAsync("first", InstancePhase.Serving);
+        await lab.StopAsync("first");
+        await RebootAsync(launcher, "first");
+        await lab.Picket.MeasureDiskAsync(prune: true, Cancel);
+
+        var next = new InstanceSpec(spec) { Id = "second", Continues = "first" };
+        var tooHigh = new UlimitSpec { Resource = "nofile", Soft = 1, Hard = int.MaxValue };
+        await lab.RefusesAsync("set LimitNOFILE", next.Clone().With(it => it.Ulimits.Add(tooHigh)));
+        await lab.RunAsync(next);
+        Assert.Equal("row row 0", await lab.ShellAsync("second", "cat /app/app.db; stat -c %u /app/app.db"));
+        await lab.WhenAsync("first", status => !status.KeepsFiles);
+
+        await lab.Picket.DiscardFilesAsync("second", Cancel);
+        await lab.StopAsync("second");
+        await lab.WhenAsync("second", status => status.KeepsFiles);
+        await lab.Picket.DiscardFilesAsync("second", Cancel);
+        await lab.WhenAsync("second", status => !status.KeepsFiles);
+        Assert.False(Directory.Exists($"{lab.FolderOf("second")}/scratch"));
+    }
+
     private static Task<string> CrashAsync(PicketLab lab) => lab.ShellAsync("db", "touch /dev/shm/crash");
 
     private static async Task RebootAsync(LauncherLab launcher, string id)

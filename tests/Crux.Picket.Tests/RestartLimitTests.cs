@@ -45,6 +45,30 @@ public sealed class RestartLimitTests
     }
 
     [Fact]
+    public void With_in_all_the_limit_also_holds_for_what_has_been_up()
+    {
+        _spec.StartAttempts = 2;
+        _spec.CountsAllAttempts = true;
+        Assert.Equal(InstancePhase.Backoff, FailAfter(12_000));
+        _state.Restarts++;
+        Assert.Equal(InstancePhase.Failed, FailAfter(12_000));
+    }
+
+    [Theory]
+    [InlineData(true, InstancePhase.Failed)]
+    [InlineData(false, InstancePhase.Starting)]
+    public void A_shutdown_keeps_the_result_of_a_container_that_is_like_Dockers(bool isLikeDocker, InstancePhase next)
+    {
+        _spec.Container = new() { LikeDocker = isLikeDocker };
+        FailAfter(1);
+
+        Lifecycle.BeginStop(_spec, _state, isShutdown: true, leaseMs: 0, now: 5);
+        Lifecycle.Exited(_spec, _state, succeeded: true, leaseEnded: false, now: 6);
+
+        Assert.Equal(next, Lifecycle.First(_state, runs: 1, leaseMs: 0).Phase);
+    }
+
+    [Fact]
     public void A_shutdown_long_after_its_failure_does_not_make_a_script_a_server()
     {
         FailAfter(1);

@@ -48,6 +48,10 @@ internal static class ChangeCommands
     {
         var service = ServiceArgument();
         var waiting = new WaitOptions("all its instances are replaced", mayForce: true);
+        var back = new Option<bool>("--back")
+        {
+            Description = "On the node that it had to leave, at whose port its clients know it",
+        };
         var command = new TaughtCommand(
             "restart",
             "Replaces a service's instances, a quarter at a time.",
@@ -56,11 +60,12 @@ internal static class ChangeCommands
         )
         {
             Arguments = { service },
-            Examples = [("crux restart web1 --wait", "each new one serves before an old one stops")],
+            Options = { back },
+            Examples = [("crux restart web1 --wait", "a Compose container keeps its own files")],
         };
         waiting.AddTo(command);
         command
-            .Reads(terminal, options, values => new ServiceRequest(values.GetNonEmpty(service)!, waiting.Read(values)))
+            .Reads(terminal, options, values => new RestartRequest(values.GetNonEmpty(service)!, waiting.Read(values), values.Get(back)))
             .AnswersChange(ServiceChanges.RestartAsync);
         return command;
     }

@@ -340,6 +340,7 @@ public sealed record ListedService
         spec.After.AddRange(Statement.After.Select(it => it.Service));
         spec.PerNode = Statement.On is not null && !IsJob;
         spec.StopFirst = Statement.StopsFirst;
+        RestartMapper.AddForInstance(spec, Statement.Program);
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
         // Without this, an instance with a volume would not wait for a slow request that came as it fell asleep.

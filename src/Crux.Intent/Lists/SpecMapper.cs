@@ -22,6 +22,7 @@ public sealed class SpecMapper(ManifestBinder binder)
     public InstanceSpec Map(ProgramSettings program, ListArtifact artifact)
     {
         var spec = MapProgram(program, artifact);
+        RestartMapper.AddVersioned(spec, program);
         NetworkMapper.AddTo(spec, program);
         ContainerMapper.AddTo(spec, program);
         return spec;
@@ -59,7 +60,6 @@ public sealed class SpecMapper(ManifestBinder binder)
             Check = program.Check is { } check ? ToSpec(check) : null,
             CpuMillis = program.CpuMillis,
             MemoryBytes = program.MemoryBytes,
-            Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
             StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
             Exclusive = program.IsExclusive,
             Image = artifact.Exec == ListFormat.ImageExec,
@@ -71,8 +71,6 @@ public sealed class SpecMapper(ManifestBinder binder)
                 program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }),
             },
             Job = program.IsJob,
-            Retries = program.Retries,
-            StartAttempts = program.StartAttempts,
             MaxProcesses = program.MaxProcesses,
             Logs = program is { KeepLogs.Ticks: 0, LogBytes: 0 }
                 ? null

@@ -164,7 +164,7 @@ public sealed record Catalog
                     or IntentKeys.JobRequests,
                 var name
             ) => [name],
-            (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
+            (IntentKeys.Envoys or IntentKeys.Forced or IntentKeys.Places or ManifestKeys.Current, var name) => [name],
             (IntentKeys.Volumes or IntentKeys.Mounts, var name) => VolumeId.TryParse(name, out var id)
                 ? [id.Service]
                 : [],

@@ -48,6 +48,9 @@ public sealed record IntentSnapshot
     /// <summary>By service.</summary>
     public ImmutableSortedDictionary<string, CountRecord> Counts { get; init; } = Maps.ByName<CountRecord>();
 
+    /// <summary>By service.</summary>
+    public ImmutableSortedDictionary<string, PlaceRecord> Places { get; init; } = Maps.ByName<PlaceRecord>();
+
     public ImmutableSortedDictionary<string, JobRecord> Jobs { get; init; } = Maps.ByName<JobRecord>();
 
     public ImmutableSortedDictionary<string, long> JobRequests { get; init; } = Empty<long>();
@@ -264,6 +267,7 @@ public sealed record IntentSnapshot
             },
             IntentKeys.Restarts => this with { Restarts = Set(Restarts, name, entry, it => it.Revision) },
             IntentKeys.Counts => this with { Counts = Set(Counts, name, entry, Parse<CountRecord>) },
+            IntentKeys.Places => this with { Places = Set(Places, name, entry, Parse<PlaceRecord>) },
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),

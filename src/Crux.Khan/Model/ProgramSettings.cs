@@ -60,6 +60,12 @@ public sealed record ProgramSettings
     /// <summary>With <see cref="RestartRule.OnFailure"/>: how often a process that has never been up is started.</summary>
     public int StartAttempts { get; init; }
 
+    /// <summary>Whether <see cref="StartAttempts"/> also limits a process that has been up.</summary>
+    public bool CountsAllAttempts { get; init; }
+
+    /// <summary>Whether its <c>restart</c> or <c>retry</c> line says <c>by default</c>. A change of such a line replaces no instance.</summary>
+    public bool IsRestartDefault { get; init; }
+
     /// <summary>The limit on its processes and threads.</summary>
     public int MaxProcesses { get; init; }
 
@@ -119,6 +125,9 @@ public sealed record ProgramSettings
 
     /// <summary>Whether the block says <c>stop-first</c>.</summary>
     public bool IsStopFirst { get; init; }
+
+    /// <summary>Whether the block says <c>start-first</c>.</summary>
+    public bool IsStartFirst { get; init; }
 
     /// <summary>How its volumes are backed up.</summary>
     public SnapshotSettings Snapshots { get; init; } = SnapshotSettings.Default;

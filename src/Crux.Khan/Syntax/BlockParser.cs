@@ -6,8 +6,7 @@ namespace Crux.Khan.Syntax;
 /// <param name="head">What the statement's first line has said.</param>
 public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
-    private const int MaxVariables = 1_000,
-        MaxRetries = 1_000;
+    private const int MaxVariables = 1_000;
     private const long MinDiskBytes = 1 << 20;
     private const string RestartUnhealthy = "restart unhealthy";
     private const string EnvoyExample = "envoy dbenvoy1 sets primary, peers";
@@ -44,6 +43,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         "network",
         "drain",
         "stop-first",
+        "start-first",
         "processes",
         "ulimit",
         "route",
@@ -199,7 +199,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "disk" => _program with { DiskBytes = Disk() },
             RestartUnhealthy => _program with { RestartUnhealthyAfter = UnhealthyTime() },
             "watch" => _program with { Update = _program.Update with { Watch = WatchTime() } },
-            "restart" => WithAttempts(_program with { Restart = Restart() }),
+            "restart" => new RestartParser(tokens, _values).ReadRule(_program),
             "processes" => _program with
             {
                 MaxProcesses = _values.Whole(
@@ -215,7 +215,14 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
                 StopWithin = tokens.Next.Is("within") ? StopWithin() : default,
             },
             "stop" => _program with { StopWithin = StopWithin() },
+            "stop-first" or "start-first" when _program.IsStopFirst || _program.IsStartFirst =>
+                throw new SyntaxException(
+                    word,
+                    "The block has both 'stop-first' and 'start-first'.",
+                    "Remove one of the two lines."
+                ),
             "stop-first" => _program with { IsStopFirst = true },
+            "start-first" => _program with { IsStartFirst = true },
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
             "image" => _program with { Image = _resources.Image() },
             "volume" => _resources.Volume(_program),
@@ -224,7 +231,7 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
             "join" => _network.Join(word, _program),
-            "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
+            "retry" => new RestartParser(tokens, _values).ReadRetries(_program),
             "deadline" when _program.IsJob => _program with
             {
                 RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d"),
@@ -393,27 +400,6 @@ public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     }
 
     private TimeSpan WatchTime() => _values.Duration(TimeSpan.Zero, TimeSpan.FromDays(1), "from 0s to 1d");
-
-    private RestartRule Restart() =>
-        tokens.TryTake("always") ? RestartRule.Always
-        : tokens.TryTake("on-failure") ? RestartRule.OnFailure
-        : tokens.TryTake("never") ? RestartRule.Never
-        : throw tokens.Unexpected(
-            "'always', 'on-failure', 'never' or 'unhealthy'",
-            "restart on-failure",
-            "always",
-            "on-failure",
-            "never",
-            "unhealthy"
-        );
-
-    private ProgramSettings WithAttempts(ProgramSettings program) =>
-        program.Restart == RestartRule.OnFailure && tokens.TryTake("attempts")
-            ? program with
-            {
-                StartAttempts = _values.Whole(1, MaxRetries, "a number of attempts", "restart on-failure attempts 3"),
-            }
-            : program;
 
     private TimeSpan StopWithin()
     {

@@ -3,7 +3,7 @@ using Crux.Linux;
 
 namespace Crux.Launcher.Containers;
 
-/// <summary>What a container writes over its image. It lasts as long as the instance, through crashes and reboots.</summary>
+/// <summary>What a container writes over its image. It lasts through crashes and reboots, and a restart may pass it on.</summary>
 /// <remarks>No process of the container may be running during a call.</remarks>
 internal sealed class WritableLayer(InstanceFolder folder)
 {
@@ -12,6 +12,8 @@ internal sealed class WritableLayer(InstanceFolder folder)
 
     /// <summary>It holds <c>upper</c> and <c>work</c>, as overlayfs needs them.</summary>
     public string Root => Path.Combine(folder.Scratch, "layer");
+
+    public bool Exists => Directory.Exists(Root);
 
     private string Upper => Path.Combine(Root, "upper");
 
@@ -34,6 +36,15 @@ internal sealed class WritableLayer(InstanceFolder folder)
         foreach (
             var directory in new[] { Upper, Root, folder.Scratch, folder.Root, Path.GetDirectoryName(folder.Root)! }
         )
+            Libc.Flush(directory);
+    }
+
+    /// <summary>Gives it to another instance, which has the same uids and image and no layer yet.</summary>
+    public void MoveTo(InstanceFolder successor)
+    {
+        Directory.CreateDirectory(successor.Scratch);
+        Directory.Move(Root, new WritableLayer(successor).Root);
+        foreach (var directory in new[] { successor.Scratch, successor.Root, Path.GetDirectoryName(successor.Root)!, folder.Scratch })
             Libc.Flush(directory);
     }
 

@@ -11,9 +11,11 @@ internal static class EndedRun
     public static void Tidy(StoredSpec stored, InstanceFolder folder, InstanceState state, Trash trash)
     {
         var isStopped = state.Phase == InstancePhase.Stopped;
+        var layer = new WritableLayer(folder);
+        state.KeepsFiles = isStopped && Lifecycle.KeepsFiles(stored.Start.Spec) && layer.Exists;
         // After a shutdown or a reboot the same instance starts again, and needs its files.
-        var isOver = isStopped && !state.Interrupted;
-        state.HasOwnFiles = stored.Start.Spec.Image && !isOver && new WritableLayer(folder).HasFiles();
+        var isOver = isStopped && !state.Interrupted && !state.KeepsFiles;
+        state.HasOwnFiles = stored.Start.Spec.Image && !isOver && layer.HasFiles();
         if (isStopped)
             folder.Scrub(stored, trash);
         if (isOver)

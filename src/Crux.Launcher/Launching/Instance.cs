@@ -98,7 +98,7 @@ public sealed class Instance
         _files.Create();
         if (Spec.Check?.Kind == CheckKind.Exec)
             _sandbox.Verify(_sandbox.Commands.Check(_state.Runs));
-        if (Spec.OneOff)
+        if (Spec.OneOff || Lifecycle.IsFinished(Spec, _state))
         {
             Write();
         }
@@ -139,11 +139,19 @@ public sealed class Instance
             if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
                 return;
             var now = Libc.BootMs;
-            _state.Phase = InstancePhase.Stopping;
-            _state.Interrupted = isShutdown;
-            _state.DrainDueBootMs = now + Lifecycle.DrainMsOf(Spec, LeaseMs, now);
+            Lifecycle.BeginStop(Spec, _state, isShutdown, LeaseMs, now);
             if (!TryEndDrain(now))
                 Save();
+        }
+    }
+
+    /// <summary>Call it when a stopped container's files have been discarded or passed on.</summary>
+    public void ReviewFiles()
+    {
+        lock (_gate)
+        {
+            Tidy();
+            Publish();
         }
     }
 

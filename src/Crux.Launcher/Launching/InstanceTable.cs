@@ -63,10 +63,13 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
 
     /// <summary>Whether it will not run again, so that its files may be removed.</summary>
     public bool HasEnded(Instance instance) =>
-        instance.View.State is { Phase: InstancePhase.Stopped } state
-            ? !state.Interrupted
-                || Libc.BootMs - (state.HasOwnFiles ? FilesReturnMs : 0) >= Volatile.Read(ref _returnByMs)
-            : Lifecycle.IsFinished(instance.Spec, instance.View.State);
+        instance.View.State switch
+        {
+            { KeepsFiles: true } => false,
+            { Phase: InstancePhase.Stopped } state => !state.Interrupted
+                || Libc.BootMs - (state.HasOwnFiles ? FilesReturnMs : 0) >= Volatile.Read(ref _returnByMs),
+            var state => instance.Spec.Job && Lifecycle.IsFinished(instance.Spec, state),
+        };
 
     /// <summary>Call it when a node connects. The time for starting interrupted instances again counts from the first call.</summary>
     public void NoteNode() => Interlocked.CompareExchange(ref _returnByMs, Libc.BootMs + ReturnMs, long.MaxValue);
@@ -119,7 +122,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             || $"{call.NodeName}{call.Socket}{call.SocketFolder}".Contains('\0')
         )
             throw new InstanceRefusedException("The node's name, address or socket is not valid.");
-        using var held = _ids.Enter(spec.Id);
+        using var held = _ids.Enter(spec.Continues.Length > 0 ? [spec.Id, spec.Continues] : [spec.Id]);
         var previous = Find(spec.Id);
         if (previous is { View.State.Phase: not InstancePhase.Stopped })
             return;
@@ -178,6 +181,16 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     {
         using var held = _ids.Enter(id);
         Find(id)?.Stop();
+    }
+
+    /// <summary>Deletes the files that a stopped container keeps for a successor.</summary>
+    public void DiscardFiles(string id)
+    {
+        using var held = _ids.Enter(id);
+        if (Find(id) is not { View.State.KeepsFiles: true } instance)
+            return;
+        site.Trash.Add(instance.Folder.Scratch);
+        instance.ReviewFiles();
     }
 
     /// <exception cref="InstanceRefusedException">An instance uses it.</exception>
@@ -325,7 +338,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         changed();
     }
 
-    // Whether a stopped instance's folder and uid suit a new start of its id.
+    // Whether a stopped instance's folder and uid suit a new start of its id, or an instance that continues it.
     private bool CanContinue(Instance previous, InstanceSpec spec) =>
         (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, HolderOf(previous.Spec))
             == (spec.Artifact, spec.Instance, spec.Image, HolderOf(spec))
@@ -362,11 +375,14 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
     {
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
+        var handover = Find(call.Spec.Continues) is { View.State.KeepsFiles: true } last && CanContinue(last, call.Spec)
+            ? new LayerHandover(last)
+            : null;
         var stored = new StoredSpec
         {
             Version = Wire.Version,
             Start = call,
-            User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec),
+            User = previous?.Stored.User ?? handover?.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec),
         };
         stored.MainBlock =
             call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main
@@ -396,25 +412,20 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
                 .Select(it => it.View.State.Runs)
                 .DefaultIfEmpty()
                 .Max();
-            var before = previous?.View.State ?? new();
-            var state = new InstanceState
-            {
-                Runs = runs,
-                LastExit = before.LastExit,
-                LastOutput = before.LastOutput,
-                LeaseBootMs = call.LeaseBootMs,
-            };
-            state.WasUp = before.Interrupted && before.WasUp;
+            var state = Lifecycle.First(previous?.View.State ?? new(), runs, call.LeaseBootMs);
+            handover?.Make(folder, stored.User);
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
             _instances[call.Spec.Id] = instance;
             if (call.Spec.Beside is not null)
                 AddSidecar(instance);
             volumes.Confirm();
+            handover?.Confirm();
         }
         catch
         {
             Release(call.Spec.Id);
+            handover?.Undo();
             volumes.Undo();
             if (previous is null)
             {

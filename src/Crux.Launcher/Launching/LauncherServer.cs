@@ -194,6 +194,9 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.Stop:
                 supervisor.Table.Stop(request.Stop);
                 break;
+            case Request.CallOneofCase.DiscardFiles:
+                supervisor.Table.DiscardFiles(request.DiscardFiles);
+                break;
             case Request.CallOneofCase.Lease:
                 supervisor.Table.Find(request.Lease.Id)?.ExtendLease(request.Lease.UntilBootMs);
                 supervisor.Wake();

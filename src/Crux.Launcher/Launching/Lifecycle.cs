@@ -23,9 +23,36 @@ internal static class Lifecycle
     public static bool IsActive(InstancePhase phase) =>
         phase is InstancePhase.Starting or InstancePhase.Backoff or InstancePhase.Stopping;
 
-    /// <summary>Whether a job has its result, and must not run again.</summary>
+    /// <summary>Whether a job, or a container like Docker's, has its result. It must not run again, not even after a reboot.</summary>
     public static bool IsFinished(InstanceSpec spec, InstanceState state) =>
-        spec.Job && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
+        spec is { Job: true } or { Container.LikeDocker: true }
+        && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
+
+    /// <summary>Whether a container's files outlast its stop, until the node has them discarded.</summary>
+    public static bool KeepsFiles(InstanceSpec spec) => spec is { Container.LikeDocker: true, Job: false, OneOff: false };
+
+    /// <summary>The state with which an instance begins.</summary>
+    /// <param name="before">The last one of the same id; empty if there is none.</param>
+    public static InstanceState First(InstanceState before, int runs, long leaseMs) =>
+        new()
+        {
+            Phase = before.HasResult ? before.Result : InstancePhase.Starting,
+            Runs = runs,
+            LastExit = before.LastExit,
+            LastOutput = before.LastOutput,
+            LeaseBootMs = leaseMs,
+            WasUp = before.Interrupted && before.WasUp,
+        };
+
+    /// <param name="isShutdown">Whether the node will start the same id again.</param>
+    public static void BeginStop(InstanceSpec spec, InstanceState state, bool isShutdown, long leaseMs, long now)
+    {
+        if (isShutdown && IsFinished(spec, state))
+            state.Result = state.Phase;
+        state.Phase = InstancePhase.Stopping;
+        state.Interrupted = isShutdown;
+        state.DrainDueBootMs = now + DrainMsOf(spec, leaseMs, now);
+    }
 
     public static int StopMsOf(InstanceSpec spec) => spec.StopWithinMs > 0 ? spec.StopWithinMs : DefaultStopMs;
 
@@ -108,5 +135,7 @@ internal static class Lifecycle
 
     // What has been up is a server. It may fail at once only because something that it needs is still away, so it has no limit.
     private static bool HasAttemptsLeft(InstanceSpec spec, InstanceState state) =>
-        spec.StartAttempts == 0 || spec.WasUp || state.WasUp || state.Restarts + 1 < spec.StartAttempts;
+        spec.StartAttempts == 0
+        || state.Restarts + 1 < spec.StartAttempts
+        || (!spec.CountsAllAttempts && (spec.WasUp || state.WasUp));
 }

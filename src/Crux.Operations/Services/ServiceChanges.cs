@@ -8,7 +8,7 @@ public static class ServiceChanges
 {
     public static async Task<Outcome<ChangeResult>> RestartAsync(
         Session session,
-        ServiceRequest request,
+        RestartRequest request,
         CancellationToken cancellationToken
     )
     {
@@ -25,7 +25,8 @@ public static class ServiceChanges
                 : Waiting.LookAsync(client, summary, cancellationToken)
         );
         var replaced = before.Instances.Select(instance => instance.Status.Id).ToHashSet();
-        var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(cancellationToken));
+        var restart = new NameRequest { Name = name, Back = request.GoesBack };
+        var reply = await client.Calls.RestartAsync(restart, client.Options(cancellationToken));
         var delay = before.Services is [var service] ? RolloutText.FindRestartDelay(service) : null;
         if (delay is not null && !request.Wait.IsAsked)
             reply.Warnings.Add(delay);

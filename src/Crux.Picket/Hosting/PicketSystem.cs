@@ -298,6 +298,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
+    public Task DiscardFilesAsync(string id, CancellationToken cancellationToken) =>
+        _launcher.AskAsync(new Request { DiscardFiles = id }, cancellationToken);
+
+    /// <inheritdoc/>
     public async Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken)
     {
         // The launcher's clock is read first, so a pause between the two readings shortens the lease.

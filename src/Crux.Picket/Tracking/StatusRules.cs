@@ -65,6 +65,7 @@ internal static class StatusRules
             Stale = state.Stale,
             Logs = spec.Logs,
             HasOwnFiles = state.HasOwnFiles,
+            KeepsFiles = state.KeepsFiles,
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",
             StorageChange = view.StorageChange,

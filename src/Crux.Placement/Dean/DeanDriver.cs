@@ -193,14 +193,22 @@ public sealed class DeanDriver(
             while (true)
             {
                 (List<InstanceSpec> Starts, List<string> Stops) step;
+                List<string> discards;
                 bool hasRequests;
                 lock (_gate)
-                    (step, hasRequests) = (machine.Step(node.Clock.Now()), machine.HasRequests);
+                {
+                    step = machine.Step(node.Clock.Now());
+                    discards = machine.TakeDiscards(node.Clock.Now());
+                    hasRequests = machine.HasRequests;
+                }
                 // A request fails only if something is broken, and that stops the daemon.
                 await Task.WhenAll(requests.Where(request => request.IsFaulted));
                 requests.RemoveAll(request => request.IsCompletedSuccessfully);
                 requests.AddRange(
                     step.Stops.Select(id => AskPicketAsync(id, () => picket.StopAsync(id, cancellationToken)))
+                );
+                requests.AddRange(
+                    discards.Select(id => AskPicketAsync(id, () => picket.DiscardFilesAsync(id, cancellationToken)))
                 );
                 requests.AddRange(step.Starts.Select(spec => StartAsync(spec, cancellationToken)));
                 if (rendering.IsCompleted)

@@ -7,6 +7,7 @@ using Crux.Node.Systems;
 using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Places;
 using Crux.Scheduling.Replication;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
@@ -203,11 +204,14 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
         };
     }
 
-    public async Task<IntentReply> RestartAsync(string name, CancellationToken cancellationToken)
+    public async Task<IntentReply> RestartAsync(string name, bool goesBack, CancellationToken cancellationToken)
     {
         var intent = await reader.ReadAsync(cancellationToken);
         var service = Find(intent, name);
-        var reply = await WriteAsync(IntentKeys.Restarts + service.Name, [], cancellationToken);
+        if (goesBack && PlaceRules.FindBackRefusal(service.Name, intent, IsAlive) is { } refusal)
+            throw CallFault.Refused(refusal);
+        var request = goesBack ? PlaceRules.BackRequest : [];
+        var reply = await WriteAsync(IntentKeys.Restarts + service.Name, request, cancellationToken);
         if (intent.Rollouts.GetValueOrDefault(service.Name)?.Record?.OldManifestCause is { } cause)
         {
             reply.Warnings.Add(
@@ -216,6 +220,8 @@ internal sealed class IntentWriter(NodeContext node, IGroupInfo info, ProctorQue
             );
         }
         return reply;
+
+        bool IsAlive(NodeId id) => node.View.Current.Find(id) is { Status: MemberStatus.Alive };
     }
 
     public async Task<IntentReply> DrainAsync(DrainRequest request, CancellationToken cancellationToken)

@@ -70,7 +70,7 @@ internal sealed class PlacementsService(
         _lists.DeleteAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) =>
-        _intent.RestartAsync(request.Name, context.CancellationToken);
+        _intent.RestartAsync(request.Name, request.Back, context.CancellationToken);
 
     public override Task<IntentReply> RunJob(NameRequest request, ServerCallContext context) =>
         _intent.RunJobAsync(request.Name, context.CancellationToken);

@@ -198,7 +198,7 @@ public sealed class ProctorDriver
         // A node whose daemon is being updated gets the longer grace of a member.
         var restarting = _proctor.FindRestarting();
         var members = _members.Alive + (restarting is { } updated && !_members.IsAlive(updated) ? 1 : 0);
-        var step = _machine.Step(_node.Clock.Now(), members, PresenceOf);
+        var step = _machine.Step(_node.Clock.Now(), members, PresenceOf, _proctor.Shutdowns.Recent);
         Volatile.Write(ref _lastLookTicks, _node.Clock.Now().Ticks);
         if (step is not null)
             Publish(step);

@@ -55,6 +55,8 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
 
     internal MachineWatch Machines { get; } = new(node.View, node.Peers.IsSilentAsync, node.Clock.Time);
 
+    internal ShutdownWatch Shutdowns { get; } = new(node);
+
     public PlacementView View => new(info, dean, this, _queries);
 
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
@@ -119,6 +121,7 @@ public sealed class ProctorSystem(NodeContext node, IGroupInfo info, DeanSystem 
             stopping,
             LeadAsync,
             Machines.RunAsync,
+            Shutdowns.RunAsync,
             new NeededNodeWatch(node, info).RunAsync
         );
     }

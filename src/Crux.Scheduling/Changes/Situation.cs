@@ -9,6 +9,7 @@ using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Load;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Places;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Changes;
@@ -61,7 +62,11 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     /// <summary>The services that a list, a node or a binding knows of.</summary>
     public IEnumerable<string> Names =>
-        Catalog.Services.Keys.Union(Book.Services).Union(Intent.VolumeIds.Keys).Union(Intent.ReplicaOwners.Keys);
+        Catalog
+            .Services.Keys.Union(Book.Services)
+            .Union(Intent.VolumeIds.Keys)
+            .Union(Intent.ReplicaOwners.Keys)
+            .Union(Intent.Places.Keys);
 
     public StorageFacts Storage => new(Catalog, Book, Absent, StorageOf, InputFor) { TriedList = TriedList };
 
@@ -174,7 +179,7 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
         var candidates = pinned.Count > 0 ? pinned : preferred;
         var input = new ServiceInput(
             Confine(StatementOf(service, named)),
-            [.. candidates.Select(instance => instance.Slot)]
+            [.. ListWayBack(service, instances), .. candidates.Select(instance => instance.Slot)]
         )
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
@@ -187,7 +192,7 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
             NeedsReplicas = ReplicatedFolders.IsWantedBy(ListOf(service), service.Name),
             Avoided = health.Avoided,
-            Favored = instances.Count == 0 ? Counts.GetValueOrDefault(service.Name)?.Node : null,
+            Favored = instances.Count == 0 ? Counts.GetValueOrDefault(service.Name)?.Node ?? FindLastNode(service) : null,
             Moving = health.Moving,
             Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
@@ -212,6 +217,22 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     private AppliedList? ListOf(ListedService service) =>
         service.List == TriedList?.Name ? TriedList : Intent.Lists.GetValueOrDefault(service.List);
+
+    // That node has the files of its containers.
+    private NodeId? FindLastNode(ListedService service) =>
+        Intent.Places.GetValueOrDefault(service.Name)?.Places.FirstOrDefault(it => it.Digest == service.Digest) is { } last
+            ? PlaceRules.NodeOf(last)
+            : null;
+
+    // The planner keeps the first slot of an index that is allowed, so the instance stays where it is if the former node can't take it.
+    private Slot[] ListWayBack(ListedService service, IReadOnlyList<PlacedInstance> instances)
+    {
+        if (PlaceRules.FindWayBack(service.Name, Intent.Places.GetValueOrDefault(service.Name), Intent) is not { } home)
+            return [];
+        var node = PlaceRules.NodeOf(home);
+        var isOpen = Book.Nodes.GetValueOrDefault(node) is { AwaySince: null } && !IsDraining(node);
+        return isOpen ? [new Slot(service.Name, instances is [var newest, ..] ? newest.Assignment.Index : 0, node)] : [];
+    }
 
     private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;
 

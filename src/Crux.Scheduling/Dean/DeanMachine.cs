@@ -12,6 +12,9 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     /// <summary>How long after a request picket's list may still lack its effect, and how long after a failure it is repeated.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long after the daemon's start a single worker waits for proctor to say that it has not started elsewhere.</summary>
+    public static readonly TimeSpan ConfirmationWait = TimeSpan.FromSeconds(15);
+
     /// <summary>Stopped instances in a report, for <c>crux ps --all</c>.</summary>
     private const int MaxStoppedReported = 32;
 
@@ -28,6 +31,8 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     // A job in the share from disk may have finished on another node since, so it waits for proctor's next share.
     private readonly DeanShare? _fromDisk = share;
 
+    private Instant? _firstStep;
+
     public DeanShare? Share { get; set; } = share;
 
     /// <summary>Picket's newest list.</summary>
@@ -37,7 +42,7 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     public IReadOnlyList<ReplicaView> Replicas { get; set; } = [];
 
     /// <summary>Whether a request is open, and <see cref="Step"/> must be called again even if nothing changes.</summary>
-    public bool HasRequests => _starts.Count > 0 || _stops.Count > 0 || _held.Count > 0 || WithNewFiles.Any();
+    public bool HasRequests => _starts.Count + _stops.Count + _held.Count > 0 || WithNewFiles.Any();
 
     /// <summary>The running instances whose files picket has yet to get.</summary>
     public IEnumerable<InstanceSpec> WithNewFiles =>
@@ -83,7 +88,8 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
     /// <summary>The requests to make now. The driver reports the end of each start with <see cref="Started"/>.</summary>
     public (List<InstanceSpec> Starts, List<string> Stops) Step(Instant now)
     {
-        var wanted = Wanted.ToDictionary(instance => instance.Spec.Id);
+        _firstStep ??= now;
+        var wanted = Wanted.Where(it => it.Assignment?.Result is null).ToDictionary(instance => instance.Spec.Id);
         var live = Live.ToDictionary(status => status.Id);
         foreach (
             var (id, _) in _starts
@@ -114,6 +120,7 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
                     instance.Spec.Id,
                     Obstacle: _ports.FindObstacle(instance.Spec, Duties.Listed, now)
                         ?? _paths.FindObstacle(instance.Spec)
+                        ?? FindUnconfirmed(instance, now)
                 )
             )
             .Where(it => it.Obstacle is not null)
@@ -129,7 +136,7 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
                     heldPorts.Contains(instance.Spec.PrivateNetwork ? port.Published : port.Number)
                 )
             )
-            .Where(instance => FindUnmet(instance) is null)
+            .Where(instance => FindUnmet(instance) is null && !live.ContainsKey(instance.Spec.Continues))
             .Where(instance => !instance.Spec.Job || !ReferenceEquals(Share, _fromDisk))
             .Where(instance =>
                 instance.Spec is { Volumes.Count: 0, StopFirst: false }
@@ -147,6 +154,16 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
         }
         return (starts, stops);
     }
+
+    /// <summary>The stopped containers whose files picket must delete now. Call it after <see cref="Step"/>.</summary>
+    public List<string> TakeDiscards(Instant now) =>
+        [
+            .. Statuses
+                .Where(status => status.KeepsFiles && Duties.Discard.Contains(status.Id))
+                .Select(status => status.Id)
+                .Where(id => !Wanted.Any(it => it.Spec.Id == id || it.Spec.Continues == id))
+                .Where(id => _stops.TryAdd(id, now + RetryDelay)),
+        ];
 
     /// <param name="refusal">Why the instance could not be started; empty if it was.</param>
     /// <param name="mayPass">Whether the cause is outside this node, such as an election or a failed download.</param>
@@ -179,7 +196,9 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
         foreach (var instance in Wanted)
         {
             var (spec, refusal) = (instance.Spec, _starts.GetValueOrDefault(instance.Spec.Id)?.Refusal ?? "");
-            var isStarted = statuses.Remove(spec.Id, out var status) && status.Phase != InstancePhase.Stopped;
+            statuses.Remove(spec.Id, out var status);
+            status = instance.CarriedStatus ?? status;
+            var isStarted = status is { Phase: not InstancePhase.Stopped };
             reports.Add(
                 new InstanceReport
                 {
@@ -216,6 +235,8 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
                         .DistinctBy(status => ServiceNames.ApiOf(status.Instance))
                         .UnionBy(stopped, status => status.Id)
                         .Take(MaxStoppedReported)
+                        // Only proctor says what becomes of their files.
+                        .UnionBy(stopped.Where(status => status.KeepsFiles), status => status.Id)
                 )
                 .Select(status => new InstanceReport
                 {
@@ -239,6 +260,14 @@ public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> 
         _held.GetValueOrDefault(instance.Spec.Id)
         ?? FindClosedCopy(instance.Spec)
         ?? (instance.Spec.Beside is { } beside ? FindUnmetOfSidecar(instance.Spec, beside) : FindUnmetAfter(instance));
+
+    // After a long outage it runs elsewhere. The wait has a limit, because without a majority there is no proctor.
+    private string? FindUnconfirmed(WantedInstance instance, Instant now) =>
+        instance is { Assignment.AwaitsNode: true, Spec.StopFirst: true }
+        && ReferenceEquals(Share, _fromDisk)
+        && now < _firstStep + ConfirmationWait
+            ? "waits for the scheduler to confirm that it belongs here"
+            : null;
 
     // As after a reboot, when the other node may have taken over.
     private string? FindClosedCopy(InstanceSpec spec) =>

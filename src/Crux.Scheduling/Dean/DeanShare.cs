@@ -95,6 +95,7 @@ public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Ass
         var spec = service.SpecFor(assignment.Id, assignment.Index);
         spec.Beside?.Id = assignment.Beside;
         spec.WasUp = assignment.WasUp;
+        spec.Continues = assignment.Continues;
         spec.NewPaths.AddRange(assignment.NewPaths);
         spec.ReplicatedOwners.AddRange(assignment.ReplicatedOwners);
         spec.WatchedStorage.AddRange(assignment.WatchedStorage);

@@ -8,4 +8,20 @@ public sealed record WantedInstance(InstanceSpec Spec, Assignment? Assignment)
 {
     /// <summary>How many instances of other services must serve on this node first. Only for the node's own list: proctor orders the others.</summary>
     public IReadOnlyList<(string Service, int Count)> After { get; init; } = [];
+
+    /// <summary>Its status if it only carries the result of an earlier instance, and never starts; otherwise null.</summary>
+    public InstanceStatus? CarriedStatus =>
+        Assignment?.Result is { } result
+            ? new()
+            {
+                Id = Spec.Id,
+                Instance = Spec.Instance,
+                Index = Spec.Index,
+                Phase = result.Failed ? InstancePhase.Failed : InstancePhase.Exited,
+                Reason = result.LastExit,
+                LastExit = result.LastExit,
+                FilesDigest = Spec.FilesDigest,
+                Beside = Spec.Beside?.Id ?? "",
+            }
+            : null;
 }

@@ -54,8 +54,23 @@ internal sealed class ExpectedNodes
             .OfType<string>();
         var record = new ExpectedNode(RecordOf(node)) { ListsKnown = true };
         record.Lists.AddRange(lists.Distinct().Order(StringComparer.Ordinal));
-        _absent[node.Id] = new Absence(node.Id, record, now, _intent.Nodes.ContainsKey(node.Id));
+        _absent[node.Id] = new Absence(node.Id, record, now, _intent.Nodes.ContainsKey(node.Id))
+        {
+            SilentSince = node.AwaySince ?? now,
+        };
         _isChanged = true;
+    }
+
+    /// <summary>Marks the absent nodes among these, which have said goodbye.</summary>
+    public void NoteShutdowns(IEnumerable<NodeId> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            if (_absent.GetValueOrDefault(node) is not { Record.ShutDown: false } absence)
+                continue;
+            _absent[node] = absence with { Record = new(absence.Record) { ShutDown = true } };
+            _isChanged = true;
+        }
     }
 
     public void GiveUpOverdue(Instant now) => GiveUp(Awaited.Where(it => now >= it.Since + MissingFor));

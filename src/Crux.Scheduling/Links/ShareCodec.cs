@@ -78,6 +78,7 @@ public sealed class ShareCodec
             Prepare = { current.Prepare },
             Unpack = { current.Unpack },
             Survey = { current.Survey },
+            Discard = { current.Discard },
             Moves = { current.Moves },
             Replicas = { current.Replicas },
             CpuTargets = { current.CpuTargets },

@@ -21,7 +21,7 @@ public sealed record NodeRecord(NodeId Id, DeanReport Report)
     public IEnumerable<InstanceRecord> Assigned => Instances.Values.Where(instance => instance.Assignment is not null);
 
     /// <summary>See <see cref="ExpectedNode.Needed"/>.</summary>
-    public bool IsNeeded => Report.Instances.Any(it => it.Assignment is { Exclusive: true });
+    public bool IsNeeded => Report.Instances.Any(it => it.Assignment is { Exclusive: true } or { AwaitsNode: true });
 
     /// <summary>The services of which it has an instance.</summary>
     public IEnumerable<string> Services =>

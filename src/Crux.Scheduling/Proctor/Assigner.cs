@@ -4,6 +4,7 @@ using Crux.Khan.Planning;
 using Crux.Machines.Registry;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Places;
 using Crux.Scheduling.Services;
 
 namespace Crux.Scheduling.Proctor;
@@ -39,7 +40,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         {
             var main = version.Statement.Program.Beside is null ? "" : facts.Pairs?.MainAt(slot);
             if (main is not null && facts.Pairs?.Suits(main, version.Statement.Program) != false)
-                Start(slot.Node, NewAssignment(version, slot.Index, main, facts), TrafficOf(stage, step.Plan));
+                Start(slot.Node, NewAssignment(version, slot, main, facts), TrafficOf(stage, step.Plan));
         }
         if (facts.Pairs is { } pairs && !onlyAdds)
             Pair(pairs, facts);
@@ -72,14 +73,16 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         foreach (var main in alone.ToList())
             Start(
                 main.Node,
-                NewAssignment(facts.Service, main.Assignment.Index, main.Assignment.Id, facts),
+                NewAssignment(facts.Service, main.Slot, main.Assignment.Id, facts),
                 traffic: null
             );
     }
 
-    private Assignment NewAssignment(ListedService service, int index, string main, ServiceFacts facts)
+    private Assignment NewAssignment(ListedService service, Slot slot, string main, ServiceFacts facts)
     {
-        var program = service.Statement.Program;
+        var (program, index) = (service.Statement.Program, slot.Index);
+        var result = facts.Places.ResultOf(slot, service);
+        var awaitsNode = PlaceRules.AwaitsNode(service.Statement) && result is null;
         return new()
         {
             List = service.List,
@@ -102,7 +105,11 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,
-            StandIn = facts.Restraint == Restraint.NodesMissing,
+            Result = result?.Clone(),
+            Continues = facts.Places.FilesFor(slot, service),
+            AwaitsNode = awaitsNode,
+            // A worker keeps its new node, because the returning one would start beside it.
+            StandIn = facts.Restraint == Restraint.NodesMissing && !(awaitsNode && program.IsStopFirst),
             WasUp = program.StartAttempts > 0 && ResumesService(index, facts),
         };
     }

@@ -174,7 +174,13 @@ public sealed class ProctorMachine
 
     /// <summary>Plans what has been touched, up to a budget. Null if there is nothing to do, or the term has ended.</summary>
     /// <param name="members">How many nodes the flock sees alive.</param>
-    public ProctorStep? Step(Instant now, int members, Func<NodeId, Presence> presenceOf)
+    /// <param name="shutDown">The nodes that have recently left the flock with a goodbye.</param>
+    public ProctorStep? Step(
+        Instant now,
+        int members,
+        Func<NodeId, Presence> presenceOf,
+        IEnumerable<NodeId>? shutDown = null
+    )
     {
         FollowLoad(now);
         // The number of members ends the start, and no event tells of it.
@@ -183,6 +189,7 @@ public sealed class ProctorMachine
         foreach (var (node, report) in _arrivals.ListDue(now))
             Receive(node, report, isFirst: true, now);
         LoseNodes(now, presenceOf);
+        _holds.Expected.NoteShutdowns(shutDown ?? []);
         if (_haveNodesChanged)
             _arrivals.NoteBatch(now, _book.Nodes.Count);
         UpdateHolds(members, presenceOf, now);

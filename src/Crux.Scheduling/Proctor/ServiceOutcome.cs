@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Crux.Contracts.Info;
+using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Nodes;
@@ -55,6 +56,9 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>The name of a lost node that may still run the job, or have finished it; empty if there is none.</summary>
     public string LostJobNode { get; init; } = "";
 
+    /// <summary>Null unless it has one. Group info may not have it yet.</summary>
+    public PlaceRecord? Places { get; init; }
+
     /// <summary>The ids of the instances that stay only until they are replaced.</summary>
     public IReadOnlySet<string> Outdated { get; init; } = new HashSet<string>();
 
@@ -97,9 +101,10 @@ public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>Whether a request has yet to reach its record. In a horde that can't be trusted none will.</summary>
     public bool HasRequest => Versions is { HasRequest: true, Untrusted: null };
 
-    /// <summary>Whether it may wait for an absent node, as jobs and volumes do.</summary>
+    /// <summary>Whether it may wait for an absent node, as jobs, volumes and places do.</summary>
     public bool ReadsAbsentNodes =>
-        Plan is null or { Service.Program: { IsJob: true } or { HasStorage: true } or { NamedVolumes.Count: > 0 } };
+        Places is not null
+        || Plan is null or { Service.Program: { IsJob: true } or { HasStorage: true } or { NamedVolumes.Count: > 0 } };
 
     /// <summary>Whether an instance counts in <see cref="ServingIndexes"/>.</summary>
     public bool Serves(PlacedInstance instance) => IsServer ? instance.IsServing : instance.IsReady;

@@ -11,6 +11,7 @@ using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Moves;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Pairs;
+using Crux.Scheduling.Places;
 using Crux.Scheduling.Rollouts;
 using Crux.Scheduling.Services;
 using Crux.Scheduling.Volumes;
@@ -56,6 +57,7 @@ internal sealed class ServiceStepper(
             ? StepPlanned(FactsOf(versions, service), situation, table)
             : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
         outcome = StepFolders(outcome, situation, volumes, table);
+        outcome = PlaceUpkeep.Apply(outcome, situation);
         foreach (var group in situation.Catalog.GroupsAt(name))
             new GroupBook(group, situation.Storage).Bind(name, volumes, table);
         InfoWrite[] bindings = [.. named?.Writes ?? [], .. volumes.Writes(), .. mounts?.Writes() ?? []];
@@ -115,6 +117,15 @@ internal sealed class ServiceStepper(
                 Named = named!,
                 Replicas = replicas,
                 Pairs = pairs,
+                Places = new PlaceBook(
+                    versions,
+                    plan,
+                    outcomeOf(name)?.Places,
+                    situation.Intent,
+                    situation.Book,
+                    situation.Absent,
+                    situation.Now
+                ),
                 Health = health,
                 FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
                 Refusals = situation.Refusals.Active(name, situation.Now).ToDictionary(),
@@ -249,11 +260,15 @@ internal sealed class ServiceStepper(
     {
         var (step, outcome) = facts.Service.IsJob ? StepJob(facts, situation) : StepService(facts, situation, table);
         assigner.Apply(step, facts);
+        facts.Places.Conclude(step.Retried);
+        outcome = outcome with { Due = Instant.Min(outcome.Due, facts.Places.Wait?.Until ?? Instant.Never) };
         var slots = facts.Plan.Slots.Select(slot => slot.Index).ToHashSet();
         var awaitsOccupant = facts.Plan.Slots.Any(slot => facts.Excluded.ContainsKey(slot.Node));
         return outcome with
         {
             Plan = facts.Plan,
+            // Until the nodes have reported, their instances seem to be gone.
+            Places = situation.Restraint == Restraint.Starting ? null : facts.Places.Record,
             Ready = step.Ready,
             WaitsFor = step.WaitsFor,
             OverdueEnvoy = facts.Envoy is { IsOverdue: true, IsAwaited: true, HasPermitted: false } envoy

@@ -178,6 +178,7 @@ internal sealed class ShareComposer(ulong epoch)
             Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
             Unpack = { asked.SelectMany(it => it.Unpack).ToDictionary() },
             Survey = { asked.SelectMany(it => it.Survey).Distinct() },
+            Discard = { asked.SelectMany(it => it.Discard) },
             Moves = { asked.SelectMany(it => it.Moves) },
             Replicas = { asked.SelectMany(it => it.Replicas) },
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },

@@ -43,6 +43,9 @@ internal static class Troubles
             .. reverted,
             .. stale,
             .. deferred,
+            .. snapshot
+                .Outcomes.Values.Where(it => it.Places?.Home is not null && ServiceNames.IsIn(horde, it.Name))
+                .Select(it => MovedService.Describe(it, situation)),
             .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot),
         ];
         // Those of which nothing serves first.

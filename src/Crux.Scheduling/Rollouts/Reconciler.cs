@@ -235,7 +235,10 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             return;
         // What must stop first follows from the old version too, which is the one that starts.
         var inTheWay = restarted.FindAll(instance =>
-            Conflicts(instance, slot) || fallback!.Statement.StopsFirst || instance.Assignment.FixedPorts.Count > 0
+            Conflicts(instance, slot)
+            || fallback!.Statement.StopsFirst
+            || facts.PassesFilesOn(instance, slot, fallback)
+            || instance.Assignment.FixedPorts.Count > 0
         );
         Retire(facts.At(slot.Index), instance =>
             instance == kept || (kept is not { IsReady: true } && old.Except(inTheWay).Contains(instance))
@@ -249,6 +252,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             && facts.Order.UnmetOfMain is null
             && facts.At(slot.Index).Where(facts.IsNew).Concat(inTheWay).All(CanStop)
             && !AwaitsOtherNode(slot)
+            && facts.Places.Wait is null
             && facts.FindOccupant(slot) is null
             && facts.ClaimStorage(slot, fallback) is null
         )
@@ -307,6 +311,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         _stopsFirst
         || old.Assignment.Exclusive
         || Plan.Service.Program.IsExclusive
+        || facts.PassesFilesOn(old, replacement, Service)
         || (Plan.Service.Program.Volumes.Count > 0 && old.Assignment.VolumeIds.Any(id => IsIn(id, replacement)))
         || (old.Assignment.Beside.Length > 0 && old.Assignment.Beside == facts.Pairs?.MainAt(replacement))
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));

@@ -116,6 +116,7 @@ internal sealed class RolloutTracker
             isHolding
             || isSuspended
             || hasWaited
+            || facts.Places.Wait is not null
             || facts.Order.Wait == OrderWait.Change
             || record.Paused
             || isStopped
@@ -134,7 +135,10 @@ internal sealed class RolloutTracker
         var isSpared = isTooSlow && !facts.Writers.AllowRevert;
         MeasureGaps(facts, step, now);
         if (record.IsGuarded)
+        {
             step.Stops.AddRange(_judge.Victims);
+            step.Retried.AddRange(_judge.Victims);
+        }
 
         // A revert does not wait for the old version to recover from troubles of its own.
         var isBack =

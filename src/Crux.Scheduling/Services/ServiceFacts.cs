@@ -5,6 +5,7 @@ using Crux.Khan.Planning;
 using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Places;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Scheduling.Services;
@@ -44,6 +45,8 @@ public sealed record ServiceFacts(
     public required NamedVolumeBook Named { get; init; }
 
     public required ReplicaUse Replicas { get; init; }
+
+    public required PlaceBook Places { get; init; }
 
     public required ServiceHealth Health { get; init; }
 
@@ -100,9 +103,17 @@ public sealed record ServiceFacts(
     public bool IsCurrent(PlacedInstance instance) =>
         IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
+    /// <summary>Whether a restart passes an instance's files on to its replacement, which then can't start beside it.</summary>
+    public bool PassesFilesOn(PlacedInstance old, Slot replacement, ListedService version) =>
+        old.Node == replacement.Node
+        && old.Assignment.Digest == version.Digest
+        && PlaceRules.RestartsInPlace(version.Statement)
+        && Intent.HasRestarted(Service.Name, old.Assignment.Restart);
+
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's storage.</summary>
     public string? FindObstacle(Slot slot) =>
         FindUnmet(slot)
+        ?? Places.Wait?.Text
         ?? FindMissingMain(slot)
         ?? FindOccupant(slot)
         ?? (

@@ -16,6 +16,9 @@ internal abstract class ServiceStep
 
     public List<PlacedInstance> Stops { get; } = [];
 
+    /// <summary>Those of <see cref="Stops"/> that have failed through no fault of their own, and get another start.</summary>
+    public List<PlacedInstance> Retried { get; } = [];
+
     public List<(PlacedInstance Instance, TrafficStage Stage)> Stages { get; } = [];
 
     /// <summary>The ids of the instances that stay only until they are replaced.</summary>

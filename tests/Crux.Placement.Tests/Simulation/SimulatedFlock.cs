@@ -49,6 +49,9 @@ internal sealed class SimulatedFlock
     /// <summary>Whether proctor finds out that a node without power is down. If not, it looks like a daemon that restarts.</summary>
     public bool ProbesMachines { get; set; }
 
+    /// <summary>The nodes that have said goodbye.</summary>
+    public List<NodeId> ShutDown { get; } = [];
+
     public List<SimulatedNode> Nodes { get; }
 
     public ProctorMachine Proctor { get; private set; } = null!;
@@ -297,7 +300,7 @@ internal sealed class SimulatedFlock
             .ToList();
         if (Proctor.End is { } end)
             Begin(end);
-        if (Proctor.Step(Now, members.Count, PresenceOf) is not { } step)
+        if (Proctor.Step(Now, members.Count, PresenceOf, ShutDown) is not { } step)
             return;
         _wanted = step.Transaction;
         if (step.Snapshot.IsFirstProctor)

@@ -102,6 +102,9 @@ internal sealed class SimulatedNode(int number)
 
     public SimulatedVolumes Disk => field ??= new(this);
 
+    /// <summary>By id, the own files of the containers that are like Docker's: how many starts they have seen.</summary>
+    public SortedDictionary<string, int> Layers { get; } = new(StringComparer.Ordinal);
+
     public int StartRequests { get; private set; }
 
     public IEnumerable<InstanceStatus> Running =>
@@ -121,13 +124,18 @@ internal sealed class SimulatedNode(int number)
     {
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
         Disk.Restart();
-        // The launcher keeps the result of a job across a reboot.
-        foreach (
-            var (id, _) in _processes
-                .Where(it => !it.Value.Spec.Job || it.Value.Status.Phase != InstancePhase.Exited)
-                .ToList()
-        )
-            _processes.Remove(id);
+        foreach (var (id, (spec, status, _)) in _processes.ToList())
+        {
+            // The launcher keeps results across a reboot, and the files of containers.
+            var isKept = Layers.ContainsKey(id)
+                ? status.Phase is InstancePhase.Exited or InstancePhase.Failed
+                : spec.Job && status.Phase == InstancePhase.Exited;
+            if (isKept)
+                continue;
+            (status.Phase, status.Pid) = (InstancePhase.Stopped, 0);
+            if (!Layers.ContainsKey(id))
+                _processes.Remove(id);
+        }
     }
 
     /// <summary>What the launcher does when the machine shuts down, while the daemon still runs.</summary>
@@ -250,6 +258,10 @@ internal sealed class SimulatedNode(int number)
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
                 _ when program == "quit" => (InstancePhase.Exited, 0),
+                _ when program == "crash" && spec is { Container.LikeDocker: true, Restart: RestartPolicy.Never } => (
+                    InstancePhase.Failed,
+                    0
+                ),
                 _ when program == "crash" => (spec.Job ? InstancePhase.Failed : InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
                 _ when FailsChecks.Contains(service) => (
@@ -274,10 +286,12 @@ internal sealed class SimulatedNode(int number)
                 Suspects.Contains(service)
                 || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));
             status.StartWithinMs = status.Phase == InstancePhase.Starting ? spec.Check?.StartPeriodMs ?? 0 : 0;
+            status.KeepsFiles = status.Phase == InstancePhase.Stopped && Layers.ContainsKey(spec.Id);
             status.Suspect = isSuspect && status.Phase == InstancePhase.Serving;
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
         var (starts, stops) = Dean.Step(now);
+        Dean.TakeDiscards(now).ForEach(id => Layers.Remove(id));
         var sidecars = _processes
             .Values.Select(it => it.Status)
             .Where(it => stops.Contains(it.Beside) && it.Phase < InstancePhase.Stopping);
@@ -310,6 +324,7 @@ internal sealed class SimulatedNode(int number)
                 );
             if (refusal.Length == 0)
             {
+                StartLayer(spec);
                 _processes[spec.Id].Status.Beside = spec.Beside?.Id ?? "";
                 _processes[spec.Id].Status.WrittenPaths.AddRange(spec.WrittenPaths());
                 _processes[spec.Id].Status.WrittenVolumes.AddRange(spec.WrittenVolumes.Select(id => $"{id}"));
@@ -319,6 +334,18 @@ internal sealed class SimulatedNode(int number)
         }
         foreach (var spec in Dean.WithNewFiles)
             _processes[spec.Id].Status.FilesDigest = spec.FilesDigest;
+    }
+
+    private void StartLayer(InstanceSpec spec)
+    {
+        if (spec is not { Container.LikeDocker: true, Job: false })
+            return;
+        if (Layers.Remove(spec.Continues, out var starts))
+        {
+            Assert.Equal(InstancePhase.Stopped, _processes[spec.Continues].Status.Phase);
+            Layers[spec.Id] = starts;
+        }
+        Layers[spec.Id] = Layers.GetValueOrDefault(spec.Id) + 1;
     }
 
     private bool HasRunFor(int pid, TimeSpan time, Instant now) =>

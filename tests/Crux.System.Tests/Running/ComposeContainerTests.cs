@@ -17,6 +17,7 @@ public sealed class ComposeContainerTests
             command: [sh, -c, "echo row >>/app/app.db; until rm /dev/shm/crash 2>/dev/null; do sleep 0.1; done; exit 3"]
             healthcheck: {test: "test -s /app/app.db", interval: 1s}
             volumes: ["./etc-app:/etc/app"]
+            expose: ["80"]
           locked:
             <<: *tool
             user: "70:71"
@@ -39,7 +40,7 @@ public sealed class ComposeContainerTests
     private const string Rows = "crux exec shop-app -- busybox wc -l /app/app.db";
 
     [Fact]
-    public async Task Its_files_last_until_it_is_replaced_its_restrictions_hold_and_a_failing_script_runs_once()
+    public async Task Its_files_last_until_it_is_deleted_its_restrictions_hold_and_a_failing_script_runs_once()
     {
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
         await using var flock = await RunningFlock.CreateAsync(1);
@@ -58,7 +59,15 @@ public sealed class ComposeContainerTests
         await shell.UntilAsync($"{Rows} | grep ^3");
 
         await shell.UntilAsync("crux restart shop-app --wait");
-        await shell.UntilAsync($"{Rows} | grep ^1");
+        await shell.UntilAsync($"{Rows} | grep ^4");
+        await shell.RunAsync("crux scale shop-app 0 --wait; crux scale shop-app 1 --wait");
+        await shell.UntilAsync($"{Rows} | grep ^5");
+        Assert.Equal("failed", Assert.Single(await flock.PsAsync("once-script")).State);
+        Assert.Equal("1\n", await shell.RunAsync("crux logs once-script | grep -cw ran"));
+
+        var layers = $"find {flock.Nodes[0].StateDirectory} -path '*/scratch/layer' -prune";
+        await shell.RunAsync($"{layers} | grep shop-app; crux delete shop --wait");
+        await shell.UntilAsync($"! {layers} | grep shop-app");
     }
 
     private static async Task ObeyRestrictionsAsync(OperatorShell shell)
