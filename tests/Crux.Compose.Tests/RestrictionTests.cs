@@ -28,8 +28,8 @@ public sealed class RestrictionTests
         "volumes: [{type: tmpfs, target: /run, read_only: true, tmpfs: {mode: 0750}}]",
         "tmpfs \"/run\" mode 0750 noexec read-only"
     )]
-    [InlineData("", "restart on-failure attempts 1")]
-    [InlineData("restart: on-failure:3", "restart on-failure attempts 4")]
+    [InlineData("", "restart never by default")]
+    [InlineData("restart: on-failure:3", "restart on-failure attempts 4 in all")]
     [InlineData("restart: on-failure", "restart on-failure")]
     public void A_restriction_becomes_a_line(string keys, string line) => TranslateWeb(keys).Has(line);
 

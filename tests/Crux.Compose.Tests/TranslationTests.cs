@@ -73,7 +73,7 @@ public sealed class TranslationTests
               mount data at "/var/lib/db" from image
               init off
               check exec "/bin/sh" "-c" "pg_isready" every 5s timeout 30s failures 3
-              restart on-failure attempts 1 # restarted only once it has been up
+              restart on-failure by default # it serves
             }
 
             """,

@@ -3,7 +3,7 @@ using Crux.Contracts.Instances;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Translates <c>healthcheck</c>, <c>restart</c> and how a service is stopped.</summary>
+/// <summary>Translates <c>healthcheck</c>, and how a service is stopped.</summary>
 internal static class HealthTranslator
 {
     private const long DefaultMs = 30_000,
@@ -17,7 +17,6 @@ internal static class HealthTranslator
     public static void Translate(Statement statement)
     {
         statement.With("healthcheck", check => Check(statement, check));
-        statement.Try(() => Restart(statement));
         statement.Try(() => Stop(statement));
     }
 
@@ -72,46 +71,6 @@ internal static class HealthTranslator
         if (given > 0 && (given < minMs || given > maxMs))
             statement.Note(value, key, $"'{key}' becomes {text}, the nearest that Crux allows.");
         return given > 0 ? text : null;
-    }
-
-    private static void Restart(Statement statement)
-    {
-        var policy = statement.Service["deploy"]?.Take("restart_policy");
-        var own = statement.Service.Take("restart");
-        var rule = policy is null ? own : policy.Take("condition") ?? policy.With("any");
-        var parts = rule?.AsText("restart").Split(':', 2) ?? [""];
-        var attempts = policy?.Take("max_attempts") ?? (parts is [_, var count] ? rule!.With(count) : null);
-        var setting = parts[0] switch
-        {
-            "always" or "unless-stopped" or "any" => "always",
-            "no" or "none" or "false" => "never",
-            "on-failure" or "" => "on-failure",
-            _ => throw rule!.Wrong("restart", "no, always, on-failure or unless-stopped"),
-        };
-        var at = rule ?? statement.Service;
-        if (statement.IsJob)
-        {
-            statement.Add(at, "rerun on change");
-            if (parts[0] != "" && setting != "never")
-                statement.Add(
-                    at,
-                    $"retry {(attempts is null ? MaxRetries : Math.Min(Units.Whole(attempts, "restart"), MaxRetries))}"
-                );
-            return;
-        }
-        var retries = attempts is null ? 0 : Math.Min(Units.Whole(attempts, "restart"), MaxRetries - 1);
-        if (parts[0] == "")
-            statement.Add(at, "restart on-failure attempts 1", "restarted only once it has been up");
-        else if (setting == "on-failure" && retries > 0)
-            statement.Add(at, $"restart on-failure attempts {retries + 1}", "without a limit once it has been up");
-        else if (setting != "always")
-            statement.Add(at, $"restart {setting}");
-        else if (attempts is not null)
-            statement.Note(
-                attempts,
-                "restart attempts",
-                "The number of restarts has no limit. Crux waits longer after each crash."
-            );
     }
 
     private static void Stop(Statement statement)

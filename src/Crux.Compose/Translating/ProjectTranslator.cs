@@ -119,11 +119,13 @@ internal sealed class ProjectTranslator(
         Each(new GrantTranslator(project, files).Translate);
         Each(ContainerTranslator.Translate);
         Each(HealthTranslator.Translate);
+        Each(RestartTranslator.TranslateExplicit);
         Each(DeployTranslator.Translate);
         Each(new KhanExtension(_statements, project.LeftOut, outer).Translate);
         Each(RouteTranslator.ReplaceWebPorts);
         Each(new LoadTranslator(_statements.Values).Translate);
         Each(PortTranslator.AddIpv6);
+        Each(new RestartTranslator(root, _statements.Values).TranslateDefaults);
         Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
         foreach (var volume in root["volumes"]?.Fields?.Values.AsEnumerable() ?? [])

@@ -24,6 +24,9 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
 
     public bool IsJob { get; set; }
 
+    /// <summary>Whether its file says when it is restarted.</summary>
+    public bool HasRestartRule { get; set; }
+
     /// <summary>How many instances it has; null for one on each node.</summary>
     public int? Count { get; set; } = 1;
 

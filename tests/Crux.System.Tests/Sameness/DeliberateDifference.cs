@@ -69,8 +69,6 @@ internal sealed record DeliberateDifference(string Name, string Key, string Dock
         new(Names, "name of a peer", "same-sick-1.same_default", "same-sick-0"),
         new(Names, "lifetime of an answer", "600", "60"),
         new(Names, "ask for (SRV|TXT) of server over (udp|tcp)", "code 3, (.*)", "code 0, $1"),
-        new(Restarts, "run 3 finds /layer", "yes", "no", Service: "life"),
-        new(Restarts, "after a crash", "ended", "restarted", Service: "unwatched"),
         new(Restarts, "runs", "2", "1", Service: "job"),
         new(Additions, "(exec )?(variable CRUX_.*|group 65536)|(entry|mount) /crux(/.*)?", Absent, ".+"),
         new(Additions, "host name", "[0-9a-f]{12}", "same-[a-z]+-0"),
