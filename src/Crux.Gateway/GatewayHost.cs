@@ -72,7 +72,8 @@ public sealed class GatewayHost : IDisposable
             new UsePorts(_node, _launcher, _dialer, resolver, _stopping.Token),
             resolver,
             server,
-            _ingress
+            _ingress,
+            new Ipv6Ports(_table, launcherFolder, _node, _stopping.Token)
         );
     }
 

@@ -15,7 +15,8 @@ internal sealed class ListenerDriver(
     UsePorts uses,
     Resolver resolver,
     TunnelServer tunnels,
-    IngressPorts ingress
+    IngressPorts ingress,
+    Ipv6Ports ipv6
 )
 {
     private const string Tunnels = "tunnels";
@@ -83,6 +84,7 @@ internal sealed class ListenerDriver(
                 (sockets, token) => ServeAsync(() => spec.Value, sockets, token)
             );
         }
+        wanted.AddRange(await ipv6.UpdateAsync(facts, privateInstances));
         wanted.AddRange(await ingress.UpdateAsync(facts, listening));
         await table.KeepOnlyAsync(wanted);
         _specs.Keys.Except(wanted).ToList().ForEach(name => _specs.Remove(name));

@@ -1,4 +1,5 @@
 using Crux.Contracts.Instances;
+using Crux.Khan.Model;
 using Crux.Machines.Registry;
 
 namespace Crux.Scheduling;
@@ -23,7 +24,22 @@ public static class Assignments
     /// <summary>Whether two assignments reserve the same on their nodes.</summary>
     public static bool HoldsTheSameAs(this Assignment one, Assignment other) =>
         (one.CpuMillis, one.MemoryBytes, one.DiskBytes) == (other.CpuMillis, other.MemoryBytes, other.DiskBytes)
+        && (one.BookedCpuMillis(), one.BookedMemoryBytes()) == (other.BookedCpuMillis(), other.BookedMemoryBytes())
         && one.FixedPorts.Equals(other.FixedPorts);
+
+    public static int BookedCpuMillis(this Assignment it) => it.HasReservedCpuMillis ? it.ReservedCpuMillis : it.CpuMillis;
+
+    public static long BookedMemoryBytes(this Assignment it) => it.HasReservedMemoryBytes ? it.ReservedMemoryBytes : it.MemoryBytes;
+
+    /// <summary>Sets what the <c>reserve</c> lines of a program say, and returns the assignment.</summary>
+    public static Assignment WithReservationsOf(this Assignment assignment, ProgramSettings program)
+    {
+        if (program.ReservedCpuMillis is { } millis)
+            assignment.ReservedCpuMillis = millis;
+        if (program.ReservedMemoryBytes is { } bytes)
+            assignment.ReservedMemoryBytes = bytes;
+        return assignment;
+    }
 
     /// <summary>Whether an instance of a node's share is on its way to its first check, without any trouble so far.</summary>
     public static bool IsComing(this InstanceReport report) =>

@@ -39,6 +39,7 @@ public static class NetworkMapper
             var port = spec.Ports.First(it => it.Name == options.Name);
             port.Udp = options.IsUdp;
             port.Address = options.Address;
+            port.Ipv6Address = options.Ipv6Address;
             if (options.Published is { } number)
                 port.Published = number;
         }

@@ -72,9 +72,9 @@ public sealed class SpecMapper(ManifestBinder binder)
             },
             Job = program.IsJob,
             MaxProcesses = program.MaxProcesses,
-            Logs = program is { KeepLogs.Ticks: 0, LogBytes: 0 }
+            Logs = program is { KeepLogs.Ticks: 0, LogBytes: 0, DiscardsOutput: false }
                 ? null
-                : new() { KeepMs = (long)program.KeepLogs.TotalMilliseconds, SizeBytes = program.LogBytes },
+                : new() { KeepMs = (long)program.KeepLogs.TotalMilliseconds, SizeBytes = program.LogBytes, Off = program.DiscardsOutput },
             StopSignal = program.StopSignal,
             EnvoyKeys = { program.EnvoyKeys },
             Beside = program.Beside is null

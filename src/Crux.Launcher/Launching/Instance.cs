@@ -421,7 +421,7 @@ public sealed class Instance
         try
         {
             _log.Open(OwnUser);
-            using var output = _log.OpenWriter();
+            using var output = Spec.Logs is { Off: true } ? _log.OpenNowhere() : _log.OpenWriter();
             _state.Network = _sandbox.PrepareNetwork();
             (_state.Stale, _state.StopSignal, _state.HasInit) = (
                 false,

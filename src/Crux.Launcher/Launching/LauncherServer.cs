@@ -281,7 +281,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     {
         if (call.Listen.Length > 0)
         {
-            using var listener = NodeListeners.Open(call.Listen);
+            using var listener = NodeListeners.Open(call.Listen, call.Ipv6Only, call.Udp);
             Send([listener.SafeHandle]);
             return;
         }

@@ -10,19 +10,21 @@ internal static class NodeListeners
 {
     private const int Backlog = 4_096;
 
-    /// <param name="text">An address and a port. The IPv6 wildcard includes IPv4.</param>
+    /// <param name="text">An address and a port.</param>
+    /// <param name="isIpv6Only">Otherwise the IPv6 wildcard includes IPv4.</param>
     /// <exception cref="InstanceRefusedException">It names the program that has the port.</exception>
-    public static Socket Open(string text)
+    public static Socket Open(string text, bool isIpv6Only, bool isUdp)
     {
         if (!IPEndPoint.TryParse(text, out var address) || address.Port == 0)
             throw new InstanceRefusedException("That is not an address with a port.");
-        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = isUdp ? new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp) : new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             if (address.Address.Equals(IPAddress.IPv6Any))
-                socket.DualMode = true;
+                socket.DualMode = !isIpv6Only;
             socket.Bind(address);
-            socket.Listen(Backlog);
+            if (!isUdp)
+                socket.Listen(Backlog);
             return socket;
         }
         catch (SocketException problem)

@@ -97,6 +97,14 @@ internal sealed class OutputLog
         return Libc.Open(PipePath, Libc.ReadWrite);
     }
 
+    /// <summary>The same for a process whose output is thrown away. The log says so once.</summary>
+    public SafeFileHandle OpenNowhere()
+    {
+        if (_end == 0)
+            TryAddLines(OutputMarks.Off + "\n");
+        return Libc.Open("/dev/null", Libc.ReadWrite);
+    }
+
     /// <summary>Moves waiting output into the segments.</summary>
     /// <remarks>Output that the disk refuses is dropped, so that the instance never blocks on it. A line says so once there is room.</remarks>
     public void Pump(int maxBytes = BatchBytes)

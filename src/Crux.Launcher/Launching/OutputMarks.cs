@@ -5,6 +5,8 @@ public static class OutputMarks
 {
     public const string Removed = "[crux: earlier output was removed] ";
 
+    public const string Off = "[crux: the service has 'logs off', so its output is not kept]";
+
     public static string Cut(long bytes) => $" [crux: {bytes} more bytes of this line were cut]";
 
     public static string Skipped(long bytes) => $"[crux: {bytes} bytes were removed before they were read] ";

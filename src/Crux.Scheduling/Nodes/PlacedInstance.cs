@@ -24,6 +24,8 @@ public sealed record PlacedInstance(
         {
             CpuMillis = Assignment.CpuMillis,
             MemoryBytes = Assignment.MemoryBytes,
+            ReservedCpuMillis = Assignment.BookedCpuMillis(),
+            ReservedMemoryBytes = Assignment.BookedMemoryBytes(),
             DiskBytes = Assignment.DiskBytes,
             Ports = [.. Assignment.FixedPorts.Select(port => ("", port))],
         };

@@ -83,7 +83,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         var (program, index) = (service.Statement.Program, slot.Index);
         var result = facts.Places.ResultOf(slot, service);
         var awaitsNode = PlaceRules.AwaitsNode(service.Statement) && result is null;
-        return new()
+        var assignment = new Assignment
         {
             List = service.List,
             Service = service.Name,
@@ -112,6 +112,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             StandIn = facts.Restraint == Restraint.NodesMissing && !(awaitsNode && program.IsStopFirst),
             WasUp = program.StartAttempts > 0 && ResumesService(index, facts),
         };
+        return assignment.WithReservationsOf(program);
     }
 
     // After the loss of a node, a program may fail only because what it needs is not back yet. That must not use up its attempts.
