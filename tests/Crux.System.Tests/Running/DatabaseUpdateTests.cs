@@ -101,13 +101,13 @@ public sealed class DatabaseUpdateTests
         foreach (
             var (use, named) in new[]
             {
-                ("exec 3>>/mnt/password", @"\(sleep\)\s+has\s+/mnt/password\s+open\s+for\s+writing"),
-                ("cd /mnt", @"\(sleep\)\s+of\s+another\s+container\s+works\s+in\s+/mnt"),
+                ("exec 3>>/media/password", @"\(sleep\)\s+has\s+/media/password\s+open\s+for\s+writing"),
+                ("cd /media", @"\(sleep\)\s+of\s+another\s+container\s+works\s+in\s+/media"),
             }
         )
         {
             var outsider = shell.Start(
-                $"exec unshare --mount --pid --kill-child sh -c 'mount --bind pgdata /mnt; {use}; echo up; exec sleep inf'"
+                $"exec unshare --mount --pid --kill-child sh -c 'mount --bind pgdata /media; {use}; echo up; exec sleep inf'"
             );
             await Networks.AddressTests.WhenPrintedAsync(outsider, "up");
             var refusal = await shell.RunAsync("crux apply compose.yaml --wait", expected: 1);
