@@ -13,6 +13,7 @@ public sealed partial class DocumentTests
         ["tests/Crux.System.Tests/Networks/Projects/sentinel.yaml"] = "a path inside a container",
         ["tests/freeze-release"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/0.3.0/described.txt"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/0.4.0/described.txt"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/FrozenNode.cs"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/FrozenStateTests.cs"] = OwnMounts,
         ["tests/Crux.System.Tests/Compatibility/fill.sh"] = OwnMounts,

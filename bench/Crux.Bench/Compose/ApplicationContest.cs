@@ -83,7 +83,10 @@ internal static class ApplicationContest
             Console.WriteLine($"    Crux, round {round + 1}");
             deploys.Add(await shop.DeployAsync(2, cancellationToken));
             rollbacks.Add(
-                await shop.MeasureAsync("crux rollback shop --wait; sed -i 's/^TAG=.*/TAG=1/' .env", cancellationToken)
+                await shop.MeasureAsync(
+                    "crux rollback shop --older-image --wait; sed -i 's/^TAG=.*/TAG=1/' .env",
+                    cancellationToken
+                )
             );
             passwords.Add(await shop.ChangePasswordAsync("crux exec -i shop-db -- psql -U shop", cancellationToken));
         }

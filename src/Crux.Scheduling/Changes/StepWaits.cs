@@ -1,4 +1,3 @@
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
@@ -34,8 +33,7 @@ internal sealed class StepWaits(
             // The way back fills a new index at once.
             var isOfRollout = !isStop && (step.Action != "start" || !hasInstances || service!.IsJob);
             var waitsForWave = step.Action is "replace" or "move" && free-- <= 0;
-            step.After =
-                (IsHeld(step, service, isUp) ? "the hold" : null)
+            step.After = (IsHeld(step, service, isUp) ? "the hold" : null)
                 ?? (isStop ? null : signature)
                 ?? (isOfRollout ? dependency : null)
                 ?? (waitsForWave ? promotion : null)
@@ -44,7 +42,12 @@ internal sealed class StepWaits(
     }
 
     private static int FindCanary(UpdatePolicy policy, int fromWave) =>
-        policy.Steps.Index().Skip(fromWave).Where(it => it.Item.NeedsPromotion).Select(it => it.Index).FirstOrDefault(-1);
+        policy
+            .Steps.Index()
+            .Skip(fromWave)
+            .Where(it => it.Item.NeedsPromotion)
+            .Select(it => it.Index)
+            .FirstOrDefault(-1);
 
     private ServiceVersions? VersionsOf(ListedService service) =>
         present.Catalog.Services.GetValueOrDefault(service.Name);

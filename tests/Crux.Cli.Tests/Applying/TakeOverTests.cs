@@ -21,7 +21,10 @@ public sealed class TakeOverTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
         var removal = JsonNode.Parse((await flock.Root.RunAsync("operator remove night --take-over --json")).Out)!;
 
-        Assert.Equal("""["keyed","own"] []""", $"{removal["takenOver"]!.ToJsonString()} {removal["unsignedLists"]!.ToJsonString()}");
+        Assert.Equal(
+            """["keyed","own"] []""",
+            $"{removal["takenOver"]!.ToJsonString()} {removal["unsignedLists"]!.ToJsonString()}"
+        );
         Assert.Equal(digests, await flock.ReadDigestsAsync("own"));
         Assert.Equal(untouched, await flock.ReadKeysAsync("other"));
         Assert.Equal("plum", (await flock.ReadSecretsAsync("keyed-app"))["PASSWORD"]);
@@ -42,7 +45,10 @@ public sealed class TakeOverTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         // Nothing proves any more that the key was an operator's.
         var doubted = await flock.Root.RunAsync("operator remove gone --take-over", "can't be verified", ExitCode.No);
         var doubt = Regex.Match(doubted.Out + doubted.Error, @"--believe\s+(\w+)").Groups[1].Value;
-        await flock.Root.RunAsync($"operator remove gone --take-over --believe {doubt}", "Signed the list 'left' again.");
+        await flock.Root.RunAsync(
+            $"operator remove gone --take-over --believe {doubt}",
+            "Signed the list 'left' again."
+        );
         await WhenSchedulerSaysAsync("left", isUnsigned: false);
     }
 
@@ -51,13 +57,19 @@ public sealed class TakeOverTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
     {
         await flock.Root.RunAsync("horde create team --nodes all");
         await flock.Root.RunAsync($"operator key dora --out {flock.Flock.Folder}");
-        await flock.Root.RunAsync($"horde operator add dora --role deploy --horde team --key {flock.At("dora.operator.pub")}");
+        await flock.Root.RunAsync(
+            $"horde operator add dora --role deploy --horde team --key {flock.At("dora.operator.pub")}"
+        );
         var node = flock.Flock[1];
-        var remote = $"--host {node.View.Current.Members[0].Address} --node-id {node.Id} --operator-key {flock.At("dora.operator")}";
+        var remote =
+            $"--host {node.View.Current.Members[0].Address} --node-id {node.Id} --operator-key {flock.At("dora.operator")}";
         await DeployAsync("blog", $"--horde team {remote} --believe {Root}");
         await DeployAsync("wiki", $"--horde team {await flock.AddOperatorAsync("day", "operate")} --believe {Root}");
 
-        await flock.Root.RunAsync("horde operator remove dora --horde team --take-over", "Signed the list 'blog' again.");
+        await flock.Root.RunAsync(
+            "horde operator remove dora --horde team --take-over",
+            "Signed the list 'blog' again."
+        );
         await flock.Root.RunAsync("operator remove day --take-over", "Signed the list 'team--wiki' again.");
 
         await WhenSchedulerSaysAsync("team--blog", isUnsigned: false);
@@ -68,7 +80,7 @@ public sealed class TakeOverTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
     private Id128 Root => Machines.Flock.Authority.OperatorRoster.KeyOf(flock.Flock.Key.PublicKey);
 
-    private Task WhenSchedulerSaysAsync(string list, bool isUnsigned) =>
+    private Task<TimeSpan> WhenSchedulerSaysAsync(string list, bool isUnsigned) =>
         Eventually.HoldsAsync(
             TimeSpan.FromSeconds(30),
             async () =>

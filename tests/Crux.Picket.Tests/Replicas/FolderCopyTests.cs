@@ -2,7 +2,7 @@ using Crux.Launcher.Launching;
 using Crux.Launcher.Replicas;
 using Crux.Linux;
 using Crux.Picket.Tests.Lab;
-using Crux.System.Tests.Lab;
+using Crux.System.Tests.Volumes;
 
 namespace Crux.Picket.Tests.Replicas;
 

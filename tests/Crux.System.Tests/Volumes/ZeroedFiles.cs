@@ -1,4 +1,4 @@
-namespace Crux.System.Tests.Lab;
+namespace Crux.System.Tests.Volumes;
 
 /// <summary>Files whose last bytes become zeros between two passes of a copy. rsync 3.2 can leave the old bytes there.</summary>
 internal static class ZeroedFiles
