@@ -30,7 +30,10 @@ public sealed class OuterVariables
 
     /// <summary>Those that had a value when this list was written.</summary>
     internal static string[] ListGivenIn(string list) =>
-        list.Split('\n').FirstOrDefault(line => line.StartsWith(Heading, StringComparison.Ordinal))?[Heading.Length..].Split(' ') ?? [];
+        list.Split('\n')
+            .FirstOrDefault(line => line.StartsWith(Heading, StringComparison.Ordinal))
+            ?[Heading.Length..].Split(' ')
+        ?? [];
 
     internal bool WasRead(string name) => _given.Contains(name);
 

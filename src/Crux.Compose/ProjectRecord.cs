@@ -28,7 +28,11 @@ public sealed record ProjectRecord(string Name)
         if (After(OfName).FirstOrDefault() is not { } name)
             return null;
         var volumes = After(OfVolume).Select(rest => rest.Split(' ', 2)).DistinctBy(words => words[0]);
-        return new(name) { Volumes = volumes.ToDictionary(words => words[0], words => words[^1]), Held = [.. After(OfHeld)] };
+        return new(name)
+        {
+            Volumes = volumes.ToDictionary(words => words[0], words => words[^1]),
+            Held = [.. After(OfHeld)],
+        };
 
         IEnumerable<string> After(string start) =>
             lines.Where(line => line.StartsWith(start, StringComparison.Ordinal)).Select(line => line[start.Length..]);

@@ -26,19 +26,27 @@ internal sealed class DatagramRelay(Socket listener, IPEndPoint target, Action d
             try
             {
                 var received = await listener.ReceiveFromAsync(buffer, anyone, cancellationToken);
-                if (!_clients.TryGetValue(received.RemoteEndPoint, out var client) && !TryAdd(received.RemoteEndPoint, out client, cancellationToken))
+                if (
+                    !_clients.TryGetValue(received.RemoteEndPoint, out var client)
+                    && !TryAdd(received.RemoteEndPoint, out client, cancellationToken)
+                )
                     continue;
                 client.Idle.CancelAfter(IdleLimit);
                 await client.Socket.SendAsync(buffer.AsMemory(0, received.ReceivedBytes), cancellationToken);
             }
-            catch (Exception problem) when (problem is SocketException or ObjectDisposedException && !listener.SafeHandle.IsClosed)
+            catch (Exception problem)
+                when (problem is SocketException or ObjectDisposedException && !listener.SafeHandle.IsClosed)
             {
                 // Nothing listens at the target, or the client has just been forgotten. UDP may lose a datagram.
             }
         }
     }
 
-    private bool TryAdd(EndPoint address, out (Socket Socket, CancellationTokenSource Idle) client, CancellationToken cancellationToken)
+    private bool TryAdd(
+        EndPoint address,
+        out (Socket Socket, CancellationTokenSource Idle) client,
+        CancellationToken cancellationToken
+    )
     {
         client = default;
         if (_clients.Count >= MaxClients)
@@ -68,7 +76,8 @@ internal sealed class DatagramRelay(Socket listener, IPEndPoint target, Action d
                 await listener.SendToAsync(buffer.Memory[..count], address, idle.Token);
             }
         }
-        catch (Exception problem) when (problem is OperationCanceledException or SocketException or ObjectDisposedException)
+        catch (Exception problem)
+            when (problem is OperationCanceledException or SocketException or ObjectDisposedException)
         {
             // The client's next datagram gets a new socket.
         }

@@ -19,7 +19,11 @@ internal sealed class Ipv6Ports(ListenerTable table, string launcherFolder, Node
         List<string> names = [];
         foreach (var view in privateInstances)
         {
-            foreach (var port in view.Spec.Ports.Where(port => port.Ipv6Address.Length > 0 && view.State.Ports.ContainsKey(port.Name)))
+            foreach (
+                var port in view.Spec.Ports.Where(port =>
+                    port.Ipv6Address.Length > 0 && view.State.Ports.ContainsKey(port.Name)
+                )
+            )
             {
                 if (!IPAddress.TryParse(port.Ipv6Address, out var host))
                     continue;
@@ -27,10 +31,20 @@ internal sealed class Ipv6Ports(ListenerTable table, string launcherFolder, Node
                 var address = new IPEndPoint(host, published.Outside);
                 var target = new IPEndPoint(published.Address ?? IPAddress.Loopback, published.Outside);
                 names.Add($"published {published.Protocol} {address} {target}");
-                await table.EnsureAsync(names[^1], () => OpenAsync(address, port.Udp), (sockets, token) =>
-                    port.Udp
-                        ? new DatagramRelay(sockets[0], target, () => node.Dropped(Acceptor.ConnectionLimit)).RunAsync(token)
-                        : table.AcceptAsync(sockets[0], UsePorts.MaxFromRouter, socket => CarryAsync(socket, target), token)
+                await table.EnsureAsync(
+                    names[^1],
+                    () => OpenAsync(address, port.Udp),
+                    (sockets, token) =>
+                        port.Udp
+                            ? new DatagramRelay(sockets[0], target, () =>
+                                node.Dropped(Acceptor.ConnectionLimit)
+                            ).RunAsync(token)
+                            : table.AcceptAsync(
+                                sockets[0],
+                                UsePorts.MaxFromRouter,
+                                socket => CarryAsync(socket, target),
+                                token
+                            )
                 );
             }
         }

@@ -27,9 +27,11 @@ public static class Assignments
         && (one.BookedCpuMillis(), one.BookedMemoryBytes()) == (other.BookedCpuMillis(), other.BookedMemoryBytes())
         && one.FixedPorts.Equals(other.FixedPorts);
 
-    public static int BookedCpuMillis(this Assignment it) => it.HasReservedCpuMillis ? it.ReservedCpuMillis : it.CpuMillis;
+    public static int BookedCpuMillis(this Assignment it) =>
+        it.HasReservedCpuMillis ? it.ReservedCpuMillis : it.CpuMillis;
 
-    public static long BookedMemoryBytes(this Assignment it) => it.HasReservedMemoryBytes ? it.ReservedMemoryBytes : it.MemoryBytes;
+    public static long BookedMemoryBytes(this Assignment it) =>
+        it.HasReservedMemoryBytes ? it.ReservedMemoryBytes : it.MemoryBytes;
 
     /// <summary>Sets what the <c>reserve</c> lines of a program say, and returns the assignment.</summary>
     public static Assignment WithReservationsOf(this Assignment assignment, ProgramSettings program)

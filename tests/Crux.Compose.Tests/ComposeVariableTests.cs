@@ -32,7 +32,10 @@ public sealed class ComposeVariableTests
     {
         var applied = Translate("COMPOSE_FILE=compose.yaml:prod.yaml", "").Has().Text;
 
-        Assert.StartsWith("COMPOSE_FILE is not set", Assert.Single(Load("", "").Project.Variables.FindLostSince(applied)).Text);
+        Assert.StartsWith(
+            "COMPOSE_FILE is not set",
+            Assert.Single(Load("", "").Project.Variables.FindLostSince(applied)).Text
+        );
     }
 
     private static Translation Translate(string env, string shell)
@@ -51,8 +54,15 @@ public sealed class ComposeVariableTests
             ("prod.yaml", "services: {db: {image: 'db:prod'}}"),
             ("compose.override.yaml", "services: {db: {ports: ['5432:5432']}}")
         );
-        var variables = shell.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(it => it.Split('=')).ToDictionary(it => it[0], it => it[1]);
-        var options = new ComposeOptions([$"{Folder}/compose.yaml"]) { Variable = variables.GetValueOrDefault, VariableNames = variables.Keys };
+        var variables = shell
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(it => it.Split('='))
+            .ToDictionary(it => it[0], it => it[1]);
+        var options = new ComposeOptions([$"{Folder}/compose.yaml"])
+        {
+            Variable = variables.GetValueOrDefault,
+            VariableNames = variables.Keys,
+        };
         return (ComposeProject.Load(options, files), files);
     }
 }

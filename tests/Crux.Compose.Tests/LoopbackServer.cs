@@ -34,7 +34,8 @@ internal sealed class LoopbackServer : IDisposable
             continue;
         var body = answer(path);
         var length = body is null ? "" : $"Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n";
-        var head = $"HTTP/1.1 200 OK\r\nApi-Version: 1.44\r\nContent-Type: application/json\r\nConnection: close\r\n{length}\r\n";
+        var head =
+            $"HTTP/1.1 200 OK\r\nApi-Version: 1.44\r\nContent-Type: application/json\r\nConnection: close\r\n{length}\r\n";
         await reader.BaseStream.WriteAsync(Encoding.UTF8.GetBytes(head + body), end);
         if (body is null)
             await Task.Delay(Timeout.Infinite, end);

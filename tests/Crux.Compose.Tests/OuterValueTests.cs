@@ -41,7 +41,8 @@ public sealed class OuterValueTests
 
     [Fact]
     public void The_same_holds_at_the_top_of_the_file() =>
-        Translate("x-crux: ['run a1 { exec \"/a\" \"${HOOK}\" }']\nservices: {web: {image: a}}", Env).Says(MessageKind.Error, "value of HOOK");
+        Translate("x-crux: ['run a1 { exec \"/a\" \"${HOOK}\" }']\nservices: {web: {image: a}}", Env)
+            .Says(MessageKind.Error, "value of HOOK");
 
     [Fact]
     public void A_value_that_would_end_its_string_is_refused() =>
@@ -49,7 +50,10 @@ public sealed class OuterValueTests
 
     [Theory]
     [InlineData(Router, "route \"a.example\" to tcp80")]
-    [InlineData("expose: [80]\nx-crux: ['route \"www.${DOMAIN}\" redirect \"${DOMAIN}\"']", "route \"www.a.example\" redirect \"a.example\"")]
+    [InlineData(
+        "expose: [80]\nx-crux: ['route \"www.${DOMAIN}\" redirect \"${DOMAIN}\"']",
+        "route \"www.a.example\" redirect \"a.example\""
+    )]
     [InlineData("x-crux: ['processes ${MOST}']", "processes 4")]
     public void A_host_and_a_number_are_no_secrets(string keys, string line) => TranslateWeb(keys, Env).Has(line);
 }

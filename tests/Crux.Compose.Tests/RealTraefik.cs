@@ -7,12 +7,24 @@ namespace Crux.Compose.Tests;
 /// <summary>Runs a project's service <c>traefik</c> on loopback. A mock of Docker's API shows it the labels, and each service answers with its name.</summary>
 internal sealed class RealTraefik : IAsyncDisposable
 {
-    public const string Missing = "This needs Traefik. Run ./test with micromamba installed, or set CRUX_TEST_TRAEFIK to its path.";
+    public const string Missing =
+        "This needs Traefik. Run ./test with micromamba installed, or set CRUX_TEST_TRAEFIK to its path.";
 
     private readonly List<LoopbackServer> _servers = [];
     private readonly Dictionary<string, JsonObject> _containers = [];
     private readonly Dictionary<string, int> _ports = [];
-    private readonly HttpClient _client = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=TRAEFIK DEFAULT CERT" } });
+    private readonly HttpClient _client = new(
+        new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            SslOptions =
+            {
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                    certificate?.Subject == "CN=TRAEFIK DEFAULT CERT",
+            },
+        }
+    );
     private readonly JsonNode _service;
     private readonly Process _process;
 
@@ -30,13 +42,16 @@ internal sealed class RealTraefik : IAsyncDisposable
             "--global.checknewversion=false",
             "--global.sendanonymoususage=false",
         ];
-        _process = Process.Start(new ProcessStartInfo(Program!, flags) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        _process = Process.Start(
+            new ProcessStartInfo(Program!, flags) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
 
     /// <summary>Null if it is not installed.</summary>
-    public static string? Program => Environment.GetEnvironmentVariable("CRUX_TEST_TRAEFIK") is { Length: > 0 } path ? path : null;
+    public static string? Program =>
+        Environment.GetEnvironmentVariable("CRUX_TEST_TRAEFIK") is { Length: > 0 } path ? path : null;
 
     /// <summary>Whether Docker would publish this port of the container on all addresses.</summary>
     public bool IsPublic(string port) =>
@@ -46,7 +61,10 @@ internal sealed class RealTraefik : IAsyncDisposable
     /// <param name="port">Of the container.</param>
     public async Task<string> AskAsync(string port, Uri url, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{url.Scheme}://127.0.0.1:{_ports[port]}{url.PathAndQuery}");
+        using var request = new HttpRequestMessage(
+            HttpMethod.Get,
+            $"{url.Scheme}://127.0.0.1:{_ports[port]}{url.PathAndQuery}"
+        );
         request.Headers.Host = url.Host;
         using var response = await _client.SendAsync(request, cancellationToken);
         return response.StatusCode == HttpStatusCode.OK
@@ -94,7 +112,8 @@ internal sealed class RealTraefik : IAsyncDisposable
     private string? AnswerAsDocker(string path) =>
         path.Split('/') switch
         {
-            [.., "containers", "json"] => $"[{string.Join(',', _containers.Keys.Select(id => $$"""{"Id": "{{id}}"}"""))}]",
+            [.., "containers", "json"] =>
+                $"[{string.Join(',', _containers.Keys.Select(id => $$"""{"Id": "{{id}}"}"""))}]",
             [.., "containers", var id, "json"] => _containers[id].ToJsonString(),
             [.., "events"] => null,
             _ => """{"Version": "25.0.0", "ApiVersion": "1.44"}""",

@@ -41,7 +41,10 @@ public sealed class RestartTests
     {
         var program = Translate(own);
 
-        Assert.Equal((false, isStartFirst, RestartRule.Never), (program.IsStopFirst, program.IsStartFirst, program.Restart));
+        Assert.Equal(
+            (false, isStartFirst, RestartRule.Never),
+            (program.IsStopFirst, program.IsStartFirst, program.Restart)
+        );
     }
 
     [Theory]
@@ -54,7 +57,10 @@ public sealed class RestartTests
     {
         var program = Translate(own);
 
-        Assert.Equal((rule, attempts, attempts > 0), (program.Restart, program.StartAttempts, program.CountsAllAttempts));
+        Assert.Equal(
+            (rule, attempts, attempts > 0),
+            (program.Restart, program.StartAttempts, program.CountsAllAttempts)
+        );
         Assert.False(program.IsRestartDefault);
     }
 
@@ -72,7 +78,9 @@ public sealed class RestartTests
 
     [Fact]
     public void A_job_of_Swarm_is_tried_again() =>
-        Assert.True(Translate("deploy: {mode: replicated-job}") is { IsJob: true, Retries: > 0, IsRestartDefault: true });
+        Assert.True(
+            Translate("deploy: {mode: replicated-job}") is { IsJob: true, Retries: > 0, IsRestartDefault: true }
+        );
 
     private static ProgramSettings Translate(string own, string other = "", string top = "")
     {

@@ -62,7 +62,10 @@ public sealed class TraefikProxyTests
     [InlineData(Flags, "on all addresses")]
     [InlineData($"{Flags}, network_mode: 'service:web'", "on all addresses")]
     [InlineData("ports: ['127.0.0.1:443:443']", "on all addresses")]
-    [InlineData("network_mode: host, command: --providers.docker --entrypoints.https.address=10.8.0.1:443", "on all addresses")]
+    [InlineData(
+        "network_mode: host, command: --providers.docker --entrypoints.https.address=10.8.0.1:443",
+        "on all addresses"
+    )]
     [InlineData($"{Ports}, command: ['--providers.docker.constraints=Tag(`a`)']", "can't tell which")]
     [InlineData($"{Public}, volumes: ['./missing.yml:/etc/traefik/traefik.yml:ro']", "can't read them")]
     [InlineData($"{Public}, volumes: ['./t.yml:/traefik.toml']", "can't read them")]
@@ -85,13 +88,18 @@ public sealed class TraefikProxyTests
 
     [Fact]
     public void A_router_that_is_not_served_keeps_its_port_so_that_its_service_is_not_replaced() =>
-        Behind($"{Public} --providers.docker.exposedbydefault=false", $"{Web}, traefik.http.services.a.loadbalancer.server.port=81")
+        Behind(
+                $"{Public} --providers.docker.exposedbydefault=false",
+                $"{Web}, traefik.http.services.a.loadbalancer.server.port=81"
+            )
             .Has("port tcp81 = 81");
 
     [Fact]
     public void Without_Traefik_a_service_that_alone_lacks_the_label_to_enable_it_is_an_error() =>
         MemoryFiles
-            .Translate($"services: {{a: {{image: a, labels: [traefik.enable=true]}}, b: {{image: a, expose: [80], labels: [{Web}]}}}}")
+            .Translate(
+                $"services: {{a: {{image: a, labels: [traefik.enable=true]}}, b: {{image: a, expose: [80], labels: [{Web}]}}}}"
+            )
             .Says(MessageKind.Error, "may not have served it");
 
     [Fact]

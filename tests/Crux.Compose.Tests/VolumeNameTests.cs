@@ -7,7 +7,11 @@ public sealed class VolumeNameTests
 {
     private static readonly StoredData Empty = new(null, [], []);
 
-    private static readonly StoredData Released = new(KhanList.Read("volume pg\nrun shop-db { mount pg at \"/d\" }"), [], []);
+    private static readonly StoredData Released = new(
+        KhanList.Read("volume pg\nrun shop-db { mount pg at \"/d\" }"),
+        [],
+        []
+    );
 
     [Theory]
     [InlineData("pg", "pg_prod", "pg_prod")]
@@ -45,19 +49,29 @@ public sealed class VolumeNameTests
 
     [Fact]
     public void Two_keys_with_one_name_are_one_volume() =>
-        Assert.Equal("files", VolumeOf(MemoryFiles.Translate("""
-            services: {a: {image: a, volumes: ['one:/d']}, b: {image: a, volumes: ['two:/d']}}
-            volumes: {one: {name: files}, two: {name: files}}
-            """)));
+        Assert.Equal(
+            "files",
+            VolumeOf(
+                MemoryFiles.Translate(
+                    """
+                    services: {a: {image: a, volumes: ['one:/d']}, b: {image: a, volumes: ['two:/d']}}
+                    volumes: {one: {name: files}, two: {name: files}}
+                    """
+                )
+            )
+        );
 
-    private static string VolumeOf(Translation translation) => Assert.Single(KhanList.Read(translation.Has().Text).Volumes).Name;
+    private static string VolumeOf(Translation translation) =>
+        Assert.Single(KhanList.Read(translation.Has().Text).Volumes).Name;
 
     private static StoredData After(Translation applied, params string[] volumes) =>
         new(KhanList.Read(applied.Text), [], []) { Record = ProjectRecord.Find(applied.Text), NamedVolumes = volumes };
 
     private static Translation Translate(string key, string name, StoredData stored)
     {
-        var files = new MemoryFiles($"services: {{db: {{image: a, volumes: ['{key}:/d']}}}}\nvolumes: {{{key}: {{name: '{name}'}}}}");
+        var files = new MemoryFiles(
+            $"services: {{db: {{image: a, volumes: ['{key}:/d']}}}}\nvolumes: {{{key}: {{name: '{name}'}}}}"
+        );
         var options = new ComposeOptions([$"{MemoryFiles.Folder}/compose.yaml"]) { Stored = stored };
         return Translation.Of(ComposeProject.Load(options, files), files);
     }

@@ -91,7 +91,10 @@ public sealed class LoadTests
 
         var alone = KhanEditor.WithCount(KhanList.Read(List, "team").Services[1], 5);
         Assert.Equal(expected.Lines, alone.Lines);
-        Assert.Equal((expected.Count, expected.Min, expected.Max, expected.Program.Load), (alone.Count, alone.Min, alone.Max, alone.Program.Load));
+        Assert.Equal(
+            (expected.Count, expected.Min, expected.Max, expected.Program.Load),
+            (alone.Count, alone.Min, alone.Max, alone.Program.Load)
+        );
 
         var restored = KhanList.Read(KhanEditor.Replace(scaled, expected, listed[1])).Services;
         Assert.Equal(listed.SelectMany(it => it.Lines), restored.SelectMany(it => it.Lines));

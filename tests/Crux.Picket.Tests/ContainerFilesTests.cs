@@ -140,7 +140,13 @@ public sealed class ContainerFilesTests
     {
         await using var launcher = await LauncherLab.StartAsync();
         var lab = launcher.Node;
-        var image = new TestImage($"{lab.Flock.Folder}/image", "{}", [["app/"]]);
+        var image = new TestImage(
+            $"{lab.Flock.Folder}/image",
+            "{}",
+            [
+                ["app/"],
+            ]
+        );
         var spec = Script("first", Database).In(image).With(it => it.StopWithinMs = 1);
         spec.Container = new() { LikeDocker = true };
         await lab.Picket.StartAsync(spec, image.Files, Cancel);
@@ -150,7 +156,12 @@ public sealed class ContainerFilesTests
         await lab.Picket.MeasureDiskAsync(prune: true, Cancel);
 
         var next = new InstanceSpec(spec) { Id = "second", Continues = "first" };
-        var tooHigh = new UlimitSpec { Resource = "nofile", Soft = 1, Hard = int.MaxValue };
+        var tooHigh = new UlimitSpec
+        {
+            Resource = "nofile",
+            Soft = 1,
+            Hard = int.MaxValue,
+        };
         await lab.RefusesAsync("set LimitNOFILE", next.Clone().With(it => it.Ulimits.Add(tooHigh)));
         await lab.RunAsync(next);
         Assert.Equal("row row 0", await lab.ShellAsync("second", "cat /app/app.db; stat -c %u /app/app.db"));

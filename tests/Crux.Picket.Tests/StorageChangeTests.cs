@@ -13,7 +13,10 @@ public sealed class StorageChangeTests
     {
         await using var lab = await StartAsync();
         var data = $"{lab.LauncherFolder}/volumes/job1.0/data";
-        await lab.RunAsync(InVolume("first", "mkdir -p base/1; echo rows >base/1/table; touch old"), InstancePhase.Exited);
+        await lab.RunAsync(
+            InVolume("first", "mkdir -p base/1; echo rows >base/1/table; touch old"),
+            InstancePhase.Exited
+        );
         await lab.StopAsync("first");
 
         (string Script, StorageChange Change)[] cases =
@@ -36,7 +39,9 @@ public sealed class StorageChangeTests
         Assert.True(File.Exists($"{data}/dump"));
 
         async Task<StorageChange> FindAsync(string id, InstancePhase phase) =>
-            (await lab.WhenAsync(id, it => it.Phase == phase && it.StorageChange != StorageChange.Unknown)).StorageChange;
+            (
+                await lab.WhenAsync(id, it => it.Phase == phase && it.StorageChange != StorageChange.Unknown)
+            ).StorageChange;
     }
 
     private static InstanceSpec InVolume(string id, string script) =>

@@ -44,12 +44,21 @@ public sealed class CausedPlanTests
         flock.RunUntil("done");
 
         var plan = Plan(flock, Web(3, "new"));
-        Assert.Equal(["replace web1.0", $"replace web1.1 after {Promote}", $"replace web1.2 after {Promote}"], Steps(plan));
+        Assert.Equal(
+            ["replace web1.0", $"replace web1.1 after {Promote}", $"replace web1.2 after {Promote}"],
+            Steps(plan)
+        );
         Assert.Equal(2, plan.Services[0].Waiting);
 
         flock.Apply(Web(3, "new"));
         flock.Run(60);
-        Assert.Equal([0], flock.Nodes.SelectMany(node => node.Programs).Where(it => it.Program == "/new").Select(it => it.Status.Index));
+        Assert.Equal(
+            [0],
+            flock
+                .Nodes.SelectMany(node => node.Programs)
+                .Where(it => it.Program == "/new")
+                .Select(it => it.Status.Index)
+        );
     }
 
     [Fact]
@@ -77,10 +86,15 @@ public sealed class CausedPlanTests
         flock.Run(30);
         flock.Nodes[3..].ForEach(node => node.PowerOff());
         flock.RunUntil(() => flock.State.Hold is not null);
-        var staging = SimulatedFlock.Body("run stage1 where name == \"n1\" {\n exec \"/new\"\n}\nrun fresh1 {\n exec \"/f\"\n}");
+        var staging = SimulatedFlock.Body(
+            "run stage1 where name == \"n1\" {\n exec \"/new\"\n}\nrun fresh1 {\n exec \"/f\"\n}"
+        );
         staging.Name = "staging";
 
-        Assert.Equal(["start fresh1.0", "replace stage1.0 after the hold"], Steps(flock.Preview(new() { List = staging })));
+        Assert.Equal(
+            ["start fresh1.0", "replace stage1.0 after the hold"],
+            Steps(flock.Preview(new() { List = staging }))
+        );
     }
 
     [Fact]
@@ -97,7 +111,8 @@ public sealed class CausedPlanTests
         Assert.Equal(["stop web1.1"], Steps(flock.Preview(new() { List = scaled, Scaled = "web1" })));
     }
 
-    private static string Web(int count, string program) => $"run web1 x{count} {{\n exec \"/{program}\"\n update canary 1, all\n}}";
+    private static string Web(int count, string program) =>
+        $"run web1 x{count} {{\n exec \"/{program}\"\n update canary 1, all\n}}";
 
     private static SimulatedFlock AtCanary()
     {
@@ -109,7 +124,8 @@ public sealed class CausedPlanTests
         return flock;
     }
 
-    private static PreviewReply Plan(SimulatedFlock flock, string text) => flock.Preview(new() { List = SimulatedFlock.Body(text) });
+    private static PreviewReply Plan(SimulatedFlock flock, string text) =>
+        flock.Preview(new() { List = SimulatedFlock.Body(text) });
 
     private static IEnumerable<string> Steps(PreviewReply plan) =>
         from service in plan.Services

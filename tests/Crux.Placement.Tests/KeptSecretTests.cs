@@ -32,5 +32,12 @@ public sealed class KeptSecretTests : IDisposable
     }
 
     private static InstanceSpec SpecOf(string id, string reference) =>
-        new() { Id = id, Secrets = { new SecretUse { Name = "key", Reference = reference } } };
+        new()
+        {
+            Id = id,
+            Secrets =
+            {
+                new SecretUse { Name = "key", Reference = reference },
+            },
+        };
 }

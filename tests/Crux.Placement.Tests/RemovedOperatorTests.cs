@@ -14,7 +14,10 @@ public sealed class RemovedOperatorTests
         site.Flock.RemoveOperator();
         site.Flock.Run(120);
 
-        Assert.Matches("^No present operator has signed what the list 'shop' runs as web1.*--take-over", Assert.Single(site.Texts));
+        Assert.Matches(
+            "^No present operator has signed what the list 'shop' runs as web1.*--take-over",
+            Assert.Single(site.Texts)
+        );
         var loss = Assert.Single(site.Flock.Preview(new() { EachNode = true }).Losses);
         Assert.Equal((node, "web1"), (loss.Node, Assert.Single(loss.Down).Name));
         var lost = site.Flock.Preview(new() { LostKey = "name", LostValue = node });

@@ -75,7 +75,10 @@ public sealed class RollbackTests
         var book = new HistoryBook(intent, "shop", SimulatedFlock.Signatures, _ => "root");
         var closed = book.Close(job => JobCalendar.HasSucceeded(job, intent.Jobs.GetValueOrDefault(job.Name)));
         var next = new ListRevision { Contents = new RevisionDocuments(change.After, change.List!, []).Contents.Hash };
-        var jobs = rollbackTo == 0 ? [] : new FinishedJobs(change.After, change.List!, closed[(int)rollbackTo - 1]).ToWrites(nowUnixMs: 1);
+        var jobs =
+            rollbackTo == 0
+                ? []
+                : new FinishedJobs(change.After, change.List!, closed[(int)rollbackTo - 1]).ToWrites(nowUnixMs: 1);
         InfoWrite history = new(IntentKeys.Histories + "shop", book.Append(closed, change, next).ToByteArray());
         flock.Commit(change.ToTransaction(allowsStop: false, default, [.. jobs, history]).Writes);
     }

@@ -153,7 +153,13 @@ internal sealed class RestoreJob(
             // Proctor binds nothing during the hold that follows the restore of a site, so the instance would not start.
             .. stranded.Select(it => new InfoWrite(
                 IntentKeys.Mounts + it.Id,
-                new VolumeBinding(binding) { Path = it.Binding.Path, Created = false, RestoredAt = 0, SnapshotUnixMs = 0 }.ToByteArray()
+                new VolumeBinding(binding)
+                {
+                    Path = it.Binding.Path,
+                    Created = false,
+                    RestoredAt = 0,
+                    SnapshotUnixMs = 0,
+                }.ToByteArray()
             )),
             new(IntentKeys.Moves + owner, null),
         ];

@@ -65,7 +65,11 @@ internal static class ChangeCommands
         };
         waiting.AddTo(command);
         command
-            .Reads(terminal, options, values => new RestartRequest(values.GetNonEmpty(service)!, waiting.Read(values), values.Get(back)))
+            .Reads(terminal, options, values => new RestartRequest(
+                values.GetNonEmpty(service)!,
+                waiting.Read(values),
+                values.Get(back)
+            ))
             .AnswersChange(ServiceChanges.RestartAsync);
         return command;
     }

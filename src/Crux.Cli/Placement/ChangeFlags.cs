@@ -41,5 +41,8 @@ internal sealed class ChangeFlags
         new(Objection.Pull) { Description = "Give services with storage the images that their tags name now" };
 
     public ListOverrides Read(Values values) =>
-        new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull)) { OlderImage = values.Get(_olderImage) };
+        new(values.Get(_switchVolumes), values.Get(_removeOrphans), values.Get(_pull))
+        {
+            OlderImage = values.Get(_olderImage),
+        };
 }

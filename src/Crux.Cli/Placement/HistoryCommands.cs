@@ -72,7 +72,19 @@ internal static class HistoryCommands
         )
         {
             Arguments = { list },
-            Options = { to, keepSecrets, oldSecrets, olderImage, reopen, dryRun, options.AllowStop, switchVolumes, removeOrphans, revision },
+            Options =
+            {
+                to,
+                keepSecrets,
+                oldSecrets,
+                olderImage,
+                reopen,
+                dryRun,
+                options.AllowStop,
+                switchVolumes,
+                removeOrphans,
+                revision,
+            },
             Examples =
             [
                 ("crux rollback shop --wait", "undo the last deploy"),

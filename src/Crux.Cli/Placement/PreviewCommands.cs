@@ -63,7 +63,9 @@ internal static class PreviewCommands
                         ? $"from {step.From} to {(step.To.Length > 0 ? step.To : "another node, with its volume")}"
                         : $"on {(step.To.Length > 0 ? step.To : step.From)}";
                 var when = step.After.Length > 0 ? $", after {step.After}" : "";
-                terminal.Out.WriteLine($"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}{when}").Text);
+                terminal.Out.WriteLine(
+                    $"  {step.Action, -8}" + new Cell($"{service.Name}.{step.Index} {place}{when}").Text
+                );
             }
             if (service.Totals.Values.Sum() - service.Steps.Count is > 0 and var more)
                 terminal.Out.WriteLine($"  and {more} more");

@@ -20,7 +20,13 @@ internal static class UpdateVerbs
                 "Starts no further wave of an update.",
                 "a failure still reverts it"
             ),
-            CreateControl(terminal, options, "resume", "Continues a paused or halted update.", "with --wait, until it is done"),
+            CreateControl(
+                terminal,
+                options,
+                "resume",
+                "Continues a paused or halted update.",
+                "with --wait, until it is done"
+            ),
             CreateControl(
                 terminal,
                 options,

@@ -17,9 +17,24 @@ internal static class ComposeVariables
     /// <summary>These concern Compose's display, its speed, Windows, or features that Crux refuses where a file uses them.</summary>
     private static readonly string[] Harmless =
     [
-        "ANSI", "API_VERSION", "BAKE", "COMPATIBILITY", "CONVERT_WINDOWS_PATHS", "DOCKER_CLI_BUILD", "EXPERIMENTAL",
-        "EXPERIMENTAL_GIT_REMOTE", "EXPERIMENTAL_OCI_REMOTE", "EXPERIMENTAL_WATCH_TAR", "FORCE_WINDOWS_HOST", "HTTP_TIMEOUT",
-        "INTERACTIVE_NO_CLI", "MENU", "PARALLEL_LIMIT", "PROGRESS", "STATUS_STDOUT", "TLS_VERSION",
+        "ANSI",
+        "API_VERSION",
+        "BAKE",
+        "COMPATIBILITY",
+        "CONVERT_WINDOWS_PATHS",
+        "DOCKER_CLI_BUILD",
+        "EXPERIMENTAL",
+        "EXPERIMENTAL_GIT_REMOTE",
+        "EXPERIMENTAL_OCI_REMOTE",
+        "EXPERIMENTAL_WATCH_TAR",
+        "FORCE_WINDOWS_HOST",
+        "HTTP_TIMEOUT",
+        "INTERACTIVE_NO_CLI",
+        "MENU",
+        "PARALLEL_LIMIT",
+        "PROGRESS",
+        "STATUS_STDOUT",
+        "TLS_VERSION",
     ];
 
     /// <summary>An apply that has orphans is refused, which is when these two would matter.</summary>
@@ -29,16 +44,37 @@ internal static class ComposeVariables
 
     /// <summary>Reports those that are set and have no effect here.</summary>
     /// <param name="isRead">Whether the project's files use it as a variable of their own.</param>
-    public static void Check(IEnumerable<string> names, Func<string, Node?> find, Predicate<string> isRead, MessageLog log)
+    public static void Check(
+        IEnumerable<string> names,
+        Func<string, Node?> find,
+        Predicate<string> isRead,
+        MessageLog log
+    )
     {
         foreach (var name in names.Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)).Except(Obeyed))
         {
-            if (find(name) is not { Text.Length: > 0 } value || Harmless.Contains(name[Prefix.Length..]) || isRead(name))
+            if (
+                find(name) is not { Text.Length: > 0 } value
+                || Harmless.Contains(name[Prefix.Length..])
+                || isRead(name)
+            )
                 continue;
             if (!OfOrphans.Contains(name))
-                log.Add(MessageKind.Error, value.Place, "", "Compose variable", $"Crux knows no variable {name}, and it may change what Compose runs. Correct it, or unset it.");
+                log.Add(
+                    MessageKind.Error,
+                    value.Place,
+                    "",
+                    "Compose variable",
+                    $"Crux knows no variable {name}, and it may change what Compose runs. Correct it, or unset it."
+                );
             else if (IsOn(value))
-                log.Add(MessageKind.Note, value.Place, "", "Compose variable", $"In spite of {name}, an apply that would stop a service is refused without --remove-orphans.");
+                log.Add(
+                    MessageKind.Note,
+                    value.Place,
+                    "",
+                    "Compose variable",
+                    $"In spite of {name}, an apply that would stop a service is refused without --remove-orphans."
+                );
         }
     }
 }

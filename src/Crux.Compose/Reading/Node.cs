@@ -147,6 +147,12 @@ internal sealed record Node(Place Place)
         var cut = Text!.Length - text.Length;
         if (!Text.EndsWith(text, StringComparison.Ordinal))
             return [new(OuterParts[0].Variable, 0, text.Length)];
-        return [.. from part in OuterParts where part.End > cut let start = Math.Max(part.Start, cut) select new OuterPart(part.Variable, start - cut, part.End - start)];
+        return
+        [
+            .. from part in OuterParts
+            where part.End > cut
+            let start = Math.Max(part.Start, cut)
+            select new OuterPart(part.Variable, start - cut, part.End - start),
+        ];
     }
 }

@@ -44,7 +44,9 @@ internal sealed class ProjectLoader
             );
             KeepEnabled(
                 root,
-                _options.Profiles.Count > 0 ? _options.Profiles : scope.Find(ComposeVariables.Profiles)?.Text!.Split(',') ?? []
+                _options.Profiles.Count > 0
+                    ? _options.Profiles
+                    : scope.Find(ComposeVariables.Profiles)?.Text!.Split(',') ?? []
             );
             new SkippedServices(_options.Skipped, _log).Remove(root, _leftOut);
             var resolver = new Resolver(_sources, scope, _log);
@@ -72,12 +74,18 @@ internal sealed class ProjectLoader
     private (List<string> Paths, Scope Scope) FindSources()
     {
         var folder = Path.GetDirectoryName(_start.File)!;
-        var named = _options.EnvFiles.Count > 0 ? _options.EnvFiles : PathsIn(FindInShell(ComposeVariables.EnvFiles), ",", folder);
+        var named =
+            _options.EnvFiles.Count > 0
+                ? _options.EnvFiles
+                : PathsIn(FindInShell(ComposeVariables.EnvFiles), ",", folder);
         var readsDefault = named.Count == 0 && !ComposeVariables.IsOn(FindInShell(ComposeVariables.DisableEnvFile));
         var scope = new Scope(folder, FindInShell, []);
         if (named.Count > 0 || readsDefault)
             scope = WithVariables(scope, named, _start);
-        if (_options is not { AddsOverride: true, Files: [var only] } || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only)))
+        if (
+            _options is not { AddsOverride: true, Files: [var only] }
+            || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only))
+        )
             return ([.. _options.Files], scope);
 
         // It is noted, so that a missing .env can't bring the developers' override back.
@@ -86,14 +94,24 @@ internal sealed class ProjectLoader
         if (PathsIn(chosen, separator, folder) is not [var first, ..] paths)
             return (WithOverride(only), scope);
         var names = string.Join(", ", paths.Select(path => Path.GetRelativePath(folder, path)));
-        _log.Add(MessageKind.Note, chosen!.Place, "", "Compose variable", $"{ComposeVariables.Files} chooses the files: {names}. For others, use -f.");
+        _log.Add(
+            MessageKind.Note,
+            chosen!.Place,
+            "",
+            "Compose variable",
+            $"{ComposeVariables.Files} chooses the files: {names}. For others, use -f."
+        );
         _start = new(first, 1);
         scope = scope with { Folder = Path.GetDirectoryName(first)! };
         return (paths, readsDefault && scope.Folder != folder ? WithVariables(scope, [], _start) : scope);
     }
 
     private static List<string> PathsIn(Node? list, string separator, string folder) =>
-        [.. (list?.AsPlain(ComposeVariables.Files) ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries).Select(path => Path.GetFullPath(path, folder))];
+        [
+            .. (list?.AsPlain(ComposeVariables.Files) ?? "")
+                .Split(separator, StringSplitOptions.RemoveEmptyEntries)
+                .Select(path => Path.GetFullPath(path, folder)),
+        ];
 
     private List<string> WithOverride(string only)
     {

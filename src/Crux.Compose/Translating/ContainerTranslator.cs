@@ -122,10 +122,7 @@ internal static class ContainerTranslator
             ? DefaultPeriodMicroseconds
             : Units.Whole(period, "cpu_period");
         var cores = (double)Units.Whole(quota, "cpu_quota") / microseconds;
-        statement.Add(
-            quota,
-            string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}")
-        );
+        statement.Add(quota, string.Create(CultureInfo.InvariantCulture, $"cpu {cores:0.###}"));
     }
 
     private static void Ulimit(Statement statement, string name, Node limits)

@@ -105,7 +105,9 @@ internal sealed class KhanExtension(
                 first.Is(other.Code.Split(' ')[0]) && !other.Code.Contains(" unhealthy ", StringComparison.Ordinal)
             );
         if (first.Is("reserve"))
-            statement.Lines.RemoveAll(other => other.Code.Split(' ') is ["reserve", var kind, ..] && tokens[1].Is(kind));
+            statement.Lines.RemoveAll(other =>
+                other.Code.Split(' ') is ["reserve", var kind, ..] && tokens[1].Is(kind)
+            );
         statement.Add(item, line);
     }
 

@@ -28,9 +28,13 @@ internal sealed class OuterValues(ComposeProject project)
         var first = Lexer.Split(text.Trim())[0];
         var takesSecrets = first.Is("env") || (first.Is("file") && text.Contains('=', StringComparison.Ordinal));
         var value = takesSecrets ? StringsOf(text).LastOrDefault(it => it.Before.Is("=")) : default;
-        var hidden = parts.FindAll(part => value.Token is not null && part.Start > value.Start && part.End < value.Start + value.Token.Text.Length);
+        var hidden = parts.FindAll(part =>
+            value.Token is not null && part.Start > value.Start && part.End < value.Start + value.Token.Text.Length
+        );
         Refuse(item, parts.Except(hidden));
-        var secrets = hidden.ConvertAll(part => statement.AddSecret(item, part.Variable, text[part.Start..part.End]).Trim('"'));
+        var secrets = hidden.ConvertAll(part =>
+            statement.AddSecret(item, part.Variable, text[part.Start..part.End]).Trim('"')
+        );
         var line = text;
         foreach (var (part, secret) in hidden.Zip(secrets).Reverse())
             line = line[..part.Start] + secret + line[part.End..];
@@ -56,7 +60,8 @@ internal sealed class OuterValues(ComposeProject project)
             Refuse(value, PartsOf(value).Where(part => !hosts.Any(host => IsWithin(part, host.Index, host.Length))));
     }
 
-    private static bool IsWithin(OuterPart part, int start, int length) => part.Start >= start && part.End <= start + length;
+    private static bool IsWithin(OuterPart part, int start, int length) =>
+        part.Start >= start && part.End <= start + length;
 
     // Each with the token before it, and its place in the text.
     private static List<(Token Before, Token Token, int Start)> StringsOf(string text)
@@ -71,7 +76,8 @@ internal sealed class OuterValues(ComposeProject project)
         ];
     }
 
-    private IEnumerable<OuterPart> PartsOf(Node value) => value.OuterParts.Where(part => !_public.Contains(part.Variable));
+    private IEnumerable<OuterPart> PartsOf(Node value) =>
+        value.OuterParts.Where(part => !_public.Contains(part.Variable));
 
     private List<OuterPart> FindInKhan(Node item)
     {
@@ -103,6 +109,10 @@ internal sealed class OuterValues(ComposeProject project)
     private bool IsApplied(Node item, OuterPart part) =>
         project.Stored is { Source: var source }
         && OuterVariables.ListGivenIn(source).Contains(part.Variable)
-        && item.Text![part.Start..part.End].Split(',', StringSplitOptions.TrimEntries)
-            .All(piece => source.Contains(piece, StringComparison.Ordinal) || source.Contains(KhanText.Quote(piece)[1..^1], StringComparison.Ordinal));
+        && item.Text![part.Start..part.End]
+            .Split(',', StringSplitOptions.TrimEntries)
+            .All(piece =>
+                source.Contains(piece, StringComparison.Ordinal)
+                || source.Contains(KhanText.Quote(piece)[1..^1], StringComparison.Ordinal)
+            );
 }

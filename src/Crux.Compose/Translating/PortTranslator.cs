@@ -51,7 +51,8 @@ internal static class PortTranslator
             statement.Add(run.At, line + On(run.Address));
             // A port that is for IPv6 alone is passed on through the node's loopback.
             if (run is { Outside: not null, Ipv6: { } ipv6 })
-                statement.WithIpv6[line + On(run.Address)] = $"{line}{On(run.Ipv4 ?? "127.0.0.1")} ipv6{(ipv6.Length > 0 ? $" \"{ipv6}\"" : "")}";
+                statement.WithIpv6[line + On(run.Address)] =
+                    $"{line}{On(run.Ipv4 ?? "127.0.0.1")} ipv6{(ipv6.Length > 0 ? $" \"{ipv6}\"" : "")}";
         }
         if (statement.Count > 1 && runs.Find(run => run.Outside > 0) is { } fixedPort)
             statement.Note(
@@ -189,6 +190,7 @@ internal static class PortTranslator
             == (other.Inside, other.Count, other.IsUdp, other.Outside, other.Address);
 
         public bool IsOtherFamilyOf(PortRun other) =>
-            (Ipv4, Ipv6, other.Ipv4, other.Ipv6) is (null, _, _, null) or (_, null, null, _) && HasPortsOf(other with { Address = Address });
+            (Ipv4, Ipv6, other.Ipv4, other.Ipv6) is (null, _, _, null) or (_, null, null, _)
+            && HasPortsOf(other with { Address = Address });
     }
 }

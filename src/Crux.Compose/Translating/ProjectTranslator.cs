@@ -43,7 +43,12 @@ internal sealed class ProjectTranslator(
             {
                 Secrets = [.. _statements.Values.SelectMany(statement => statement.Secrets)],
                 Builds = _builds,
-                Revisions = _statements.Values.Where(it => it.Revisions.Count > 0).ToDictionary(it => it.Api, it => it.Revisions.Values.Select(revision => revision.Effect).Distinct().ToList()),
+                Revisions = _statements
+                    .Values.Where(it => it.Revisions.Count > 0)
+                    .ToDictionary(
+                        it => it.Api,
+                        it => it.Revisions.Values.Select(revision => revision.Effect).Distinct().ToList()
+                    ),
                 Origins = writer.Origins,
             };
     }

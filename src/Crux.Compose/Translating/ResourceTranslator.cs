@@ -36,7 +36,10 @@ internal static class ResourceTranslator
         const double Fewest = 0.01;
         if (cores is null || Units.Number(cores, "cpus") is not (> 0 and var number))
             return false;
-        statement.Add(cores, string.Create(CultureInfo.InvariantCulture, $"{setting} {Math.Max(number, Fewest):0.###}"));
+        statement.Add(
+            cores,
+            string.Create(CultureInfo.InvariantCulture, $"{setting} {Math.Max(number, Fewest):0.###}")
+        );
         return true;
     }
 

@@ -60,7 +60,9 @@ internal sealed class RestartTranslator(Node root, IReadOnlyCollection<Statement
     public void TranslateDefaults(Statement statement)
     {
         var lines = statement.Lines.ConvertAll(line => Lexer.Split(line.Code));
-        var hasOwnLine = lines.Exists(words => words[0].Is("retry") || (words[0].Is("restart") && !words[1].Is("unhealthy")));
+        var hasOwnLine = lines.Exists(words =>
+            words[0].Is("retry") || (words[0].Is("restart") && !words[1].Is("unhealthy"))
+        );
         if (!statement.HasRestartRule && !hasOwnLine)
             AddRestart(statement);
 

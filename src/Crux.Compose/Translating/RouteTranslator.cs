@@ -5,7 +5,12 @@ using Crux.Khan.Syntax;
 namespace Crux.Compose.Translating;
 
 /// <summary>Translates the labels of Traefik and Caddy into <c>route</c> lines. Other labels have no effect on a container.</summary>
-internal sealed class RouteTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements, OuterValues outer)
+internal sealed class RouteTranslator(
+    ComposeProject project,
+    IProjectFiles files,
+    IReadOnlyDictionary<string, Statement> statements,
+    OuterValues outer
+)
 {
     private bool _hasCheckedProxies;
 
@@ -171,7 +176,9 @@ internal sealed class RouteTranslator(ComposeProject project, IProjectFiles file
 
     private void CheckValues(Statement statement, OrderedDictionary<string, Node> labels)
     {
-        foreach (var (key, value) in labels.Where(label => label.Value.OuterParts.Count > 0 && TraefikLabels.Has(label.Key)))
+        foreach (
+            var (key, value) in labels.Where(label => label.Value.OuterParts.Count > 0 && TraefikLabels.Has(label.Key))
+        )
             statement.Try(() => outer.CheckLabel(key, value));
     }
 
@@ -198,7 +205,15 @@ internal sealed class RouteTranslator(ComposeProject project, IProjectFiles file
                 if (TraefikRules.FindGuard(key) is { } name && !Definitions.IsUsed(name))
                     first.Refuse(value, "Traefik label", $"{key} {TraefikRules.Unused}");
             }
-            CheckValues(first, new(LabelsOf(proxy.Service).Where(it => it.Key.Split('.') is [_, _, "middlewares", var name, ..] && Definitions.IsUsed(name))));
+            CheckValues(
+                first,
+                new(
+                    LabelsOf(proxy.Service)
+                        .Where(it =>
+                            it.Key.Split('.') is [_, _, "middlewares", var name, ..] && Definitions.IsUsed(name)
+                        )
+                )
+            );
             if (proxy.Settings.UnreadFolder is { } folder)
                 first.Todo(
                     folder,

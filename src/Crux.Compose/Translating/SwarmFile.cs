@@ -37,6 +37,7 @@ internal static class SwarmFile
     // 'docker stack deploy' refuses these.
     private static bool IsOnlyForCompose(Node service) =>
         service["profiles"] is not null
-        || service["depends_on"]?.Fields?.Values.Any(it => it["condition"]?.Text is not (null or "service_started")) is true
+        || service["depends_on"]?.Fields?.Values.Any(it => it["condition"]?.Text is not (null or "service_started"))
+            is true
         || (service["build"] is not null && service["image"] is null);
 }

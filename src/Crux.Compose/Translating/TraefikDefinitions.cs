@@ -12,7 +12,11 @@ internal sealed class TraefikDefinitions
         _disputed = new(StringComparer.OrdinalIgnoreCase);
 
     /// <param name="skipped">The services of those proxies that have no statement.</param>
-    public TraefikDefinitions(IReadOnlyDictionary<string, Statement> statements, IReadOnlyList<TraefikProxy> proxies, IEnumerable<(string Name, Node Service)> skipped)
+    public TraefikDefinitions(
+        IReadOnlyDictionary<string, Statement> statements,
+        IReadOnlyList<TraefikProxy> proxies,
+        IEnumerable<(string Name, Node Service)> skipped
+    )
     {
         Statements = statements;
         Proxies = proxies;
@@ -24,7 +28,9 @@ internal sealed class TraefikDefinitions
             var labels = RouteTranslator.LabelsOf(service);
             if (labels.GetValueOrDefault(TraefikLabels.Enable)?.Text?.ToLowerInvariant() is "false")
                 continue;
-            foreach (var (key, value) in labels.Where(it => TraefikLabels.Has(it.Key) && Reach.Reads(name, service, it.Key)))
+            foreach (
+                var (key, value) in labels.Where(it => TraefikLabels.Has(it.Key) && Reach.Reads(name, service, it.Key))
+            )
                 Take(key, value, labels);
         }
     }

@@ -42,17 +42,27 @@ internal static class TraefikLabels
             else if (key.ToLowerInvariant().Split('.') is [_, "http", "routers", var router, "rule"])
                 statement.Try(() =>
                 {
-                    var entryPoints = TraefikDefinitions.ItemsOf(labels.GetValueOrDefault($"{Routers}{router}.entrypoints")?.Text);
+                    var entryPoints = TraefikDefinitions.ItemsOf(
+                        labels.GetValueOrDefault($"{Routers}{router}.entrypoints")?.Text
+                    );
                     var before = definitions.Reach.FindEntry(statement, key, value, entryPoints);
                     var middlewares = new TraefikMiddlewares(statement, definitions, secrets);
                     before?.ForEach(middlewares.TakeAll);
-                    RouteTranslator.AddRoutes(routes, before is null ? [Hidden(Routers, Services, router, value)] : Router(middlewares, labels, groups, ports, router, value));
+                    RouteTranslator.AddRoutes(
+                        routes,
+                        before is null
+                            ? [Hidden(Routers, Services, router, value)]
+                            : Router(middlewares, labels, groups, ports, router, value)
+                    );
                 });
             else if (key.ToLowerInvariant().Split('.') is [_, "tcp", "routers", var tcp, "rule"])
                 statement.Try(() =>
-                    RouteTranslator.AddRoutes(routes, definitions.Reach.FindReaders(statement, key, value) is { } readers
-                        ? TraefikTcp.RoutesOf(tcp, value, labels, ports, readers)
-                        : [Hidden("traefik.tcp.routers.", "traefik.tcp.services.", tcp, value)])
+                    RouteTranslator.AddRoutes(
+                        routes,
+                        definitions.Reach.FindReaders(statement, key, value) is { } readers
+                            ? TraefikTcp.RoutesOf(tcp, value, labels, ports, readers)
+                            : [Hidden("traefik.tcp.routers.", "traefik.tcp.services.", tcp, value)]
+                    )
                 );
         }
         return routes;
@@ -119,10 +129,19 @@ internal static class TraefikLabels
         var route = new LabelRoute(rule, "", port is null ? null : Units.Whole(port, "port"))
         {
             // Without a priority, Traefik prefers the longer rule.
-            Priority = long.TryParse(Setting("priority")?.Text, out var priority) && priority != 0 ? priority : rule.Text!.Length,
+            Priority =
+                long.TryParse(Setting("priority")?.Text, out var priority) && priority != 0
+                    ? priority
+                    : rule.Text!.Length,
         };
         return AddressesOf(rule)
-            .Select(it => route with { Address = scheme + it.Host.ToLowerInvariant() + it.Path.TrimEnd('/'), IsCharacterPrefix = it.Path is [.., not '/'] })
+            .Select(it =>
+                route with
+                {
+                    Address = scheme + it.Host.ToLowerInvariant() + it.Path.TrimEnd('/'),
+                    IsCharacterPrefix = it.Path is [.., not '/'],
+                }
+            )
             .Select(it => middlewares.ApplyTo(it, sticky));
 
         Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");

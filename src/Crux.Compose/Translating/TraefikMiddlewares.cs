@@ -52,7 +52,12 @@ internal sealed class TraefikMiddlewares(
         if (_redirect?.TargetOf(route.Address) is { } target)
         {
             var guards = _lines.Where(it => it.Key is not ("compress" or "max-body")).Select(it => it.Value);
-            return route with { Redirect = target, IsTemporary = !_isPermanent, Options = [.. guards, .. cover, .. _headers.Lines] };
+            return route with
+            {
+                Redirect = target,
+                IsTemporary = !_isPermanent,
+                Options = [.. guards, .. cover, .. _headers.Lines],
+            };
         }
         string?[] more = [Strips(route.Address) ? "strip" : null, sticky];
         return route with { Options = [.. _lines.Values, .. cover, .. _headers.Lines, .. more.OfType<string>()] };

@@ -75,5 +75,9 @@ internal sealed class TraefikReach(IReadOnlyList<TraefikProxy> proxies, IEnumera
         RouteTranslator.LabelsOf(statement.Service).GetValueOrDefault(TraefikLabels.Enable);
 
     private static void Hide(Statement statement, Node rule, string reason) =>
-        statement.Note(rule, "Traefik label", $"This router gets no route. Traefik does not serve it either: {reason}.");
+        statement.Note(
+            rule,
+            "Traefik label",
+            $"This router gets no route. Traefik does not serve it either: {reason}."
+        );
 }

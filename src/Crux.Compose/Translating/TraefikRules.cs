@@ -49,8 +49,7 @@ internal static class TraefikRules
 
     /// <summary>Whether a harmless label asks for something that a route does not do.</summary>
     public static bool IsLeftOut(string key) =>
-        PartsOf(key)
-            is ["http", "services", _, "loadbalancer", "healthcheck" or "strategy", ..];
+        PartsOf(key) is ["http", "services", _, "loadbalancer", "healthcheck" or "strategy", ..];
 
     /// <summary>Whether a router with these entry points is open only for plain HTTP.</summary>
     public static bool IsPlain(string entryPoints) =>

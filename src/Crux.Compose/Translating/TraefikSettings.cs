@@ -108,7 +108,9 @@ internal sealed class TraefikSettings
     {
         string[] first = named is null ? [] : [$"/{named.TrimStart('.', '/')}"];
         // It also looks in its home and its working directory, wherever those are.
-        var others = (service["volumes"]?.Items ?? []).Select(TargetOf).Where(path => UsualFiles.Contains($"/{Path.GetFileName(path)}"));
+        var others = (service["volumes"]?.Items ?? [])
+            .Select(TargetOf)
+            .Where(path => UsualFiles.Contains($"/{Path.GetFileName(path)}"));
         foreach (var target in first.Concat(UsualFiles).Concat(others))
         {
             if (FindConfig(service, target) is var (grant, config))

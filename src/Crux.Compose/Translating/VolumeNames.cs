@@ -49,7 +49,9 @@ internal sealed class VolumeNames(ComposeProject project, KeptStorage kept)
 
     // PROJECT_KEY is the volume that this key has or had, which is how a key is renamed.
     private string? KeyedVolumeOf(string name) =>
-        name.StartsWith($"{project.Name}_", StringComparison.Ordinal) && Names.OfVolume(name[(project.Name.Length + 1)..]) is var volume && !_record.ContainsKey(volume)
+        name.StartsWith($"{project.Name}_", StringComparison.Ordinal)
+        && Names.OfVolume(name[(project.Name.Length + 1)..]) is var volume
+        && !_record.ContainsKey(volume)
             ? volume
             : null;
 
@@ -76,8 +78,11 @@ internal sealed class VolumeNames(ComposeProject project, KeptStorage kept)
 
     private string FreeNameFor(string name, string own)
     {
-        var isUsable = name.Length <= MaxLength && char.IsAsciiLetter(name[0]) && !name.Contains('.', StringComparison.Ordinal);
+        var isUsable =
+            name.Length <= MaxLength && char.IsAsciiLetter(name[0]) && !name.Contains('.', StringComparison.Ordinal);
         var isOfOtherKey = name != own && project.Root["volumes"]!.Fields!.Keys.Any(key => Names.OfVolume(key) == name);
-        return isUsable && !isOfOtherKey && !_record.ContainsKey(name) ? name : Names.OfVolume($"{name}-{Names.HashOf(name)}");
+        return isUsable && !isOfOtherKey && !_record.ContainsKey(name)
+            ? name
+            : Names.OfVolume($"{name}-{Names.HashOf(name)}");
     }
 }

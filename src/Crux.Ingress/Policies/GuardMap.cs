@@ -75,7 +75,8 @@ internal sealed class GuardMap
             // As with whole segments, a route with a longer path inherits no guards.
             foreach (var (prefix, guards) in _prefixes[chosen.Host])
             {
-                var isCovered = prefix.Length > chosen.Path.Length && reading.StartsWith(prefix, StringComparison.Ordinal);
+                var isCovered =
+                    prefix.Length > chosen.Path.Length && reading.StartsWith(prefix, StringComparison.Ordinal);
                 if (isCovered && found?.Contains(guards) != true)
                     (found ??= []).Add(guards);
             }

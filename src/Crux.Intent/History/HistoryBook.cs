@@ -166,7 +166,8 @@ public sealed class HistoryBook
     private bool HasFailed(ServiceVersions service) =>
         service.Listed.IsJob
             ? _intent.Jobs.GetValueOrDefault(service.Name) is { HasFailed: true }
-            : service is { HasRequest: false, Record: { Overruled: true } or { IsHalted: true } or { Refusal.Length: > 0 } };
+            : service
+                is { HasRequest: false, Record: { Overruled: true } or { IsHalted: true } or { Refusal.Length: > 0 } };
 
     // The document that was written last says who has made it.
     private ListRevision DescribePresent(Func<Id128, string> nameOf)

@@ -64,7 +64,10 @@ internal static class Reopenings
 
     private static string? FindLostGuard(RouteOptions now, RouteOptions then)
     {
-        if (now.Allowed.Count > 0 && (then.Allowed.Count == 0 || !then.Allowed.All(range => IsWithin(range, now.Allowed))))
+        if (
+            now.Allowed.Count > 0
+            && (then.Allowed.Count == 0 || !then.Allowed.All(range => IsWithin(range, now.Allowed)))
+        )
             return "allow";
         if (now.PasswordSecret.Length > 0 && then.PasswordSecret != now.PasswordSecret)
             return "password";
@@ -91,13 +94,25 @@ internal static class Reopenings
         var name = HordeNames.LocalOf(next.Name);
         var then = next.Statement.Program.Network;
         if (!then.IsPrivate)
-            return new(name, $"{name} would leave its private network, which opens its ports. {Advice}", Objection.Reopen);
-        var opened = then.Ports.FirstOrDefault(port => port.Published is not null && !now.Ports.Any(it => Covers(it, port)));
+            return new(
+                name,
+                $"{name} would leave its private network, which opens its ports. {Advice}",
+                Objection.Reopen
+            );
+        var opened = then.Ports.FirstOrDefault(port =>
+            port.Published is not null && !now.Ports.Any(it => Covers(it, port))
+        );
         return opened is null
             ? null
-            : new(name, $"{name} would publish its port '{opened.Name}' more widely than now. {Advice}", Objection.Reopen);
+            : new(
+                name,
+                $"{name} would publish its port '{opened.Name}' more widely than now. {Advice}",
+                Objection.Reopen
+            );
 
         static bool Covers(PortOptions open, PortOptions port) =>
-            open.Name == port.Name && open.Published is not null && (open.Address == "" || open.Address == port.Address);
+            open.Name == port.Name
+            && open.Published is not null
+            && (open.Address == "" || open.Address == port.Address);
     }
 }

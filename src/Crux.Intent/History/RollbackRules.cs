@@ -58,7 +58,10 @@ public static class RollbackRules
 
     private static Objection? CheckSecrets(IntentSnapshot intent, Document document)
     {
-        if (document.Manifest is not { } next || intent.Manifests.GetValueOrDefault(next.App)?.Manifest is not { } present)
+        if (
+            document.Manifest is not { } next
+            || intent.Manifests.GetValueOrDefault(next.App)?.Manifest is not { } present
+        )
             return null;
         var keys = present
             .Secrets.Where(it => !ShippedSecrets.Has(it.Key) && next.Secrets.GetValueOrDefault(it.Key) != it.Value)

@@ -14,8 +14,13 @@ public static class Confinement
     /// <param name="list">That of <paramref name="body"/>.</param>
     public static IEnumerable<Service> Candidates(KhanList list, ListBody body)
     {
-        var images = body.Artifacts.Where(it => it.Exec == ListFormat.ImageExec).Select(it => ServiceNames.ApiOf(it.Instance)).ToHashSet();
-        return list.Services.Where(service => body.Horde.Length > 0 || service.Program.Network.IsPrivate || IsPrivateByDefault(service));
+        var images = body
+            .Artifacts.Where(it => it.Exec == ListFormat.ImageExec)
+            .Select(it => ServiceNames.ApiOf(it.Instance))
+            .ToHashSet();
+        return list.Services.Where(service =>
+            body.Horde.Length > 0 || service.Program.Network.IsPrivate || IsPrivateByDefault(service)
+        );
 
         bool IsPrivateByDefault(Service service) =>
             service.Program is { Beside: null, Network.AsksForHost: false } program
@@ -25,7 +30,12 @@ public static class Confinement
     /// <summary>Confines each candidate, unless it runs unconfined, <paramref name="body"/> would not replace its instances, and it gets no first guard.</summary>
     /// <param name="applied">The stored list of that name; null if there is none.</param>
     /// <param name="running">The instance names that it runs, which an update may have changed.</param>
-    public static void Mark(ListBody body, IReadOnlyCollection<Service> candidates, ListBody? applied, IEnumerable<string> running)
+    public static void Mark(
+        ListBody body,
+        IReadOnlyCollection<Service> candidates,
+        ListBody? applied,
+        IEnumerable<string> running
+    )
     {
         var names = candidates.Select(service => service.Name).ToList();
         // The body confines nothing yet, so no digest of a confined service is the same.
@@ -41,7 +51,8 @@ public static class Confinement
         body.Version = ListFormat.VersionOf(body);
 
         static bool IsGuardedOnHost(Service service) =>
-            service.Program is { Beside: null, Network: { IsPrivate: false, AsksForHost: false } } && service.Program.GuardedRoutes.Any();
+            service.Program is { Beside: null, Network: { IsPrivate: false, AsksForHost: false } }
+            && service.Program.GuardedRoutes.Any();
     }
 
     /// <summary>The services whose instances <paramref name="body"/> would not replace, without their horde.</summary>

@@ -74,7 +74,12 @@ public sealed class SpecMapper(ManifestBinder binder)
             MaxProcesses = program.MaxProcesses,
             Logs = program is { KeepLogs.Ticks: 0, LogBytes: 0, DiscardsOutput: false }
                 ? null
-                : new() { KeepMs = (long)program.KeepLogs.TotalMilliseconds, SizeBytes = program.LogBytes, Off = program.DiscardsOutput },
+                : new()
+                {
+                    KeepMs = (long)program.KeepLogs.TotalMilliseconds,
+                    SizeBytes = program.LogBytes,
+                    Off = program.DiscardsOutput,
+                },
             StopSignal = program.StopSignal,
             EnvoyKeys = { program.EnvoyKeys },
             Beside = program.Beside is null

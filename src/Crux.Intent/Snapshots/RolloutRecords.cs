@@ -115,7 +115,9 @@ public static class RolloutRecords
                 case "revert" when record.Previous is null:
                     return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to VERSION'.";
                 // Until it is done, the earlier secrets are in use anyway.
-                case "revert" when record is { Current.Phase: RolloutPhase.Done, ReplacedSecrets.Count: > 0 } && !request.OldSecrets:
+                case "revert"
+                    when record is { Current.Phase: RolloutPhase.Done, ReplacedSecrets.Count: > 0 }
+                        && !request.OldSecrets:
                     return $"Nothing was changed. {request.Service} would get its earlier {string.Join(", ", record.ReplacedSecrets)} back, "
                         + $"which may have been replaced because of a leak. If that is meant, add {Objection.OldSecrets}.";
                 case "revert":

@@ -88,7 +88,8 @@ internal sealed class HostParser(TokenReader tokens)
         var token = tokens.Next;
         if (token.Kind != TokenKind.String)
             return $"{IPAddress.IPv6Any}";
-        return IPAddress.TryParse(_values.PlainString("an IPv6 address", Example), out var address)
+        return
+            IPAddress.TryParse(_values.PlainString("an IPv6 address", Example), out var address)
             && address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false, ScopeId: 0 }
             ? $"{address}"
             : throw new SyntaxException(token, $"{token.Quoted} is not an IPv6 address.", $"For example: {Example}");

@@ -47,8 +47,14 @@ internal sealed class LimitParser(TokenReader tokens)
         if (isNothing)
             tokens.Take();
         return kind == "cpu"
-            ? program with { ReservedCpuMillis = isNothing ? 0 : Cpu() }
-            : program with { ReservedMemoryBytes = isNothing ? 0 : _values.Size() };
+            ? program with
+            {
+                ReservedCpuMillis = isNothing ? 0 : Cpu(),
+            }
+            : program with
+            {
+                ReservedMemoryBytes = isNothing ? 0 : _values.Size(),
+            };
     }
 
     /// <summary>Reports what only the whole block shows.</summary>
@@ -61,5 +67,9 @@ internal sealed class LimitParser(TokenReader tokens)
     }
 
     private void ReportExcess(string kind) =>
-        tokens.Report(_reserved[kind], $"It reserves more {kind} than its limit lets it use.", $"Reserve less, or raise '{kind}'.");
+        tokens.Report(
+            _reserved[kind],
+            $"It reserves more {kind} than its limit lets it use.",
+            $"Reserve less, or raise '{kind}'."
+        );
 }

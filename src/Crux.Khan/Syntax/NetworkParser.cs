@@ -41,7 +41,10 @@ internal sealed class NetworkParser(TokenReader tokens)
     {
         var hasDefault = program is { Beside: null, Network.AsksForHost: false };
         return hasDefault && _needPrivate.Count > 0 && (program.Image is not null || program.GuardedRoutes.Any())
-            ? program with { Network = program.Network with { IsPrivate = true } }
+            ? program with
+            {
+                Network = program.Network with { IsPrivate = true },
+            }
             : program;
     }
 

@@ -130,7 +130,10 @@ internal sealed class RouteParser(TokenReader tokens, ValueParser values)
         var slash = EndOfHost(text);
         var route = new RouteLine(Host(token, text[..slash]), Path(token, text[slash..]), isPlain, "");
         if (tokens.TryTake("redirect"))
-            return route with { Options = new() { Redirect = Redirect(route), IsTemporary = tokens.TryTake("temporary") } };
+            return route with
+            {
+                Options = new() { Redirect = Redirect(route), IsTemporary = tokens.TryTake("temporary") },
+            };
         return route with { Port = Port() };
     }
 

@@ -64,11 +64,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             if (service is not null && Confined.Contains(HordeNames.LocalOf(service.Name)))
                 program = program with
                 {
-                    Network = new()
-                    {
-                        IsConfined = true,
-                        IsPrivate = program.Beside is null,
-                    },
+                    Network = new() { IsConfined = true, IsPrivate = program.Beside is null },
                 };
             if (tokens.Next.Is("{"))
                 program = new BlockParser(tokens, program).Read(isChecked: first.Is("run") || program.IsJob);

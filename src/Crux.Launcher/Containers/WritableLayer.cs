@@ -44,7 +44,15 @@ internal sealed class WritableLayer(InstanceFolder folder)
     {
         Directory.CreateDirectory(successor.Scratch);
         Directory.Move(Root, new WritableLayer(successor).Root);
-        foreach (var directory in new[] { successor.Scratch, successor.Root, Path.GetDirectoryName(successor.Root)!, folder.Scratch })
+        foreach (
+            var directory in new[]
+            {
+                successor.Scratch,
+                successor.Root,
+                Path.GetDirectoryName(successor.Root)!,
+                folder.Scratch,
+            }
+        )
             Libc.Flush(directory);
     }
 

@@ -41,15 +41,20 @@ internal sealed class StorageWatch(LauncherSite site, InstanceTable table, Actio
         }
     }
 
-    private static (Instance, int Runs, bool IsRunning, bool IsStopped) MomentOf(Instance instance, InstanceView view) =>
-        (instance, view.State.Runs, view.State.Pid != 0, view.State.Phase == InstancePhase.Stopped);
+    private static (Instance, int Runs, bool IsRunning, bool IsStopped) MomentOf(
+        Instance instance,
+        InstanceView view
+    ) => (instance, view.State.Runs, view.State.Pid != 0, view.State.Phase == InstancePhase.Stopped);
 
     private void Look(Instance instance)
     {
         var moment = MomentOf(instance, instance.View);
         var last = _searches.GetValueOrDefault(instance.Spec.Id);
         var began = Libc.BootMs;
-        if (last?.Change == StorageChange.Made || (last is not null && last.Moment == moment && began < last.NextBootMs))
+        if (
+            last?.Change == StorageChange.Made
+            || (last is not null && last.Moment == moment && began < last.NextBootMs)
+        )
             return;
 
         var change = Find(instance);

@@ -375,9 +375,10 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
     {
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
-        var handover = Find(call.Spec.Continues) is { View.State.KeepsFiles: true } last && CanContinue(last, call.Spec)
-            ? new LayerHandover(last)
-            : null;
+        var handover =
+            Find(call.Spec.Continues) is { View.State.KeepsFiles: true } last && CanContinue(last, call.Spec)
+                ? new LayerHandover(last)
+                : null;
         var stored = new StoredSpec
         {
             Version = Wire.Version,
@@ -405,7 +406,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             volumes.Prepare();
             // After its own changes to the volumes. What an instance has written before a reboot still counts.
             if (call.Spec.WatchedStorage.Count > 0)
-                stored.WatchedSinceUnixMs = previous?.Stored.WatchedSinceUnixMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+                stored.WatchedSinceUnixMs = previous?.Stored.WatchedSinceUnixMs
+                    ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
             // Instances that follow each other on a volume share a uid, and need distinct registry ids.
             var runs = All.Where(it => it.Stored.User == stored.User)

@@ -29,7 +29,8 @@ internal static class Lifecycle
         && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
 
     /// <summary>Whether a container's files outlast its stop, until the node has them discarded.</summary>
-    public static bool KeepsFiles(InstanceSpec spec) => spec is { Container.LikeDocker: true, Job: false, OneOff: false };
+    public static bool KeepsFiles(InstanceSpec spec) =>
+        spec is { Container.LikeDocker: true, Job: false, OneOff: false };
 
     /// <summary>The state with which an instance begins.</summary>
     /// <param name="before">The last one of the same id; empty if there is none.</param>

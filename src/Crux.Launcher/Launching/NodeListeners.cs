@@ -17,7 +17,9 @@ internal static class NodeListeners
     {
         if (!IPEndPoint.TryParse(text, out var address) || address.Port == 0)
             throw new InstanceRefusedException("That is not an address with a port.");
-        var socket = isUdp ? new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp) : new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = isUdp
+            ? new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp)
+            : new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             if (address.Address.Equals(IPAddress.IPv6Any))

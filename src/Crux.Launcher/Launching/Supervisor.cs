@@ -91,10 +91,7 @@ internal sealed class Supervisor : IDisposable
         new()
         {
             Revision = Revision,
-            Instances =
-            {
-                Table.All.Select(Storage.Describe).OrderBy(view => view.Spec.Id, StringComparer.Ordinal),
-            },
+            Instances = { Table.All.Select(Storage.Describe).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
             Warnings =
             {
                 _site.Isolation.Warnings,

@@ -23,7 +23,19 @@ public static class InsideSockets
     /// <summary>The same for IPv6 alone, beside a port that an instance has published.</summary>
     /// <exception cref="InstanceRefusedException">The port is in use, or the launcher can't be reached.</exception>
     public static Task<Socket> ListenOnIpv6Async(string launcherFolder, System.Net.IPEndPoint address, bool isUdp) =>
-        Task.Run(() => new Socket(Ask(launcherFolder, new SocketsCall { Listen = $"{address}", Ipv6Only = true, Udp = isUdp })[0]));
+        Task.Run(() =>
+            new Socket(
+                Ask(
+                    launcherFolder,
+                    new SocketsCall
+                    {
+                        Listen = $"{address}",
+                        Ipv6Only = true,
+                        Udp = isUdp,
+                    }
+                )[0]
+            )
+        );
 
     /// <summary>Gets the socket in the router to which the names of proxied services lead.</summary>
     /// <exception cref="InstanceRefusedException">There is no router, or the launcher can't be reached.</exception>

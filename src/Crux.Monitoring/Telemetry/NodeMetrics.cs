@@ -241,8 +241,11 @@ internal sealed class NodeMetrics : IDisposable
         Add("crux.rollout.active", null, "1 during a service's rollout.", it =>
             it.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting ? 1 : 0
         );
-        Add("crux.rollout.stalled", null, "1 if its rollout has failed or missed its deadline, and can't be reverted.", it =>
-            it.Rollout?.State is RolloutStates.Stalled or RolloutStates.Halted ? 1 : 0
+        Add(
+            "crux.rollout.stalled",
+            null,
+            "1 if its rollout has failed or missed its deadline, and can't be reverted.",
+            it => it.Rollout?.State is RolloutStates.Stalled or RolloutStates.Halted ? 1 : 0
         );
         Add("crux.rollout.reverted", null, "1 if its last rollout was reverted.", it =>
             it.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted ? 1 : 0

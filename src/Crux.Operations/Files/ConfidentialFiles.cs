@@ -20,7 +20,9 @@ internal sealed class ConfidentialFiles(bool hasModes)
     {
         if (HasPrivateKey(text))
             return $"{path} has a private key";
-        return IsPrivate(path) && (!IsPrivacyUsual || SecretText.HasWords(text)) ? $"not all users may read {path}" : null;
+        return IsPrivate(path) && (!IsPrivacyUsual || SecretText.HasWords(text))
+            ? $"not all users may read {path}"
+            : null;
     }
 
     /// <summary>The same for a folder.</summary>
@@ -31,7 +33,10 @@ internal sealed class ConfidentialFiles(bool hasModes)
         foreach (var entry in folder.Entries.Where(entry => !entry.HasLink))
         {
             var file = Path.Join(path, entry.Path);
-            if (entry.Content.Length > 0 && Path.GetExtension(file) is ".env" or ".key" or ".p12" or ".pfx" or ".jks" or ".htpasswd")
+            if (
+                entry.Content.Length > 0
+                && Path.GetExtension(file) is ".env" or ".key" or ".p12" or ".pfx" or ".jks" or ".htpasswd"
+            )
                 return $"{file} is named like a file of secrets";
             if (WhyOfTemplate(file, Encoding.UTF8.GetString(entry.Content.Span)) is { } reason)
                 return reason;
@@ -41,5 +46,7 @@ internal sealed class ConfidentialFiles(bool hasModes)
 
     // A template may have the key's first and last line around a secret.
     private static bool HasPrivateKey(string text) =>
-        text.Split("PRIVATE KEY-----").Skip(1).Any(rest => rest.TrimStart() is [var first, ..] && (char.IsAsciiLetterOrDigit(first) || first == '\\'));
+        text.Split("PRIVATE KEY-----")
+            .Skip(1)
+            .Any(rest => rest.TrimStart() is [var first, ..] && (char.IsAsciiLetterOrDigit(first) || first == '\\'));
 }

@@ -88,7 +88,8 @@ internal sealed class WayBack(List<Revision> revisions)
     // A scale that release 0.4.0 has stored does not name its service.
     private IEnumerable<string> ListScaled(int index) =>
         index > 0 && revisions[index].Entry is { Cause: RevisionCauses.Scale, Scaled.Count: 0 }
-            ? ListScaled(index - 1).Union(revisions[index].ListChangesSince(revisions[index - 1]).Select(it => it.Service))
+            ? ListScaled(index - 1)
+                .Union(revisions[index].ListChangesSince(revisions[index - 1]).Select(it => it.Service))
             : revisions[index].Entry.Scaled;
 
     // The revision that has the same statement with the count of its file; null if that is not kept.

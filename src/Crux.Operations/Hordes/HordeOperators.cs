@@ -73,7 +73,8 @@ public static class HordeOperators
                 $"'{name}' was given no role in {PlaceOf(record)}. See 'crux horde operator list'."
             );
         // Only a verified grant says whose documents may be signed again.
-        var grant = stored is not null && request.TakesOver ? await TryVerifyAsync(client, stored) : stored?.Record.Grant;
+        var grant =
+            stored is not null && request.TakesOver ? await TryVerifyAsync(client, stored) : stored?.Record.Grant;
         var answer = stored is null
             ? new HordeChangeJson(record.Horde, File: null)
             : client.Answer(

@@ -138,7 +138,10 @@ public static class ComposeProjects
         var body = await file.ResolveAsync(client, keyPath, overrides, cancellationToken);
         list.KeepImageVolumes(body, state.Stored.Applied, overrides.SwitchVolumes);
         body.Source = list.Translation.Text;
-        if (list.Translation.Revisions.Count > 0 && await StoredList.FindAsync(client, body.Name, cancellationToken) is { } stored)
+        if (
+            list.Translation.Revisions.Count > 0
+            && await StoredList.FindAsync(client, body.Name, cancellationToken) is { } stored
+        )
         {
             list.HoldUnchanged(body, stored);
             body.Source = list.Translation.Text;
@@ -176,7 +179,11 @@ public static class ComposeProjects
         var name = Translation.ListNameOf(identified);
         var state = await ProjectState.ReadAsync(client, name, overrides, cancellationToken);
         ProjectIdentity.DemandOwner(identified, state);
-        if (state.Stored.Applied is null && identified.IsChosenByVariable && ProjectList.FindPlainName(client.Session, project) is { } earlier)
+        if (
+            state.Stored.Applied is null
+            && identified.IsChosenByVariable
+            && ProjectList.FindPlainName(client.Session, project) is { } earlier
+        )
             await ProjectIdentity.DemandSameNameAsync(client, name, earlier, cancellationToken);
         var list = new ProjectList(client.Session, project with { Stored = state.Stored });
         await ProjectIdentity.DemandOwnVolumesAsync(client, state, list, cancellationToken);

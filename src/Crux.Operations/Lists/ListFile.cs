@@ -33,7 +33,12 @@ public sealed record ListFile(string Path, string Name, string Text)
     public IReadOnlySet<string>? Only { get; init; }
 
     /// <summary>Those of its templates and time zones included.</summary>
-    public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors, .. ShadowedVolumes.Find(List, isMeant: (service, _) => !service.Program.IsJob)];
+    public IReadOnlyList<KhanError> Errors =>
+        [
+            .. List.Errors,
+            .. Surroundings.Errors,
+            .. ShadowedVolumes.Find(List, isMeant: (service, _) => !service.Program.IsJob),
+        ];
 
     private ListSurroundings Surroundings => field ??= new(Path, List, RoomBytes, Applied);
 
@@ -122,7 +127,10 @@ public sealed record ListFile(string Path, string Name, string Text)
                 $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'."
             );
         var stored = await StoredList.FindAsync(client, Name, cancellationToken);
-        Demand(client.Session, [.. FindNewShadows(stored), .. Surroundings.HideConfidential(client.Session, stored?.Body)]);
+        Demand(
+            client.Session,
+            [.. FindNewShadows(stored), .. Surroundings.HideConfidential(client.Session, stored?.Body)]
+        );
         var body = new ListBody
         {
             Version = ListFormat.VersionFor(client.Node.Horde),
@@ -202,7 +210,10 @@ public sealed record ListFile(string Path, string Name, string Text)
     {
         var before = new Lazy<KhanList>(() => KhanList.Read(stored?.Body.Source ?? ""));
         return ShadowedVolumes.Find(List, (service, volume) =>
-            before.Value.Services.Any(it => it.Name == service.Name && it.Program.Volumes.Any(own => own.Name == volume)));
+            before.Value.Services.Any(it =>
+                it.Name == service.Name && it.Program.Volumes.Any(own => own.Name == volume)
+            )
+        );
     }
 
     /// <summary>A resolved list as the id of a plan counts it. A plan and its apply may give a new archive different salts.</summary>

@@ -95,7 +95,13 @@ public static class ListPlans
     }
 
     /// <summary>Warns of what would keep the previewed change from succeeding. If there is any such thing, the answer is no.</summary>
-    public static Outcome<ListPlan> Judge(Session session, PreviewReply reply, ListOverrides overrides, string? planId, string command = "apply")
+    public static Outcome<ListPlan> Judge(
+        Session session,
+        PreviewReply reply,
+        ListOverrides overrides,
+        string? planId,
+        string command = "apply"
+    )
     {
         var objections = overrides.FindStanding(reply);
         foreach (var warning in reply.Warnings.Concat(reply.CopyWarnings))

@@ -73,7 +73,10 @@ internal sealed class ListSurroundings
     public List<KhanError> HideConfidential(Session session, ListBody? stored)
     {
         var hasModes = !session.Caller.IsRemote;
-        var files = new ConfidentialFiles(hasModes) { IsPrivacyUsual = new ConfidentialFiles(hasModes).IsPrivate(_path) };
+        var files = new ConfidentialFiles(hasModes)
+        {
+            IsPrivacyUsual = new ConfidentialFiles(hasModes).IsPrivate(_path),
+        };
         List<KhanError> errors = [];
         foreach (var (source, text) in Templates)
         {
@@ -96,11 +99,18 @@ internal sealed class ListSurroundings
         return errors;
 
         void WarnOfKnown(string reason) =>
-            session.Warn($"The role view can read a file of the applied list, although {reason}. If it has a secret, replace that, and write it with a line such as: {SecretLine}");
+            session.Warn(
+                $"The role view can read a file of the applied list, although {reason}. If it has a secret, replace that, and write it with a line such as: {SecretLine}"
+            );
 
         void Refuse(Service service, string reason) =>
-            errors.Add(ErrorAt(service, $"The role view could read a file of this list, although {reason}.",
-                $"If it has no secret, rename it or let all users read it. Otherwise store it with 'crux secret set', and write: {SecretLine}"));
+            errors.Add(
+                ErrorAt(
+                    service,
+                    $"The role view could read a file of this list, although {reason}.",
+                    $"If it has no secret, rename it or let all users read it. Otherwise store it with 'crux secret set', and write: {SecretLine}"
+                )
+            );
     }
 
     private void Read(Service service, string folder, FileLine file)

@@ -14,7 +14,11 @@ internal static class ProjectIdentity
     private const string Key = "compose.project";
 
     /// <summary>Null if the manifest has none.</summary>
-    public static async Task<ProjectRecord?> FindKeptAsync(Session session, string list, CancellationToken cancellationToken)
+    public static async Task<ProjectRecord?> FindKeptAsync(
+        Session session,
+        string list,
+        CancellationToken cancellationToken
+    )
     {
         var (manifest, _) = await new ManifestClient(session, list, cancellationToken).FindAsync();
         return ProjectRecord.Find(manifest?.Values.GetValueOrDefault(Key) ?? "");
@@ -55,9 +59,18 @@ internal static class ProjectIdentity
 
     /// <summary>Release 0.4 ignored <c>COMPOSE_FILE</c>, whose files may give a deployed project another name.</summary>
     /// <param name="earlier">The name of the list without that variable.</param>
-    public static async Task DemandSameNameAsync(PlacementClient client, string name, string earlier, CancellationToken cancellationToken)
+    public static async Task DemandSameNameAsync(
+        PlacementClient client,
+        string name,
+        string earlier,
+        CancellationToken cancellationToken
+    )
     {
-        if (earlier == name || await client.GetListsAsync(earlier, cancellationToken) is not [var list] || ProjectRecord.Find(list.Source) is not null)
+        if (
+            earlier == name
+            || await client.GetListsAsync(earlier, cancellationToken) is not [var list]
+            || ProjectRecord.Find(list.Source) is not null
+        )
             return;
         throw new Failure(
             ExitCode.No,
@@ -67,14 +80,30 @@ internal static class ProjectIdentity
     }
 
     /// <summary>In Docker, all projects that give a volume the same <c>name</c> share it. Here a new one would start empty.</summary>
-    public static async Task DemandOwnVolumesAsync(PlacementClient client, ProjectState state, ProjectList list, CancellationToken cancellationToken)
+    public static async Task DemandOwnVolumesAsync(
+        PlacementClient client,
+        ProjectState state,
+        ProjectList list,
+        CancellationToken cancellationToken
+    )
     {
-        var existing = state.Stored.NamedVolumes.Concat(state.Stored.Applied?.Volumes.Select(it => it.Name) ?? []).ToHashSet();
-        var added = list.Record.Volumes.Where(it => !existing.Contains(it.Key) && list.File.List.Volumes.Any(own => own.Name == it.Key)).Select(it => it.Value).ToList();
+        var existing = state
+            .Stored.NamedVolumes.Concat(state.Stored.Applied?.Volumes.Select(it => it.Name) ?? [])
+            .ToHashSet();
+        var added = list
+            .Record.Volumes.Where(it =>
+                !existing.Contains(it.Key) && list.File.List.Volumes.Any(own => own.Name == it.Key)
+            )
+            .Select(it => it.Value)
+            .ToList();
         if (added.Count == 0)
             return;
         // The node sends the text only of a list that is asked for by name.
-        foreach (var other in (await client.GetListsAsync("", cancellationToken)).Select(it => it.Name).Except([list.File.Name]))
+        foreach (
+            var other in (await client.GetListsAsync("", cancellationToken))
+                .Select(it => it.Name)
+                .Except([list.File.Name])
+        )
         {
             var source = (await client.GetListsAsync(other, cancellationToken)).FirstOrDefault()?.Source ?? "";
             if (ProjectRecord.Find(source)?.Volumes.Values.Intersect(added).FirstOrDefault() is { } shared)

@@ -75,7 +75,9 @@ internal sealed class ProjectList
         Translation = Translate(held);
         File = FileOf(Translation);
         foreach (var api in held)
-            _session.Warn($"{api} runs on as it was applied. With the next change of its settings or its image, {string.Join(", and ", Translation.Revisions[api])}.");
+            _session.Warn(
+                $"{api} runs on as it was applied. With the next change of its settings or its image, {string.Join(", and ", Translation.Revisions[api])}."
+            );
     }
 
     /// <summary>Once its images are resolved: adds the volumes that they declare.</summary>

@@ -43,7 +43,10 @@ internal sealed record ProjectState(
             Record = ProjectRecord.Find(source ?? ""),
         };
         if (source is null && stored.NamedVolumes.Count > 0)
-            stored = stored with { Record = await ProjectIdentity.FindKeptAsync(client.Session, name, cancellationToken) };
+            stored = stored with
+            {
+                Record = await ProjectIdentity.FindKeptAsync(client.Session, name, cancellationToken),
+            };
         return new(stored, source ?? "", volumes.ConvertAll(id => id.ToString()), state.Unavailable);
     }
 }

@@ -10,7 +10,11 @@ namespace Crux.Operations.Lists;
 internal sealed record StoredList(ListBody Body, IReadOnlyList<string> Running)
 {
     /// <summary>Null if there is none of that name.</summary>
-    public static async Task<StoredList?> FindAsync(PlacementClient client, string name, CancellationToken cancellationToken)
+    public static async Task<StoredList?> FindAsync(
+        PlacementClient client,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

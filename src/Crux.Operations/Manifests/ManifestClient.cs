@@ -117,7 +117,10 @@ internal sealed class ManifestClient(
             var changes = ManifestDiff.Between(current, next);
             var guard = new StopGuard(session);
             // A secret can't change where a service runs.
-            if (changes.Count > 0 && (secrets is null || changes.Exists(it => it.Kind == "value" && !next.Secrets.ContainsKey(it.Key))))
+            if (
+                changes.Count > 0
+                && (secrets is null || changes.Exists(it => it.Kind == "value" && !next.Secrets.ContainsKey(it.Key)))
+            )
             {
                 var query = new StopQuery { Manifest = ByteString.CopyFrom(next.Raw.Span) };
                 await (

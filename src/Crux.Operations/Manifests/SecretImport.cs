@@ -7,7 +7,12 @@ namespace Crux.Operations.Manifests;
 /// <summary>Imports the values of a private file as secrets.</summary>
 internal static class SecretImport
 {
-    public static async Task<ManifestChangeJson> RunAsync(Session session, ManifestImport import, List<Setting> settings, CancellationToken cancellationToken)
+    public static async Task<ManifestChangeJson> RunAsync(
+        Session session,
+        ManifestImport import,
+        List<Setting> settings,
+        CancellationToken cancellationToken
+    )
     {
         var client = new ManifestClient(session, import.App, cancellationToken);
         var (present, _) = await client.FindAsync();
@@ -48,14 +53,17 @@ internal static class SecretImport
     // A list may read these as ${manifest.KEY}, and would not start without them.
     private static void DemandUnchanged(Session session, ManifestImport import, List<Setting> plain, Manifest? present)
     {
-        var advice = $"Make each a secret with 'crux secret set {import.App} KEY', and have the list read ${{secret.KEY}}; or add --plain.";
+        var advice =
+            $"Make each a secret with 'crux secret set {import.App} KEY', and have the list read ${{secret.KEY}}; or add --plain.";
         if (plain.FindAll(it => present!.Values[it.Key] != it.Value) is [_, ..] changed)
             throw new Failure(
                 ExitCode.Refused,
                 $"Nothing was imported: not all users may read {import.Path}, and the role view would read the new values of {KeysOf(changed)}. {advice}"
             );
         if (plain.Count > 0)
-            session.Warn($"The role view can read {KeysOf(plain)}, although not all users may read {import.Path}. {advice}");
+            session.Warn(
+                $"The role view can read {KeysOf(plain)}, although not all users may read {import.Path}. {advice}"
+            );
 
         static string KeysOf(List<Setting> some) => Services.PlacementText.Names([.. some.Select(it => it.Key)]);
     }

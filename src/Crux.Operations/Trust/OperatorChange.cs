@@ -7,20 +7,33 @@ namespace Crux.Operations.Trust;
 /// <summary>Lists who may give orders, and changes that with the root key.</summary>
 public static class OperatorChange
 {
-    public static async Task<Outcome<OperatorsJson>> ListAsync(Session session, NoRequest _, CancellationToken cancellationToken)
+    public static async Task<Outcome<OperatorsJson>> ListAsync(
+        Session session,
+        NoRequest _,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var operators = OperatorOrders.RosterOf(reply).Operators.OrderBy(it => it.Name, StringComparer.Ordinal)
-            .Select(it => new OperatorJson(it.Name, it.Role.ToString().ToLowerInvariant(), it.Key.ToString())).ToList();
+        var operators = OperatorOrders
+            .RosterOf(reply)
+            .Operators.OrderBy(it => it.Name, StringComparer.Ordinal)
+            .Select(it => new OperatorJson(it.Name, it.Role.ToString().ToLowerInvariant(), it.Key.ToString()))
+            .ToList();
         var root = reply.OperatorKey.IsEmpty ? "" : OperatorRoster.KeyOf(reply.OperatorKey.Span).ToString();
         var answer = new OperatorsJson(root, operators);
         if (root.Length == 0)
-            session.Warn("This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made.");
+            session.Warn(
+                "This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made."
+            );
         return answer;
     }
 
-    public static async Task<Outcome<ChangedRoster>> AddAsync(Session session, NewOperator request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangedRoster>> AddAsync(
+        Session session,
+        NewOperator request,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var (name, role, publicKeyPath) = request;
@@ -43,21 +56,34 @@ public static class OperatorChange
             key = OperatorRoster.KeyOf(own.PublicKey);
         }
         if (key == claimed.Root)
-            throw new Failure(ExitCode.Refused, $"{publicKeyPath} is the root key itself. Have the operator make a key with 'crux operator key {name}'.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{publicKeyPath} is the root key itself. Have the operator make a key with 'crux operator key {name}'."
+            );
         var after = roster.With(new(name, key, role), out var problem) ?? throw new Failure(ExitCode.Refused, problem!);
         var (sequence, upheld) = await GiveAsync(node, session.KeyPath, claimed, after, cancellationToken, file);
-        var answer = new ChangedRoster(new OperatorChangeJson(sequence, name, role.ToString().ToLowerInvariant(), made, upheld), after, node.Spread);
+        var answer = new ChangedRoster(
+            new OperatorChangeJson(sequence, name, role.ToString().ToLowerInvariant(), made, upheld),
+            after,
+            node.Spread
+        );
         file.IsTold();
         // A lower role or a new key leaves the same lists behind as a removal.
-        if (roster.Operators.FirstOrDefault(it => it.Name == name) is not { Role: >= OperatorRole.Operate } before
-            || after.Find(before.Key)?.Role >= OperatorRole.Operate)
+        if (
+            roster.Operators.FirstOrDefault(it => it.Name == name) is not { Role: >= OperatorRole.Operate } before
+            || after.Find(before.Key)?.Role >= OperatorRole.Operate
+        )
             return answer;
         var lists = new OrphanedLists(session, name, before.Key.ToString());
         await lists.NameAsync(takeOver: null, cancellationToken);
         return answer with { Change = answer.Change with { UnsignedLists = lists.Left } };
     }
 
-    public static async Task<Outcome<ChangedRoster>> RemoveAsync(Session session, OperatorRemoval request, CancellationToken cancellationToken)
+    public static async Task<Outcome<ChangedRoster>> RemoveAsync(
+        Session session,
+        OperatorRemoval request,
+        CancellationToken cancellationToken
+    )
     {
         var node = session.Node;
         var (name, takesOver) = request;
@@ -67,13 +93,19 @@ public static class OperatorChange
         if (removed is null && !takesOver)
             throw new Failure(ExitCode.Refused, $"There is no operator '{name}'. See 'crux operator list'.");
         // The lists of an operator who was removed earlier can still be taken over.
-        var answer = new ChangedRoster(new OperatorChangeJson(0, name, null, null, 0), roster, "no operator had that name");
+        var answer = new ChangedRoster(
+            new OperatorChangeJson(0, name, null, null, 0),
+            roster,
+            "no operator had that name"
+        );
         if (removed is not null)
         {
             var after = roster.Without(name);
             var (sequence, upheld) = await GiveAsync(node, session.KeyPath, claimed, after, cancellationToken);
             answer = new ChangedRoster(new OperatorChangeJson(sequence, name, null, null, upheld), after, node.Spread);
-            session.Warn($"The earlier orders of {name} stay in effect: see 'crux audit'. Undo unwanted ones with 'crux trust' and 'crux node'.");
+            session.Warn(
+                $"The earlier orders of {name} stay in effect: see 'crux audit'. Undo unwanted ones with 'crux trust' and 'crux node'."
+            );
         }
         var lists = new OrphanedLists(session, name, removed?.Key.ToString());
         var problem = takesOver ? await lists.TakeOverAsync(cancellationToken) : null;
@@ -85,12 +117,32 @@ public static class OperatorChange
 
     // First what is to stand, then whose word counts: in between nobody lacks either.
     private static async Task<(ulong Sequence, int Upheld)> GiveAsync(
-        NodeConnection node, string rootKeyPath, ClaimedAuthority claimed, OperatorRoster after, CancellationToken cancellationToken, OrderedFile? file = null)
+        NodeConnection node,
+        string rootKeyPath,
+        ClaimedAuthority claimed,
+        OperatorRoster after,
+        CancellationToken cancellationToken,
+        OrderedFile? file = null
+    )
     {
         var orphans = claimed.Standing.Where(order => after.RoleOf(order) < OperatorRoster.RoleFor(order)).ToList();
         foreach (var some in orphans.Chunk(UpheldOrders.MaxOrders))
-            await OperatorOrders.GiveAsync(node, rootKeyPath, OrderKind.Uphold, UpheldOrders.Write(some), cancellationToken);
-        var order = await OperatorOrders.GiveAsync(node, rootKeyPath, OrderKind.Operators, after.ToPayload(), cancellationToken, file, claimed.Reply.Roster);
+            await OperatorOrders.GiveAsync(
+                node,
+                rootKeyPath,
+                OrderKind.Uphold,
+                UpheldOrders.Write(some),
+                cancellationToken
+            );
+        var order = await OperatorOrders.GiveAsync(
+            node,
+            rootKeyPath,
+            OrderKind.Operators,
+            after.ToPayload(),
+            cancellationToken,
+            file,
+            claimed.Reply.Roster
+        );
         return (order.Sequence, orphans.Count);
     }
 
@@ -106,7 +158,10 @@ public static class OperatorChange
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new Failure(ExitCode.Refused, $"{path} can't be read: {problem.Message} Give the NAME.operator.pub file that 'crux operator key NAME' made.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"{path} can't be read: {problem.Message} Give the NAME.operator.pub file that 'crux operator key NAME' made."
+            );
         }
     }
 }

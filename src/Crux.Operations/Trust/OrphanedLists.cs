@@ -36,9 +36,13 @@ internal sealed class OrphanedLists(Session session, string name, string? former
         {
             // Such a node runs no lists.
             if (problem.StatusCode != StatusCode.Unimplemented)
-                session.Warn($"The store does not say which lists {name} has signed. 'crux check' names them when it answers.");
+                session.Warn(
+                    $"The store does not say which lists {name} has signed. 'crux check' names them when it answers."
+                );
         }
-        var advice = takeOver is null ? "and apply it again" : $"and apply it again, or sign all as they are with '{takeOver}'";
+        var advice = takeOver is null
+            ? "and apply it again"
+            : $"and apply it again, or sign all as they are with '{takeOver}'";
         if (Left.Count > 0)
             session.Warn(
                 $"Nodes start no new instance of the lists that {name} has signed: {string.Join(", ", Left)}. {Effect} "
@@ -117,7 +121,11 @@ internal sealed class OrphanedLists(Session session, string name, string? former
         using var signer = await ManifestSigner.OpenAsync(client.Node, session.KeyPath, cancellationToken);
         var orphaned = manifests.FindAll(it => IsOfFormer(it) || signer.NeedsNewSignature(it));
         var proof = await RevisionProof.OpenAsync(client.Node, session.KeyPath, former, cancellationToken);
-        proof.Demand(revisions[^1], orphaned.ToDictionary(it => it.App, it => it.Manifest!), $"crux history {list.Name}");
+        proof.Demand(
+            revisions[^1],
+            orphaned.ToDictionary(it => it.App, it => it.Manifest!),
+            $"crux history {list.Name}"
+        );
 
         var draft = new ListDraft(body) { Manifests = orphaned.ConvertAll(Sign), TakesOver = true };
         using var key = OperatorOrders.Read(session.KeyPath);

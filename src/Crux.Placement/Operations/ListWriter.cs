@@ -230,8 +230,7 @@ internal sealed class ListWriter(
     }
 
     // The shipped files of these services that no kept revision needs any more.
-    private Task ReleaseFilesAsync(IReadOnlyCollection<string> services) =>
-        manifests.TidyAsync(services, async token =>
+    private Task ReleaseFilesAsync(IReadOnlyCollection<string> services) => manifests.TidyAsync(services, async token =>
         {
             var intent = await reader.ReadAsync(token);
             // A list that can't be read may run any of them.

@@ -150,7 +150,9 @@ public sealed class PlanPreview
     }
 
     private IEnumerable<Slot> ListStops(Dictionary<string, ServicePlan> plans) =>
-        plans.SelectMany(plan => plan.Value.Misplaced.Where(it => !_steps.Stays(it, _after[plan.Key])).Select(it => it.Slot));
+        plans.SelectMany(plan =>
+            plan.Value.Misplaced.Where(it => !_steps.Stays(it, _after[plan.Key])).Select(it => it.Slot)
+        );
 
     private IEnumerable<string> WarningsOf(ChangeVerdict verdict, PlanningTable table)
     {

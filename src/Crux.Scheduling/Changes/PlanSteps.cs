@@ -17,12 +17,7 @@ internal sealed class PlanSteps(Situation situation, bool isRelease)
         List(service, Table.Plan(situation.InputFor(service)), service.Name, shrinks: false);
 
     /// <param name="shrinks">Whether the change itself gives up instances.</param>
-    public IEnumerable<PlanStep> List(
-        ListedService? service,
-        ServicePlan? plan,
-        string name,
-        bool shrinks
-    )
+    public IEnumerable<PlanStep> List(ListedService? service, ServicePlan? plan, string name, bool shrinks)
     {
         var instances = situation.Book.InstancesOf(name);
         // When a 'run' statement becomes a job, its instances stop.

@@ -192,7 +192,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
             NeedsReplicas = ReplicatedFolders.IsWantedBy(ListOf(service), service.Name),
             Avoided = health.Avoided,
-            Favored = instances.Count == 0 ? Counts.GetValueOrDefault(service.Name)?.Node ?? FindLastNode(service) : null,
+            Favored =
+                instances.Count == 0 ? Counts.GetValueOrDefault(service.Name)?.Node ?? FindLastNode(service) : null,
             Moving = health.Moving,
             Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
@@ -220,7 +221,8 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
 
     // That node has the files of its containers.
     private NodeId? FindLastNode(ListedService service) =>
-        Intent.Places.GetValueOrDefault(service.Name)?.Places.FirstOrDefault(it => it.Digest == service.Digest) is { } last
+        Intent.Places.GetValueOrDefault(service.Name)?.Places.FirstOrDefault(it => it.Digest == service.Digest)
+            is { } last
             ? PlaceRules.NodeOf(last)
             : null;
 
@@ -231,7 +233,9 @@ public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refus
             return [];
         var node = PlaceRules.NodeOf(home);
         var isOpen = Book.Nodes.GetValueOrDefault(node) is { AwaySince: null } && !IsDraining(node);
-        return isOpen ? [new Slot(service.Name, instances is [var newest, ..] ? newest.Assignment.Index : 0, node)] : [];
+        return isOpen
+            ? [new Slot(service.Name, instances is [var newest, ..] ? newest.Assignment.Index : 0, node)]
+            : [];
     }
 
     private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;

@@ -19,7 +19,11 @@ public readonly record struct RestoredData(long RestoredAt, bool IsUndone, bool 
     /// <summary>Of its own storage, and that of the services which it runs after: directly, or through others of its list.</summary>
     public static RestoredData Of(ListedService job, IntentSnapshot intent)
     {
-        var mayHaveData = job.Statement is { After.Count: > 0 } or { Program.HasStorage: true } or { Program.NamedVolumes.Count: > 0 };
+        var mayHaveData =
+            job.Statement
+            is { After.Count: > 0 }
+                or { Program.HasStorage: true }
+                or { Program.NamedVolumes.Count: > 0 };
         if (job.Statement.Schedule is not null || !mayHaveData)
             return default;
         var listed = (intent.Lists.GetValueOrDefault(job.List)?.Services ?? []).ToDictionary(it => it.Name);
@@ -37,7 +41,9 @@ public readonly record struct RestoredData(long RestoredAt, bool IsUndone, bool 
     /// <summary>When a version of a job has last succeeded; 0 if the record does not say.</summary>
     /// <param name="digest">As in <see cref="JobRun.Digest"/>; null for any version.</param>
     public static long LastSuccessOf(JobRecord? record, string? digest = null) =>
-        record?.Runs.FirstOrDefault(run => run is { EndedUnixMs: > 0, Failure: "" } && (digest ?? run.Digest) == run.Digest) switch
+        record?.Runs.FirstOrDefault(run =>
+            run is { EndedUnixMs: > 0, Failure: "" } && (digest ?? run.Digest) == run.Digest
+        ) switch
         {
             null => 0,
             { OriginalUnixMs: > 0 } ofRollback => ofRollback.OriginalUnixMs,
@@ -76,7 +82,8 @@ public readonly record struct RestoredData(long RestoredAt, bool IsUndone, bool 
     private static bool HasWriter(Restore restore, IntentSnapshot intent)
     {
         var writers = intent.Services.Where(it => !it.IsJob && restore.IsWrittenBy(it)).ToList();
-        return writers.Count == 0 || writers.Exists(it => it.Statement is not { Count: Count.Number { Value: 0 }, Min: 0 });
+        return writers.Count == 0
+            || writers.Exists(it => it.Statement is not { Count: Count.Number { Value: 0 }, Min: 0 });
     }
 
     private sealed record Restore(long RestoredAt, long SnapshotUnixMs, Func<ListedService, bool> IsWrittenBy)

@@ -56,7 +56,11 @@ internal sealed class MoveDecisions(Situation situation, PlanningTable table, Fu
         InfoWrite Rebind(string volume)
         {
             var before = situation.Intent.Volumes.GetValueOrDefault($"{owner}.{volume}") ?? new();
-            var moved = new VolumeBinding(binding) { RestoredAt = before.RestoredAt, SnapshotUnixMs = before.SnapshotUnixMs };
+            var moved = new VolumeBinding(binding)
+            {
+                RestoredAt = before.RestoredAt,
+                SnapshotUnixMs = before.SnapshotUnixMs,
+            };
             return new($"{IntentKeys.Volumes}{owner}.{volume}", moved.ToByteArray());
         }
     }

@@ -143,7 +143,8 @@ public sealed class PlaceBook
         place.Digest == _versions.Effective!.Digest
         || (_versions.Record?.IsGuarded == true && place.Digest == _versions.Previous?.Digest);
 
-    private bool IsExpected(InstancePlace place) => _book.Nodes.ContainsKey(NodeOf(place)) || AbsenceOf(place) is not null;
+    private bool IsExpected(InstancePlace place) =>
+        _book.Nodes.ContainsKey(NodeOf(place)) || AbsenceOf(place) is not null;
 
     private Absence? AbsenceOf(InstancePlace place) =>
         _book.Nodes.ContainsKey(NodeOf(place)) ? null : _absent.FirstOrDefault(it => it.Node == NodeOf(place));
@@ -201,7 +202,8 @@ public sealed class PlaceBook
         if (FindExact(record, placed.Slot, assignment.Digest) is not { } place)
             record.Places.Add(place = new() { Digest = assignment.Digest });
         // Until it has started, the files are still those of the instance that it continues.
-        var hasFiles = assignment.Result is null && (instance.Report is { Started: true } || place.FilesOf == instance.Id);
+        var hasFiles =
+            assignment.Result is null && (instance.Report is { Started: true } || place.FilesOf == instance.Id);
         place.FilesOf = hasFiles ? instance.Id : assignment.Continues;
         place.Index = assignment.Index;
         place.NodeId = ByteString.CopyFrom(placed.Node.ToArray());
@@ -219,7 +221,10 @@ public sealed class PlaceBook
         }
         if (instances is not [var newest, ..])
             return;
-        if (record.Home is null && record.Places.FirstOrDefault(it => it.MayRun && AbsenceOf(it) is not null) is { } lost)
+        if (
+            record.Home is null
+            && record.Places.FirstOrDefault(it => it.MayRun && AbsenceOf(it) is not null) is { } lost
+        )
             record.Home = new(lost) { MayRun = false, Restart = newest.Assignment.Restart };
         if (record.Home is not { } home)
             return;

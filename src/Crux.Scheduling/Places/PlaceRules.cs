@@ -39,7 +39,8 @@ public static class PlaceRules
     {
         // A worker can do its work anywhere, but clients know a port by the address of its node.
         var isExpectedBack = absence.Record.ShutDown && service.Program.FixedPorts.Any();
-        var isAskedToLeave = intent.Drains.ContainsKey(absence.Node) || intent.HasRestarted(service.Name, place.Restart);
+        var isAskedToLeave =
+            intent.Drains.ContainsKey(absence.Node) || intent.HasRestarted(service.Name, place.Restart);
         return absence.SilentSince + (isExpectedBack && !isAskedToLeave ? ShutdownWait : SilenceWait);
     }
 

@@ -71,11 +71,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
                 && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program)
             );
         foreach (var main in alone.ToList())
-            Start(
-                main.Node,
-                NewAssignment(facts.Service, main.Slot, main.Assignment.Id, facts),
-                traffic: null
-            );
+            Start(main.Node, NewAssignment(facts.Service, main.Slot, main.Assignment.Id, facts), traffic: null);
     }
 
     private Assignment NewAssignment(ListedService service, Slot slot, string main, ServiceFacts facts)

@@ -126,7 +126,10 @@ public sealed class ProctorMachine
             touched.UnionWith(
                 _book.Nodes[from].Services.Where(name => _services.Outcomes.GetValueOrDefault(name)?.StopsLast == true)
             );
-        if (before is not null && (before.Inventory.Name, before.IsNeeded) != (report.Inventory.Name, _book.Nodes[from].IsNeeded))
+        if (
+            before is not null
+            && (before.Inventory.Name, before.IsNeeded) != (report.Inventory.Name, _book.Nodes[from].IsNeeded)
+        )
             _holds.Expected.Review();
         if (before is not { AwaySince: null } || isFirst)
             _shares.MarkConnected(from);

@@ -119,7 +119,14 @@ internal sealed class ServiceBoard
 
         // The limits count against quotas.
         static (NodeId, int, long, int, long, string) Key(Reservation it) =>
-            (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, it.Program.BookedCpuMillis, it.Program.BookedMemoryBytes, string.Join(' ', it.Program.FixedPorts));
+            (
+                it.Node,
+                it.Program.CpuMillis,
+                it.Program.MemoryBytes,
+                it.Program.BookedCpuMillis,
+                it.Program.BookedMemoryBytes,
+                string.Join(' ', it.Program.FixedPorts)
+            );
     }
 
     private static Instant PauseAtStart(Situation situation) =>

@@ -82,7 +82,12 @@ public sealed class StorageWriters
         from instance in TriesOtherImage ? _facts.Instances : []
         let assignment = instance.Assignment
         where assignment.WatchedStorage.Count > 0 && assignment.Digest != _versions.Previous!.Digest
-        select new StorageWriter { Index = assignment.Index, Id = assignment.Id, NodeId = MoveRecords.BytesOf(instance.Node) };
+        select new StorageWriter
+        {
+            Index = assignment.Index,
+            Id = assignment.Id,
+            NodeId = MoveRecords.BytesOf(instance.Node),
+        };
 
     private void Follow(StorageWriter writer)
     {

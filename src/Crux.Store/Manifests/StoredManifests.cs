@@ -77,7 +77,11 @@ internal sealed record StoredManifests(
         var used = earlier
             .Select(Parse)
             .SelectMany(OwnSecretsOf)
-            .Concat(isUnlisted ? OwnSecretsOf(Manifest) : new[] { Manifest, newest }.SelectMany(it => it?.Secrets.Values ?? []));
+            .Concat(
+                isUnlisted
+                    ? OwnSecretsOf(Manifest)
+                    : new[] { Manifest, newest }.SelectMany(it => it?.Secrets.Values ?? [])
+            );
         var versions = History.Except(earlier).Select(entry => entry.Key).Where(key => key != newestKey);
         return ([.. versions], [.. References.Except(used)]);
     }

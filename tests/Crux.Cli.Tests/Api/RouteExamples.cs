@@ -84,7 +84,10 @@ internal static class RouteExamples
             ("publish", new { path = new { name = "web", text = Script + "##" }, @as = "web1_3" }),
             ("apply", new { file = new { name = "shop.khan", text = list } }),
             ("scale", new { service = "web1", count = 2 }),
-            ("apply", new { file = new { name = "shop.khan", text = list.Replace("x1", "x3", StringComparison.Ordinal) } }),
+            (
+                "apply",
+                new { file = new { name = "shop.khan", text = list.Replace("x1", "x3", StringComparison.Ordinal) } }
+            ),
             ("rollback", new { list = "shop", to = 1 }),
             ("restart", new { service = "web1" }),
             ("update", new { api = "web1", to = "web1_2" }),

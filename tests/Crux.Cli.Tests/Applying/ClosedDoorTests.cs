@@ -32,7 +32,12 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
         await flock.Root.RunAsync($"manifest import old1 {WritePrivate("old.env", "MODE=fast")} --plain");
         await flock.Root.RunAsync("manifest get old1", "fast");
 
-        await flock.RefuseAsync("old1", $"manifest import old1 {WritePrivate("old.env", $"MODE={Password}")}", "--plain", ExitCode.Refused);
+        await flock.RefuseAsync(
+            "old1",
+            $"manifest import old1 {WritePrivate("old.env", $"MODE={Password}")}",
+            "--plain",
+            ExitCode.Refused
+        );
     }
 
     [Fact]
@@ -43,9 +48,14 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
         await flock.Root.RunAsync($"run {flock.At("program")} --as program1_1 --exec start --count 0");
         var archive = (await flock.ReadIntentAsync()).Lists["program1"].Body.Artifacts[0].Checksum;
         var node = flock.Flock[1];
-        var viewer = $"--host {node.View.Current.Members[0].Address} --node-id {node.Id} {await flock.AddOperatorAsync("door-viewer", "view")}";
+        var viewer =
+            $"--host {node.View.Current.Members[0].Address} --node-id {node.Id} {await flock.AddOperatorAsync("door-viewer", "view")}";
 
-        await flock.Root.RunAsync($"files get {archive} --out {flock.At("copy")} {viewer}", "role operate", ExitCode.Refused);
+        await flock.Root.RunAsync(
+            $"files get {archive} --out {flock.At("copy")} {viewer}",
+            "role operate",
+            ExitCode.Refused
+        );
     }
 
     [Fact]
@@ -55,7 +65,10 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
         flock.Write("keys/tls/site.pem", Key);
         WritePrivate("keys/conf/db", Password);
 
-        await ApplyAsync("keys", "image \"./keys-app.image.tar\"\n files \"/tls\" from \"tls\"\n files \"/conf\" from \"conf\"");
+        await ApplyAsync(
+            "keys",
+            "image \"./keys-app.image.tar\"\n files \"/tls\" from \"tls\"\n files \"/conf\" from \"conf\""
+        );
 
         Assert.Equal(2, ListedFolders.ArchivesOf((await flock.ReadIntentAsync()).Lists["keys"].Body).Count());
         await ApplyAsync("keys", $"{Program}\n files \"tls\" from \"tls\"", "has a private key", ExitCode.No);
@@ -69,7 +82,10 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
     public async Task Where_every_file_is_private_only_one_with_a_password_is_refused(string text, int code)
     {
         WritePrivate("umask/conf", text);
-        var list = WritePrivate("umask/umask.khan", $"run umask7 where name == \"none\" {{\n {Program}\n file \"conf\" from \"conf\"\n}}");
+        var list = WritePrivate(
+            "umask/umask.khan",
+            $"run umask7 where name == \"none\" {{\n {Program}\n file \"conf\" from \"conf\"\n}}"
+        );
 
         await flock.Root.RunAsync($"apply {list}", code: code);
     }
@@ -80,7 +96,11 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
     [InlineData("host", "image \"./host-app.image.tar\"\n network host", false)]
     [InlineData("guarded", $"{Program}\n route \"a.example\" {Guard}", true)]
     [InlineData("open", $"{Program}\n route \"b.example\"", false)]
-    public async Task A_new_container_and_a_guarded_service_have_a_private_network(string list, string lines, bool isPrivate)
+    public async Task A_new_container_and_a_guarded_service_have_a_private_network(
+        string list,
+        string lines,
+        bool isPrivate
+    )
     {
         flock.Build(list, "app", "1");
 
@@ -98,7 +118,12 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
         await ApplyAsync("first", $"{Program}\n {Route} {Guard}", "gets a private network");
 
         Assert.True(await IsPrivateAsync("first"));
-        await ApplyAsync("first", $"{Program} = 80 publish 8080\n {Route} {Guard}", "leads around the guards", ExitCode.No);
+        await ApplyAsync(
+            "first",
+            $"{Program} = 80 publish 8080\n {Route} {Guard}",
+            "leads around the guards",
+            ExitCode.No
+        );
         await ApplyAsync("first", $"{Program} = 80 publish 8080 on 127.0.0.1\n {Route} {Guard}");
     }
 
@@ -127,7 +152,9 @@ public sealed class ClosedDoorTests(ApplyFlock flock) : IClassFixture<ApplyFlock
     }
 
     private async Task AssertHiddenAsync() =>
-        Assert.DoesNotContain((await flock.ListAsync("crux/")).Entries, entry => entry.Value.Span.IndexOf(Encoding.UTF8.GetBytes(Password)) >= 0);
+        Assert.DoesNotContain((await flock.ListAsync("crux/")).Entries, entry =>
+            entry.Value.Span.IndexOf(Encoding.UTF8.GetBytes(Password)) >= 0
+        );
 
     private string WritePrivate(string name, string text)
     {

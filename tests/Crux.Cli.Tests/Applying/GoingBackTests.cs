@@ -86,7 +86,10 @@ public sealed class GoingBackTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         // No instance can finish the rollout here.
         var record = (await ReadRecordAsync()).Clone();
         record.Current.Phase = RolloutPhase.Done;
-        await flock.Info.CommitAsync(new([], [new(IntentKeys.Rollouts + "leak1", record.ToByteArray())]), TestContext.Current.CancellationToken);
+        await flock.Info.CommitAsync(
+            new([], [new(IntentKeys.Rollouts + "leak1", record.ToByteArray())]),
+            TestContext.Current.CancellationToken
+        );
 
         await flock.Root.RunAsync("update revert leak1", "its earlier KEY back", ExitCode.Refused);
         await flock.Root.RunAsync("update revert leak1 --old-secrets", "is being reverted");
@@ -100,9 +103,16 @@ public sealed class GoingBackTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         await ApplyAsync("former", "x2", version: 1);
         await ApplyAsync("former", "x2", version: 2);
         await flock.Root.RunAsync("scale former1 5");
-        var history = new ListHistory { Version = 1, Revisions = { HistoryBook.Read(await flock.ReadIntentAsync(), "former") } };
+        var history = new ListHistory
+        {
+            Version = 1,
+            Revisions = { HistoryBook.Read(await flock.ReadIntentAsync(), "former") },
+        };
         history.Revisions[^1].Scaled.Clear();
-        await flock.Info.CommitAsync(new([], [new(IntentKeys.Histories + "former", history.ToByteArray())]), TestContext.Current.CancellationToken);
+        await flock.Info.CommitAsync(
+            new([], [new(IntentKeys.Histories + "former", history.ToByteArray())]),
+            TestContext.Current.CancellationToken
+        );
 
         await flock.Root.RunAsync("rollback former");
 
@@ -112,7 +122,8 @@ public sealed class GoingBackTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
     [Fact]
     public async Task The_earlier_image_of_a_database_needs_its_flag_and_the_way_forward_does_not()
     {
-        var text = $$"""services: {db: {build: ., {{ApplyFlock.Nowhere}}, volumes: [/data], deploy: {replicas: 1} } }""";
+        var text =
+            $$"""services: {db: {build: ., {{ApplyFlock.Nowhere}}, volumes: [/data], deploy: {replicas: 1} } }""";
         var apply = $"apply {flock.Write("pull/compose.yaml", text)} --pull";
         flock.Build("pull", "db", "1");
         await flock.Root.RunAsync(apply);
@@ -127,11 +138,31 @@ public sealed class GoingBackTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
 
     [Theory]
     [InlineData("allow", "route \"HOST\"", "route \"HOST\" {\nallow \"10.0.0.0/8\"\n}", "lose its present 'allow'")]
-    [InlineData("wider", "route \"HOST\" {\nallow \"0.0.0.0/0\"\n}", "route \"HOST\" {\nallow \"10.0.0.0/8\"\n}", "'allow'")]
-    [InlineData("below", "route \"HOST\"", "route \"HOST\"\nroute \"HOST/admin\" {\nallow \"10.0.0.0/8\"\n}", "/admin would lose")]
+    [InlineData(
+        "wider",
+        "route \"HOST\" {\nallow \"0.0.0.0/0\"\n}",
+        "route \"HOST\" {\nallow \"10.0.0.0/8\"\n}",
+        "'allow'"
+    )]
+    [InlineData(
+        "below",
+        "route \"HOST\"",
+        "route \"HOST\"\nroute \"HOST/admin\" {\nallow \"10.0.0.0/8\"\n}",
+        "/admin would lose"
+    )]
     [InlineData("above", "route \"HOST/api\"", "route \"HOST\" {\nallow \"10.0.0.0/8\"\n}", "/api would lose")]
-    [InlineData("port", "network private\nport db = 5432 publish 5432", "network private\nport db = 5432", "publish its port 'db'")]
-    public async Task What_was_guarded_or_closed_since_needs_its_flag(string list, string open, string closed, string text)
+    [InlineData(
+        "port",
+        "network private\nport db = 5432 publish 5432",
+        "network private\nport db = 5432",
+        "publish its port 'db'"
+    )]
+    public async Task What_was_guarded_or_closed_since_needs_its_flag(
+        string list,
+        string open,
+        string closed,
+        string text
+    )
     {
         await ApplyAsync(list, "", version: 1, $"port http = 80\n{open}");
         await ApplyAsync(list, "", version: 1, $"port http = 80\n{closed}");

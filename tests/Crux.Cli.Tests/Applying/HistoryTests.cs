@@ -35,7 +35,10 @@ public sealed class HistoryTests(ApplyFlock flock) : IClassFixture<ApplyFlock>
         await flock.RefuseAsync("shop", "rollback shop --dry-run", "~ secret PASSWORD changed");
         await flock.RefuseAsync("shop", "rollback shop --to 9", "It keeps 1, 2, 3");
         await flock.RefuseAsync("shop", "rollback shop", "shop-app would get its earlier PASSWORD back");
-        var rollback = await flock.Root.RunAsync("rollback shop --old-secrets", "These secrets go back: PASSWORD of shop-app.");
+        var rollback = await flock.Root.RunAsync(
+            "rollback shop --old-secrets",
+            "These secrets go back: PASSWORD of shop-app."
+        );
         Assert.Contains("Data does not go back", rollback.Out);
         Assert.Equal(digests, await flock.ReadDigestsAsync("shop"));
         Assert.Equal("pear1", (await flock.ReadSecretsAsync("shop-app"))["PASSWORD"]);

@@ -26,8 +26,15 @@ public sealed class ProjectIdentityTests(ApplyFlock flock) : IClassFixture<Apply
     {
         await flock.Root.RunAsync($"apply {Write("prod", "prod", Volume, "{name: pg_prod}")}");
 
-        Assert.Equal("pg_prod", (await flock.ReadIntentAsync()).Lists["prod"].Services[0].Statement.Program.NamedVolumes[0].Name);
-        await flock.RefuseAsync("staging", $"apply {Write("staging", "staging", Volume, "{name: pg_prod}")}", "can't share a volume");
+        Assert.Equal(
+            "pg_prod",
+            (await flock.ReadIntentAsync()).Lists["prod"].Services[0].Statement.Program.NamedVolumes[0].Name
+        );
+        await flock.RefuseAsync(
+            "staging",
+            $"apply {Write("staging", "staging", Volume, "{name: pg_prod}")}",
+            "can't share a volume"
+        );
     }
 
     [Fact]
@@ -48,7 +55,9 @@ public sealed class ProjectIdentityTests(ApplyFlock flock) : IClassFixture<Apply
         const string Keys = ", ports: ['8080:80'], logging: {driver: none}, cpus: 1";
         var project = Write("held", "held", Keys);
         await flock.Root.RunAsync($"apply {project}");
-        await flock.RewriteAsync("held", body => body.Source = Regex.Replace(WithoutRecord(body.Source), " ipv6|logs off|reserve cpu 0", ""));
+        await flock.RewriteAsync("held", body =>
+            body.Source = Regex.Replace(WithoutRecord(body.Source), " ipv6|logs off|reserve cpu 0", "")
+        );
         var digests = await flock.ReadDigestsAsync("held");
 
         await flock.Root.RunAsync($"apply {project}", "runs on as it was applied");
@@ -66,7 +75,10 @@ public sealed class ProjectIdentityTests(ApplyFlock flock) : IClassFixture<Apply
     [InlineData("run")]
     public async Task A_block_that_would_get_an_empty_folder_for_the_volume_of_its_list_is_refused(string word)
     {
-        var list = flock.Write("shadow.khan", $"volume uploads\n{word} copy1 {{\n exec \"/bin/true\"\n volume uploads\n}}");
+        var list = flock.Write(
+            "shadow.khan",
+            $"volume uploads\n{word} copy1 {{\n exec \"/bin/true\"\n volume uploads\n}}"
+        );
 
         await flock.Root.RunAsync($"apply {list}", "mount uploads", ExitCode.No);
     }
@@ -79,7 +91,11 @@ public sealed class ProjectIdentityTests(ApplyFlock flock) : IClassFixture<Apply
         var text = $"services: {{db: {{build: ., {ApplyFlock.Nowhere}{keys}}}}}\nvolumes: {{pg: {volume}}}";
         var path = flock.Write($"{folder}/compose.yaml", text);
         if (folder != list)
-            File.Copy(flock.At($"{list}/{list}-db.image.tar"), flock.At($"{folder}/{list}-db.image.tar"), overwrite: true);
+            File.Copy(
+                flock.At($"{list}/{list}-db.image.tar"),
+                flock.At($"{folder}/{list}-db.image.tar"),
+                overwrite: true
+            );
         return path;
     }
 }

@@ -29,7 +29,9 @@ public sealed class ReleasedFileTests(ApplyFlock flock) : IClassFixture<ApplyFlo
 
         await flock.Root.RunAsync("delete preview");
 
-        Assert.DoesNotContain(await flock.ReadKeysAsync("preview"), it => it.Key.Contains("secret") || it.Key.Contains("manifest"));
+        Assert.DoesNotContain(await flock.ReadKeysAsync("preview"), it =>
+            it.Key.Contains("secret") || it.Key.Contains("manifest")
+        );
     }
 
     [Fact]

@@ -24,7 +24,10 @@ internal sealed class ConvertingFlock
         {
             node.FindStorageChange = (spec, status) => Writes(status) ? Convert(spec.Index) : StorageChange.None;
             node.Starting += spec =>
-                Assert.False(spec.Artifact == ImageOf(1) && _converted.Contains(spec.Index), "It opened converted files.");
+                Assert.False(
+                    spec.Artifact == ImageOf(1) && _converted.Contains(spec.Index),
+                    "It opened converted files."
+                );
         }
         Deploy(1, "web");
         Flock.RunUntil("done");

@@ -17,7 +17,10 @@ public sealed class HaltTests
     [InlineData("volume data at \"/data\"", "")]
     [InlineData("mount \"/srv/db\" at \"/data\"", "")]
     [InlineData(Named, "volume files\n")]
-    public void One_that_converts_its_files_and_exits_halts_the_rollout_and_names_the_ways_on(string storage, string others)
+    public void One_that_converts_its_files_and_exits_halts_the_rollout_and_names_the_ways_on(
+        string storage,
+        string others
+    )
     {
         var site = new ConvertingFlock(storage, others: others);
         site.Deploy(2, "crash");
@@ -26,10 +29,15 @@ public sealed class HaltTests
         site.Flock.Run(400);
 
         Assert.Equal(("halted", "2"), (site.Flock.Rollout.State, site.Images));
-        Assert.Matches("does not stay up: exit code 3; it is not reverted, because the new image has written", site.Halt!.Text);
+        Assert.Matches(
+            "does not stay up: exit code 3; it is not reverted, because the new image has written",
+            site.Halt!.Text
+        );
         Assert.Matches("corrected version.*update resume web1.*revert web1 --older-image.*snapshot", site.Halt.Advice);
         Assert.Equal(AlertKinds.ShortGrace, AlertKinds.GraceOf(new() { Kind = site.Halt.Kind }));
-        Assert.True(new HistoryBook(site.Flock.Proctor.Intent, "shop", SimulatedFlock.Signatures, _ => "").Revisions[^1].Failed);
+        Assert.True(
+            new HistoryBook(site.Flock.Proctor.Intent, "shop", SimulatedFlock.Signatures, _ => "").Revisions[^1].Failed
+        );
     }
 
     [Fact]
@@ -147,12 +155,24 @@ public sealed class HaltTests
         site.Deploy(2, "crash");
         site.Flock.RunUntil("halted");
         Assert.True(site.Versions.RevertsToOlderImage);
-        Assert.Equal(Objection.OlderImage, Assert.Single(site.Flock.Preview(new() { List = site.Body(1, "web") }).Objections).Flag);
+        Assert.Equal(
+            Objection.OlderImage,
+            Assert.Single(site.Flock.Preview(new() { List = site.Body(1, "web") }).Objections).Flag
+        );
         Assert.Empty(site.Flock.Preview(new() { List = site.Body(3, "web") }).Objections);
 
         site.RestoreFiles();
         var record = site.Versions.Record!.Clone();
-        Assert.Null(record.Control(new() { Service = "web1", Action = "revert", OlderImage = true }));
+        Assert.Null(
+            record.Control(
+                new()
+                {
+                    Service = "web1",
+                    Action = "revert",
+                    OlderImage = true,
+                }
+            )
+        );
         if (applies)
             site.Deploy(1, "web");
         else
@@ -181,6 +201,8 @@ public sealed class HaltTests
         Assert.Empty(ListFlags(2));
 
         IEnumerable<string> ListFlags(int image) =>
-            site.Flock.Preview(new() { List = site.Body(image, "web"), RollbackTo = 1 }).Objections.Select(it => it.Flag);
+            site
+                .Flock.Preview(new() { List = site.Body(image, "web"), RollbackTo = 1 })
+                .Objections.Select(it => it.Flag);
     }
 }

@@ -45,7 +45,10 @@ public sealed class RestoredJobTests
         var flock = First.Start();
         StopAndRestore(flock, First.Text, snapshotUnixMs: JobOf(flock).Runs[0].EndedUnixMs + 1);
 
-        Assert.Equal(["db1"], flock.Preview(new() { List = SimulatedFlock.Body(First.Text) }).Services.Select(it => it.Name));
+        Assert.Equal(
+            ["db1"],
+            flock.Preview(new() { List = SimulatedFlock.Body(First.Text) }).Services.Select(it => it.Name)
+        );
         flock.Apply(First.Text);
         flock.Run(60);
         Assert.Single(JobOf(flock).Runs);
@@ -54,7 +57,10 @@ public sealed class RestoredJobTests
     [Theory]
     [InlineData(1, "rollback")]
     [InlineData(-1, "restored data")]
-    public void After_a_rollback_the_earlier_migration_runs_only_if_the_snapshot_lacks_that_too(int offsetMs, string cause)
+    public void After_a_rollback_the_earlier_migration_runs_only_if_the_snapshot_lacks_that_too(
+        int offsetMs,
+        string cause
+    )
     {
         var flock = First.Start();
         var snapshotUnixMs = JobOf(flock).Runs[0].EndedUnixMs + offsetMs;
@@ -63,7 +69,11 @@ public sealed class RestoredJobTests
         StopAndRestore(flock, Second.Text, snapshotUnixMs);
 
         var change = SimulatedFlock.ChangeOf(flock.Proctor.Intent, SimulatedFlock.Body(First.Text));
-        var finished = new FinishedJobs(change.After, change.List!, new() { ReplacedAt = flock.Proctor.Intent.Revision });
+        var finished = new FinishedJobs(
+            change.After,
+            change.List!,
+            new() { ReplacedAt = flock.Proctor.Intent.Revision }
+        );
         var jobs = finished.ToWrites(flock.Proctor.Snapshot.Situation.NowUnixMs);
         flock.Commit(change.ToTransaction(allowsStop: false, default, jobs).Writes);
         flock.Run(60);
@@ -83,7 +93,10 @@ public sealed class RestoredJobTests
         Assert.Single(JobOf(flock).Runs);
 
         flock.RunContainers(Text(count: 1));
-        Assert.Equal(("restored data", true, 1), (JobOf(flock).Runs[0].Cause, JobOf(flock).Succeeded, flock.Serving("app1")));
+        Assert.Equal(
+            ("restored data", true, 1),
+            (JobOf(flock).Runs[0].Cause, JobOf(flock).Succeeded, flock.Serving("app1"))
+        );
 
         string Text(int count) =>
             $$"""
@@ -114,7 +127,9 @@ public sealed class RestoredJobTests
         var intent = flock.Proctor.Intent;
         var writes =
             from key in intent.Entries.Keys
-            where intent.FindBinding(key) is not null && !key.StartsWith($"{IntentKeys.Mounts}job1", StringComparison.Ordinal)
+            where
+                intent.FindBinding(key) is not null
+                && !key.StartsWith($"{IntentKeys.Mounts}job1", StringComparison.Ordinal)
             let restored = new VolumeBinding(intent.FindBinding(key))
             {
                 EmptiedAt = 0,

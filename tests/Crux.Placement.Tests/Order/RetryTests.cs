@@ -35,7 +35,11 @@ public sealed class RetryTests
     [InlineData(6, true, 6)]
     [InlineData(0, true, 0)]
     [InlineData(6, false, 2)]
-    public void A_revert_keeps_the_count_of_a_scale_at_its_canary_but_not_that_of_a_file(int count, bool scales, int left)
+    public void A_revert_keeps_the_count_of_a_scale_at_its_canary_but_not_that_of_a_file(
+        int count,
+        bool scales,
+        int left
+    )
     {
         var shop = new Shop { WebLines = "update canary 1" };
         var flock = shop.Start();

@@ -37,7 +37,8 @@ internal sealed class ComposeFlock
     public void Apply(string lines, string count = "") =>
         Flock.RunContainers($"run web1 {count} {{\nimage\nlike docker\n{lines}\n}}", seconds: 40);
 
-    public void Drain(SimulatedNode node) => Flock.Write(IntentKeys.Drains + node.Id, Encoding.UTF8.GetBytes(node.Name));
+    public void Drain(SimulatedNode node) =>
+        Flock.Write(IntentKeys.Drains + node.Id, Encoding.UTF8.GetBytes(node.Name));
 
     public void Restart(byte[]? request = null)
     {

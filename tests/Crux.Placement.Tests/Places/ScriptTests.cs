@@ -80,7 +80,10 @@ public sealed class ScriptTests
 
         site.Apply(Fails);
 
-        Assert.Equal((2, "reverted", InstanceStates.Exited), (site.Starts, site.Flock.Rollout.State, site.Instance.State));
+        Assert.Equal(
+            (2, "reverted", InstanceStates.Exited),
+            (site.Starts, site.Flock.Rollout.State, site.Instance.State)
+        );
     }
 
     [Fact]
@@ -94,6 +97,8 @@ public sealed class ScriptTests
         Assert.Equal(pids, site.Flock.Pids("web1"));
 
         site.Restart();
-        Assert.True(site.Host.Specs.Single() is { Restart: Contracts.Instances.RestartPolicy.Always, StartAttempts: 0 });
+        Assert.True(
+            site.Host.Specs.Single() is { Restart: Contracts.Instances.RestartPolicy.Always, StartAttempts: 0 }
+        );
     }
 }

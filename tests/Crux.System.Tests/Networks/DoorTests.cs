@@ -58,13 +58,17 @@ public sealed class DoorTests
         Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
         await using var flock = await RunningFlock.CreateAsync(1);
         var shell = await StartAsync(flock);
-        await shell.RunAsync("crux apply doors.khan; crux apply my_shop/compose.yaml --wait; crux apply doors.khan --wait");
+        await shell.RunAsync(
+            "crux apply doors.khan; crux apply my_shop/compose.yaml --wait; crux apply doors.khan --wait"
+        );
 
         Assert.Equal("page\n", await shell.UntilAsync($"{Curl} -f -H 'Host: page.internal' 10.77.0.1"));
         Assert.Equal("", await ListOpenAsync(shell, "10.77.0.1:8090 10.77.0.1:6379"));
         await shell.UntilAsync($"{Curl} -f '[::1]:8080'");
-        Assert.Equal("[::1]:8080\n10.77.0.1:8080\n10.77.0.1:8081\n[::1]:8082\n",
-            await ListOpenAsync(shell, "[::1]:8080 10.77.0.1:8080 [::1]:8081 10.77.0.1:8081 [::1]:8082 10.77.0.1:8082"));
+        Assert.Equal(
+            "[::1]:8080\n10.77.0.1:8080\n10.77.0.1:8081\n[::1]:8082\n",
+            await ListOpenAsync(shell, "[::1]:8080 10.77.0.1:8080 [::1]:8081 10.77.0.1:8081 [::1]:8082 10.77.0.1:8082")
+        );
         Assert.Equal("2000\n", await shell.UntilAsync(Datagram));
         var output = await shell.RunAsync("crux logs my-shop-web");
         Assert.Contains("logs off", output);
@@ -97,12 +101,20 @@ public sealed class DoorTests
         var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
         flock.Nodes[0].Start();
         LabRegistry.Start(flock, shell);
-        _ = new TestImage(lab.In("tool"), """{"Cmd": ["sh"]}""", [["www/index.html = box"]]);
+        _ = new TestImage(
+            lab.In("tool"),
+            """{"Cmd": ["sh"]}""",
+            [
+                ["www/index.html = box"],
+            ]
+        );
         await shell.RunAsync("mkdir my_shop my-shop");
         flock.Write("my_shop/compose.yaml", Project);
         flock.Write("my-shop/compose.yaml", Project);
         flock.Write("doors.khan", List);
-        await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:tool docker://{LabRegistry.Address}/tool:1");
+        await shell.UntilAsync(
+            $"skopeo copy -q --dest-tls-verify=false oci:tool docker://{LabRegistry.Address}/tool:1"
+        );
         await shell.UntilAsync("crux flock seal --solo");
         await flock.UntilAsync(["lists"], _ => true);
         return shell;

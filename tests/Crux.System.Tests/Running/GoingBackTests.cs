@@ -44,7 +44,10 @@ public sealed class GoingBackTests
         Assert.Equal("3\n", await shell.RunAsync(Format));
 
         await shell.RunAsync("crux scale db1 0 --wait");
-        Assert.Matches(@"migrate1\s+has\s+finished\s+after", await shell.RunAsync("crux volume restore db1.0 --overwrite"));
+        Assert.Matches(
+            @"migrate1\s+has\s+finished\s+after",
+            await shell.RunAsync("crux volume restore db1.0 --overwrite")
+        );
         Assert.Matches(@"start +migrate1\.0", await shell.RunAsync("crux plan shop.khan --older-image"));
         await shell.RunAsync("crux apply shop.khan --older-image --wait");
         Assert.Equal("1\n", await shell.RunAsync(Format));
@@ -53,7 +56,8 @@ public sealed class GoingBackTests
         void Build(int version, string script) =>
             _ = new TestImage(lab.In($"db-{version}"), $$"""{"Cmd":["/bin/sh","-c","{{script}}"]}""", []);
 
-        static string Deploy(int version) => $"sed -i 's/db-[0-9]/db-{version}/' shop.khan; crux apply shop.khan --wait";
+        static string Deploy(int version) =>
+            $"sed -i 's/db-[0-9]/db-{version}/' shop.khan; crux apply shop.khan --wait";
     }
 
     [Fact]

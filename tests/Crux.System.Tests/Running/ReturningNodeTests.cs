@@ -82,7 +82,13 @@ public sealed class ReturningNodeTests
         var lab = flock.Flock.Lab.Directory;
         var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
         LabRegistry.Start(flock, shell);
-        _ = new TestImage(lab.In("tool"), "{}", [["app/"]]);
+        _ = new TestImage(
+            lab.In("tool"),
+            "{}",
+            [
+                ["app/"],
+            ]
+        );
         await LabRegistry.PushAsync(shell, "tool", "tool:1");
         flock.Write("compose.yaml", Project);
         await shell.UntilAsync("crux apply compose.yaml --wait");
@@ -104,7 +110,9 @@ public sealed class ReturningNodeTests
         await shell.UntilAsync($"{Rows} | grep ^1");
         Assert.Contains("still away", await shell.RunAsync("crux restart shop-web --back", expected: 5));
         await BootAsync(home);
-        await shell.UntilAsync("(crux status 2>&1; true) | tr -s ' \\n' ' ' | grep 'To bring it back.*shop-web --back'");
+        await shell.UntilAsync(
+            "(crux status 2>&1; true) | tr -s ' \\n' ' ' | grep 'To bring it back.*shop-web --back'"
+        );
         await shell.RunAsync("crux restart shop-web --back --wait");
 
         Assert.Equal(name, Assert.Single(await flock.WhenServingAsync(1)).Node);

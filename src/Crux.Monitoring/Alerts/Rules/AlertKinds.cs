@@ -48,7 +48,15 @@ public static class AlertKinds
         problem switch
         {
             { Critical: true } => ShortGrace,
-            { Kind: NodeLost or "job-failed" or "job-waits" or "update-reverted" or "update-halted" or "copy-lost" or "proctor-hold" } => ShortGrace,
+            {
+                Kind: NodeLost
+                    or "job-failed"
+                    or "job-waits"
+                    or "update-reverted"
+                    or "update-halted"
+                    or "copy-lost"
+                    or "proctor-hold"
+            } => ShortGrace,
             // A node's systems warn briefly of much that they mend by themselves.
             { Kind: NodeWarning or "file-few-copies" or "files-unchecked" } => TimeSpan.FromMinutes(5),
             _ => TimeSpan.FromMinutes(1),
