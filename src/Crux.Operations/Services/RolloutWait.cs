@@ -92,6 +92,23 @@ public sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         return left == 0 ? verdict : verdict with { IsDone = false, Progress = $"{verdict.Progress}, {left} to stop" };
     }
 
+    /// <summary>The same for a restart that is to bring the service back to its former node, which may be unable to take it.</summary>
+    public static WaitVerdict OfReturn(PlacementState state, IReadOnlySet<string> replaced)
+    {
+        var verdict = OfRestart(state, replaced);
+        var moved = state.Troubles.FirstOrDefault(it =>
+            it.Kind == "service-moved" && state.Services.Any(service => service.Name == it.Service)
+        );
+        if (!verdict.IsDone || moved is null)
+            return verdict;
+        return verdict with
+        {
+            IsDone = false,
+            MayPass = true,
+            Problem = $"{moved.Text} Its former node did not take it back. See 'crux why {moved.Service}'.",
+        };
+    }
+
     private static bool IsUnderWay(ServiceState service) =>
         service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
 

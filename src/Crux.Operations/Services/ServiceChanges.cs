@@ -14,7 +14,7 @@ public static class ServiceChanges
     {
         var client = new PlacementClient(session);
         var name = request.Name;
-        var watched = new StateRequest { Service = name };
+        var watched = new StateRequest { Service = name, IncludeTroubles = request.GoesBack };
         // The old instances of a stalled rollout are unsettled, so a summary has them all.
         var summary = new StateRequest(watched) { KeepUnsettled = true, SummarizeAbove = SummaryText.MaxInstances };
         summary.OmitInstances = !request.Wait.IsAsked;
@@ -36,7 +36,7 @@ public static class ServiceChanges
             delay is null ? $"Restarting {name}." : $"The restart of {name} waits for its update.",
             request.Wait,
             watched,
-            state => RolloutWait.OfRestart(state, replaced),
+            state => request.GoesBack ? RolloutWait.OfReturn(state, replaced) : RolloutWait.OfRestart(state, replaced),
             cancellationToken
         );
     }

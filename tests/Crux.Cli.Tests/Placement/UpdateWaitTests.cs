@@ -128,6 +128,9 @@ public sealed class UpdateWaitTests
         );
 
         Assert.Equal(isDone, RolloutWait.OfRestart(state, new HashSet<string> { "before" }).IsDone);
+        Assert.Equal(isDone, RolloutWait.OfReturn(state, new HashSet<string> { "before" }).IsDone);
+        state.Troubles.Add(new Trouble { Kind = "service-moved", Service = state.Services[0].Name });
+        Assert.False(RolloutWait.OfReturn(state, new HashSet<string> { "before" }).IsDone);
     }
 
     [Fact]
