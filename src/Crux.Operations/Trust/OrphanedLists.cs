@@ -114,7 +114,10 @@ internal sealed class OrphanedLists(Session session, string name, string? former
         var (list, revisions) = await ListHistories.ReadAsync(client, HordeNames.LocalOf(fullName), cancellationToken);
         var body = revisions[^1].Body;
         if (body.Name != list.Name || body.Horde != client.Node.Horde)
-            throw new Failure(ExitCode.Refused, "The node shows another list under its name.");
+            throw new Failure(
+                ExitCode.Refused,
+                $"The node shows another list under the name {fullName}. Run this again on another node, or apply that list from its file."
+            );
 
         var services = AppliedList.Of(body).Services.Select(service => HordeNames.LocalOf(service.Name));
         var manifests = await ManifestClient.ReadPresentAsync(inHorde, services, cancellationToken);
