@@ -23,6 +23,15 @@ public sealed class MountLedgerTests
         await lab.Flock.StartNodeAsync(1);
         var image = new TestImage($"{root}/image", "{}", []);
         await RunAsync(Database("first"));
+        // As after an upgrade from a launcher that kept no such records.
+        var records = Path.Combine(lab.LauncherFolder, "mounts1");
+        Directory.Delete(records, recursive: true);
+        await lab.KillLauncherAsync();
+        await lab.RunAsync(Sleeper("other"));
+        await UntilAsync(
+            () => Directory.Exists(records) && Directory.GetFiles(records) is [var file] && !file.Contains(".tmp"),
+            "the record"
+        );
 
         ShellScript.Run(root, "mv data disk; mkdir data; touch disk/crash");
         await lab.WhenAsync("first", status => status.LastExit.Contains(Gone));

@@ -16,6 +16,11 @@ public sealed class SecretMaskTests
     [InlineData(Url, "password p@ss-w0rd or p%40ss-w0rd for shop", "password [secret] or [secret] for shop")]
     [InlineData("a b/c+d", "GET /?key=a%20b%2Fc%2Bd", "GET /?key=[secret]")]
     [InlineData("grüße\n", "grüßegrüße!", "[secret][secret]!")]
+    [InlineData(
+        "host=db user=app password=Yak8Marble sslmode=off",
+        "app failed with Yak8Marble",
+        "app failed with [secret]"
+    )]
     [InlineData("abab", "xabababx", "x[secret]x")]
     [InlineData("{\r\n  first line\r\n  second line\r\n}", "{ second line }", "{ [secret] }")]
     [InlineData("UTC", "12:00 UTC", "12:00 UTC")]

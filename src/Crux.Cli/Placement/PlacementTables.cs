@@ -74,7 +74,7 @@ internal static class PlacementTables
         var lines = instance.Status.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         to.WriteLine(
             new Cell(
-                $"{PlacementText.Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It wrote nothing.")}"
+                $"{PlacementText.Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It printed nothing.")}"
             ).Text
         );
         foreach (var line in lines.TakeLast(MaxOutputLines))

@@ -30,8 +30,8 @@ public sealed partial class SecretMask
     /// <summary>The texts that it hides.</summary>
     public IReadOnlyList<string> Terms { get; }
 
-    [GeneratedRegex(@"://[^/:@\s]*:([^/\s]+)@")]
-    private static partial Regex PasswordInUrl { get; }
+    [GeneratedRegex(@"://[^/:@\s]*:(?<it>[^/\s]+)@|(?i:password|pwd)[""']? *[=:] *[""']?(?<it>[^\s;&""']+)")]
+    private static partial Regex Password { get; }
 
     /// <summary>The mask of a spec whose secrets have been filled in.</summary>
     public static SecretMask Of(InstanceSpec spec) =>
@@ -58,11 +58,11 @@ public sealed partial class SecretMask
         return masked.Append(text, end, text.Length - end).ToString();
     }
 
-    // The forms in which programs print a value: whole, within a URL, or only the password of a URL.
+    // The forms in which programs print a value: whole, within a URL, or only the password of a URL or a connection string.
     private static IEnumerable<string> TermsOf(string secret)
     {
         var lines = secret.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var passwords = PasswordInUrl.Matches(secret).Select(match => match.Groups[1].Value).ToList();
+        var passwords = Password.Matches(secret).Select(match => match.Groups["it"].Value).ToList();
         IEnumerable<string> whole = lines is [var only]
             ? [only, Uri.EscapeDataString(only)]
             : lines.Where(line => line.Length >= ShortestLine);

@@ -25,17 +25,33 @@ public static class ChangeRules
             var present = findPresent(service.Name);
             if (present is null || !present.Lines.SequenceEqual(service.Lines))
                 objections.AddRange(CheckChanged(service, storage));
-            if (ReturnsToOlderImage(intent, service))
+            if (ReturnsToOlderImage(intent, list, service))
                 objections.Add(Objection.OfOlderImage(service.Name));
         }
         objections.AddRange(ReplicaRules.Check(intent, list));
         return objections;
     }
 
+    /// <summary>The image that ran before one that has had the service's storage, and whose rollout is not done; null if there is none.</summary>
+    public static string? FindOlderImage(IntentSnapshot intent, string service) =>
+        intent.Rollouts.GetValueOrDefault(service)?.Record is { IsGuarded: true, Writers.Count: > 0 } record
+            ? record.WritersReplace
+            : null;
+
     // To apply the last good file again is the usual answer to a failed deploy, and does the same as a revert.
-    private static bool ReturnsToOlderImage(IntentSnapshot intent, ListedService service) =>
-        intent.Rollouts.GetValueOrDefault(service.Name)?.Record is { IsGuarded: true, Writers.Count: > 0 } record
-        && record.WritersReplace == service.Artifact.Checksum;
+    // The storage outlasts a deletion and a new name, so the rule must too.
+    private static bool ReturnsToOlderImage(IntentSnapshot intent, AppliedList list, ListedService service)
+    {
+        var image = service.Artifact.Checksum;
+        if (FindOlderImage(intent, service.Name) == image)
+            return true;
+        var before = intent.Lists.GetValueOrDefault(list.Name)?.Services.Select(it => it.Name).ToList() ?? [];
+        if (image.Length == 0 || !service.Statement.Program.HasStorage || before.Contains(service.Name))
+            return false;
+        var dropped = before.Except(list.Services.Select(it => it.Name));
+        return intent.LastImages.GetValueOrDefault(service.Name)?.OlderChecksum == image
+            || dropped.Any(name => FindOlderImage(intent, name) == image);
+    }
 
     private static IEnumerable<Objection> CheckChanged(ListedService service, StorageRules storage)
     {

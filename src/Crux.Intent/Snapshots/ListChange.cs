@@ -170,7 +170,10 @@ public sealed class ListChange
         var names = Dropped.ToHashSet();
         var dropped = (_old?.Services ?? []).Where(service => names.Contains(service.Name)).ToList();
         var images = dropped
-            .Where(service => service.Statement.Program is { HasStorage: true, Image: [not ('.' or '/'), ..] })
+            .Where(service =>
+                service.Statement.Program is { HasStorage: true, Image: [not ('.' or '/'), ..] }
+                || ChangeRules.FindOlderImage(_before, service.Name) is not null
+            )
             .Select(service => new InfoWrite(IntentKeys.LastImages + service.Name, LastImageOf(service).ToByteArray()));
 
         // As after 'docker compose down', such a job runs again when its list returns. The lock fails a late write of proctor.
@@ -181,12 +184,13 @@ public sealed class ListChange
         return jobs.Count == 0 ? [.. images] : [new(IntentKeys.RolloutsLock, []), .. jobs, .. images];
     }
 
-    private static LastImage LastImageOf(ListedService service) =>
+    private LastImage LastImageOf(ListedService service) =>
         new()
         {
             Version = 1,
-            Image = service.Statement.Program.Image,
+            Image = service.Statement.Program.Image ?? "",
             Checksum = service.Artifact.Checksum,
+            OlderChecksum = ChangeRules.FindOlderImage(_before, service.Name) ?? "",
         };
 
     // In a list without a table, all services share one document. A named set may have changed outside the statement.

@@ -47,6 +47,23 @@ internal sealed class MountLedger(string folder, ConsentFile consent, TimeSpan l
         }
     }
 
+    /// <summary>Records the paths of instances that this launcher has not started, so that their next start is guarded too.</summary>
+    public void Adopt(IEnumerable<InstanceSpec> running)
+    {
+        foreach (var mount in running.SelectMany(spec => spec.Container?.Mounts ?? []))
+        {
+            try
+            {
+                Demand([mount]);
+            }
+            catch (Exception problem)
+                when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
+            {
+                // What runs keeps running. Its next start says what is wrong.
+            }
+        }
+    }
+
     private static InstanceRefusedException Silent(MountSpec mount) =>
         new($"{mount.Source} does not answer on this node. Check its disk or its file server.");
 
@@ -66,7 +83,7 @@ internal sealed class MountLedger(string folder, ConsentFile consent, TimeSpan l
         if (known is not null && !hasFiles)
             throw new InstanceRefusedException(
                 $"{mount.Source} is empty, and is not the directory that it was. Mount its disk, or restore it. "
-                    + "To start empty, release it with 'crux volume rm' (see 'crux volume ls'), or put a file there."
+                    + $"To start with the empty one, delete {file} on that node."
             );
         // A tmpfs starts empty at each boot.
         if ((hasFiles || !mount.ReadOnly) && new DriveInfo(path).DriveFormat is not ("tmpfs" or "udev"))

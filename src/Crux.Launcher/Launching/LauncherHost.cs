@@ -87,6 +87,7 @@ public static class LauncherHost
         Background(() => supervisor.ReplicaWatch.Tend(supervisor.Replicas, stopping));
         Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
         Background(() => supervisor.Storage.Run(stopping));
+        Background(() => site.Mounts.Adopt(supervisor.Table.LiveSpecs));
         Background(() => new EtcMountDriver(site, supervisor.Table).Run(stopping));
         var server = new LauncherServer(site, supervisor);
         Background(() => new RouterDrain(site.Networks, supervisor, () => server.HasClients, log).Run(ending.Token));

@@ -183,6 +183,27 @@ public sealed class HaltTests
     }
 
     [Fact]
+    public void The_old_image_needs_the_flag_under_a_new_name_and_after_a_deletion_too()
+    {
+        var site = new ConvertingFlock();
+        site.Deploy(2, "crash");
+        site.Flock.RunUntil("halted");
+        var renamed = site.Body(1, "web");
+        renamed.Source = renamed.Source.Replace("web1", "main1");
+        renamed.Artifacts[0].Instance = "main1_0";
+        Assert.Contains(Objection.OlderImage, FlagsOf(renamed));
+
+        site.Flock.RunContainers("run other1 { image }", seconds: 120);
+
+        Assert.DoesNotContain("web1", site.Flock.Proctor.Intent.Rollouts.Keys);
+        Assert.Contains(Objection.OlderImage, FlagsOf(site.Body(1, "web")));
+        Assert.DoesNotContain(Objection.OlderImage, FlagsOf(site.Body(3, "web")));
+
+        List<string> FlagsOf(ListBody body) =>
+            [.. site.Flock.Preview(new() { List = body }).Objections.Select(it => it.Flag)];
+    }
+
+    [Fact]
     public void After_a_rollout_only_the_way_back_needs_the_flag_and_the_next_one_starts_afresh()
     {
         var site = new ConvertingFlock();
