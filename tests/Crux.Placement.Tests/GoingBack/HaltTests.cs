@@ -193,7 +193,8 @@ public sealed class HaltTests
         renamed.Artifacts[0].Instance = "main1_0";
         Assert.Contains(Objection.OlderImage, FlagsOf(renamed));
 
-        site.Flock.RunContainers("run other1 { image }", seconds: 120);
+        site.Flock.Apply("run other1 { exec \"/other\" }");
+        site.Flock.Run(120);
 
         Assert.DoesNotContain("web1", site.Flock.Proctor.Intent.Rollouts.Keys);
         Assert.Contains(Objection.OlderImage, FlagsOf(site.Body(1, "web")));

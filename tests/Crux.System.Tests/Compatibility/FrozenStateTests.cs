@@ -51,7 +51,7 @@ public sealed class FrozenStateTests
 
         Assert.Matches(
             "APP_PASSWORD=plum\n.* a picture\n.* the first setting\n",
-            await node.RunAsync("crux rollback wiki --wait >&2; inside wiki-app /data/note /etc/app.conf")
+            await node.RunAsync("crux rollback wiki --old-secrets --wait >&2; inside wiki-app /data/note /etc/app.conf")
         );
         // This release's backup has the mount too.
         await node.RunAsync("rm blog/uploads/note");
