@@ -196,7 +196,11 @@ public sealed class SnapshotTests
         await site.StartAndSealAsync();
         await site.RunAsync(prepare);
         await site.SetTargetAsync();
-        site.Flock.Write("ledger.py", Ledger);
+        // It names a secret, so a private mode would keep it out of the list.
+        File.SetUnixFileMode(
+            site.Flock.Write("ledger.py", Ledger),
+            UnixFileMode.UserRead | UnixFileMode.OtherRead | UnixFileMode.GroupRead
+        );
         site.Flock.Write("hook.sh", Hook);
         site.Flock.Write("ledger.khan", List.Replace("OUTSIDE", site.Flock.Flock.Lab.Directory.In("outside")));
         await site.RunAsync("mkdir outside; echo secret >outside/secret; crux apply ledger.khan --wait");

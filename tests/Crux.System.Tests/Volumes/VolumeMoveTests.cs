@@ -306,7 +306,7 @@ public sealed class VolumeMoveTests
         );
         // Files that have rested for two seconds are the ones that a later pass may skip.
         await shell.RunAsync(
-            $"mkdir -m 777 {outside}; echo hidden-word >{outside}/secret; crux apply unruly.khan --wait"
+            $"mkdir -m 777 {outside}; echo hidden-word >{outside}/secret; chmod 644 unruly.sh.in; crux apply unruly.khan --wait"
         );
         await shell.UntilAsync("find */launcher/volumes/unruly1.0/data/same ! -newerct '4 seconds ago' | grep same");
         await shell.RunAsync("crux volume move unruly1.0.logs --wait");
